@@ -23,5 +23,5 @@ jobs:
       - uses: actions/setup-go@v6.4.0
         with:
           go-version: "1.26"
-          cache-dependency-path: tests/control-plane/*/go.sum
+          cache-dependency-path: testkit/control-plane/*/go.sum
       - run: .ci/run

@@ -21,7 +21,7 @@ jobs:
       - uses: actions/setup-go@v6.4.0
         with:
           go-version: "1.26"
-          cache-dependency-path: tests/control-plane/helm/go.sum
+          cache-dependency-path: testkit/control-plane/helm/go.sum
       - run: cargo dist-files
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes dist/*
         env:

@@ -14,7 +14,7 @@
 mod corpus;
 #[path = "folders/overlay.rs"]
 mod overlay;
-#[path = "../tests/support/mod.rs"]
+#[path = "../tests/integration/support/mod.rs"]
 mod support;
 
 use std::fmt::Write;

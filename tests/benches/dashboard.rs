@@ -12,7 +12,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use kube::Api;
 use kube::api::{ListParams, PostParams};
 use nsclass_shared::api::{NamespaceClassBinding, crds};
-use nsclass_tests::{ControlPlane, Identity, Options, Program, World, eventually, http_get};
+use nsclass_testkit::{ControlPlane, Identity, Options, Program, World, eventually, http_get};
 use serde_json::{Value, json};
 
 /// Classes of the namespaces.

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use clap::Parser;
 use nsclass_shared::config::LeaderElectionConfig;
-use nsclass_tests::{ControlPlane, Options, Replica, World};
+use nsclass_testkit::{ControlPlane, Options, Replica, World};
 use serde_json::json;
 use tokio::time::sleep;
 

@@ -13,7 +13,7 @@ use anyhow::{Result, ensure};
 use clap::Parser;
 use futures::{StreamExt, TryStreamExt, stream};
 use http::Request;
-use nsclass_tests::{
+use nsclass_testkit::{
     ControlPlane, Operator, OperatorOptions, Options, World, eventually_within,
     webhook::{ServingFiles, Webhook},
 };

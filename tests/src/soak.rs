@@ -15,9 +15,9 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use tokio::time::{Instant, sleep};
 
-use crate::{ControlPlane, Options, World, eventually_within};
 use event::Event;
 use model::Model;
+use nsclass_testkit::{ControlPlane, Options, World, eventually_within};
 use play::Stage;
 
 /// How long the cluster may take to reach the model's state after the last event.

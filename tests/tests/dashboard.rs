@@ -6,8 +6,8 @@ mod stage;
 use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams};
-use nsclass_tests::browser::key;
-use nsclass_tests::{Identity, eventually, http_send};
+use nsclass_testkit::browser::key;
+use nsclass_testkit::{Identity, eventually, http_send};
 use serde_json::json;
 
 use stage::{Dashboard, Stage};

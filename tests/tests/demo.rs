@@ -12,8 +12,8 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::{ControlPlane, Identity, OPERATOR_NAMESPACE, Options, Program, World};
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::{ControlPlane, Identity, OPERATOR_NAMESPACE, Options, Program, World};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 

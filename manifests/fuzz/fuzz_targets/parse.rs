@@ -1,7 +1,7 @@
 //! Any bytes are parsed consistently or refused. The same checks run in the tests of the crate.
 #![no_main]
 
-#[path = "../../tests/laws/mod.rs"]
+#[path = "../../tests/integration/laws/mod.rs"]
 mod laws;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| laws::fuzz_parse(bytes));

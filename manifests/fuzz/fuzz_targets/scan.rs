@@ -2,7 +2,7 @@
 //! text: `cargo +nightly fuzz run scan fuzz/corpus/scan fuzz/seeds_scan`.
 #![no_main]
 
-#[path = "../../tests/folder_laws/mod.rs"]
+#[path = "../../tests/integration/folder_laws/mod.rs"]
 mod folder_laws;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {

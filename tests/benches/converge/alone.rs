@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, pin_mut};
 use kube::runtime::{WatchStreamExt, watcher};
 use nsclass_shared::{api::get_condition, names::CLASS_LABEL};
-use nsclass_tests::{Audit, World};
+use nsclass_testkit::{Audit, World};
 
 use crate::{figure, fleet::Fleet};
 

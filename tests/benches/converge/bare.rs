@@ -9,8 +9,8 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::plan::Desired;
-use nsclass_tests::audit::Request;
-use nsclass_tests::{ControlPlane, Identity};
+use nsclass_testkit::audit::Request;
+use nsclass_testkit::{ControlPlane, Identity};
 
 use crate::{
     class::{self, Revision},

@@ -8,7 +8,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, api::ListParams};
 use nsclass_shared::{names::OBJECT_CLASS_LABEL, plan::Desired};
-use nsclass_tests::eventually_within;
+use nsclass_testkit::eventually_within;
 use serde_json::json;
 
 use crate::{bare::Bare, class, figure, fleet::Fleet, window::Window};

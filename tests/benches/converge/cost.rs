@@ -40,7 +40,7 @@ impl Cost {
     }
 }
 
-/// The processor time of a process so far, in seconds. Unlike [`nsclass_tests::cpu::time`], it includes threads that have ended.
+/// The processor time of a process so far, in seconds. Unlike [`nsclass_testkit::cpu::time`], it includes threads that have ended.
 pub(crate) fn cpu_seconds(pid: u32) -> Result<f64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
     let (_, fields) = stat.rsplit_once(')').context("no end of the name")?;

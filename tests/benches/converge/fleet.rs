@@ -13,7 +13,7 @@ use kube::{
     api::{ListParams, PartialObjectMeta, Resource},
 };
 use nsclass_shared::api::{NamespaceClassBinding, get_condition};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, cpu};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, cpu};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 

@@ -7,7 +7,7 @@
 use anyhow::{Context, Result};
 use http::Request;
 use kube::Client;
-use nsclass_tests::{ControlPlane, series_value};
+use nsclass_testkit::{ControlPlane, series_value};
 
 /// Collects the garbage, and then creates a `part` of what leads to the next collection.
 pub(crate) async fn begin_at(cp: &ControlPlane, part: f64) -> Result<()> {

@@ -28,7 +28,7 @@ mod window;
 
 use anyhow::Result;
 use clap::Parser;
-use nsclass_tests::{cpu, program};
+use nsclass_testkit::{cpu, program};
 
 use fleet::Fleet;
 

@@ -13,7 +13,7 @@ use kube::{
     api::{DynamicObject, ListParams, ObjectList},
 };
 use nsclass_shared::api::NamespaceClassBinding;
-use nsclass_tests::{Identity, Program, ScratchDir};
+use nsclass_testkit::{Identity, Program, ScratchDir};
 use serde_json::{Value, json};
 
 use crate::{class, fleet::Fleet, window::of_objects};

@@ -1,7 +1,7 @@
 //! First convergence and class edits, alternating with the bare loop.
 
 use anyhow::Result;
-use nsclass_tests::audit::Mark;
+use nsclass_testkit::audit::Mark;
 use serde_json::{Value, json};
 
 use crate::{

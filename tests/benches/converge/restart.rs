@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use nsclass_tests::OPERATOR_NAMESPACE;
+use nsclass_testkit::OPERATOR_NAMESPACE;
 
 use crate::{cost::cpu_seconds, figure, fleet::Fleet};
 

@@ -13,7 +13,7 @@ use nsclass_shared::{
     runtime::Scope,
     scope::{Pick, ScopeRule, Selector},
 };
-use nsclass_tests::{ControlPlane, Options, World};
+use nsclass_testkit::{ControlPlane, Options, World};
 use serde_json::json;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;

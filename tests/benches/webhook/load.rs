@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use nsclass_tests::webhook::ServingFiles;
+use nsclass_testkit::webhook::ServingFiles;
 use rustls::ClientConfig;
 
 use crate::client::Client;

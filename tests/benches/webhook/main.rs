@@ -25,8 +25,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use clap::Parser;
 use futures::{StreamExt, TryStreamExt, stream};
-use nsclass_tests::webhook::{ServingFiles, Webhook};
-use nsclass_tests::{ControlPlane, Options, World, cpu};
+use nsclass_testkit::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::{ControlPlane, Options, World, cpu};
 use rustix::process::{Pid, Signal, kill_process};
 
 use load::{Arrivals, Load, Paced, Sample};

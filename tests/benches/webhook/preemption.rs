@@ -7,7 +7,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
-use nsclass_tests::cpu;
+use nsclass_testkit::cpu;
 
 /// The time between two checks.
 const LOOK: Duration = Duration::from_micros(200);

@@ -5,8 +5,8 @@ use std::net::{SocketAddr, TcpStream};
 use std::thread;
 
 use anyhow::{Result, ensure};
-use nsclass_tests::ControlPlane;
-use nsclass_tests::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::ControlPlane;
+use nsclass_testkit::webhook::{ServingFiles, Webhook};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConnection, StreamOwned};
 

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::git_server::{Https, Origin, Right};
+use nsclass_testkit::git_server::{Https, Origin, Right};
 
 /// The files that each commit since `before` wrote, the oldest commit first.
 pub(crate) fn groups(origin: &Origin, before: &str) -> Result<Vec<BTreeMap<String, String>>> {

@@ -14,8 +14,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use clap::Parser;
-use nsclass_tests::git_server::{Https, Origin};
-use nsclass_tests::{cpu, eventually_within, holds_for};
+use nsclass_testkit::git_server::{Https, Origin};
+use nsclass_testkit::{cpu, eventually_within, holds_for};
 
 use stage::{Live, Stage, Wanted, https};
 

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::model::Key;
 use super::pool::Item;
-use crate::World;
+use nsclass_testkit::World;
 
 /// Checks that the managed objects are exactly the expected ones.
 pub(super) async fn ensure_equal(world: &World, expected: &BTreeMap<Key, Value>) -> Result<()> {

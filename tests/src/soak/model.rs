@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::event::Event;
 use super::pool::Item;
-use crate::World;
+use nsclass_testkit::World;
 
 const CLASSES: usize = 4;
 /// The shortest time between two writes of a class's status.

@@ -11,7 +11,7 @@ use super::check;
 use super::event::Event;
 use super::model::{Model, class_name, namespace_name};
 use super::pool::{Item, WIDGETS};
-use crate::{ControlPlane, Operator, OperatorOptions, World};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World};
 
 /// The cluster with its controller.
 pub(super) struct Stage<'a> {

@@ -16,7 +16,7 @@ use kube::client::Body;
 use kube::core::Status;
 use kube::{Client, Resource, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
-use nsclass_tests::ControlPlane;
+use nsclass_testkit::ControlPlane;
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 

@@ -13,7 +13,7 @@ use kube::api::{PostParams, Request};
 use kube::{Api, Client, Resource, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, crds};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::ControlPlane;
+use nsclass_testkit::ControlPlane;
 use serde_json::Value;
 use tokio::sync::OnceCell;
 

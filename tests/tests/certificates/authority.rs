@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::events::v1::Event;
 use kube::Api;
 use kube::api::ListParams;
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for};
 
 use crate::certificates::stage::{ALONE, Stage, harmless, metric};
 

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::events::v1::Event;
 use kube::Api;
 use kube::api::{DeleteParams, ListParams, PostParams};
-use nsclass_tests::{eventually, eventually_within, holds_for};
+use nsclass_testkit::{eventually, eventually_within, holds_for};
 use serde_json::{Value, json};
 
 use crate::certificates::stage::{ALONE, Stage, harmless, metric};

@@ -8,9 +8,9 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use nsclass_shared::api::crds;
 use nsclass_shared::config::CertificatesConfig;
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::webhook::{ServingFiles, Webhook, template_at};
-use nsclass_tests::{ControlPlane, OPERATOR_NAMESPACE, Operator, OperatorOptions, Options, World};
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::webhook::{ServingFiles, Webhook, template_at};
+use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, Operator, OperatorOptions, Options, World};
 use serde_json::json;
 
 /// How much later than the leader the webhook's pods start, because images are pulled and Secrets are mounted.

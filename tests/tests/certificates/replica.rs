@@ -13,7 +13,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use nsclass_certs::bundle;
-use nsclass_tests::{Identity, Program, eventually, http_get, series_value};
+use nsclass_testkit::{Identity, Program, eventually, http_get, series_value};
 use rustls::pki_types::CertificateDer;
 use rustls::{ClientConfig, RootCertStore};
 use tempfile::TempDir;

@@ -3,8 +3,8 @@
 use anyhow::{Result, ensure};
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
-use nsclass_tests::rights::{manifests, own_objects};
-use nsclass_tests::{Operator, OperatorOptions, eventually};
+use nsclass_testkit::rights::{manifests, own_objects};
+use nsclass_testkit::{Operator, OperatorOptions, eventually};
 use serde_json::json;
 
 use crate::certificates::stage::{ALONE, Stage, harmless};

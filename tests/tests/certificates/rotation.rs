@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 use jiff::{SignedDuration, Timestamp};
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams};
 use nsclass_certs::{authority::Authority, bundle, pair::Pair};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::certificates::replica::Replica;
@@ -145,7 +145,7 @@ async fn fault16_no_handshake_fails_while_the_ca_rotates_and_certificates_are_da
 async fn with_all_replicas_down(
     stage: &Stage,
     replicas: Arc<[Replica; 2]>,
-    operator: nsclass_tests::Operator,
+    operator: nsclass_testkit::Operator,
 ) -> Result<()> {
     drop(replicas);
     eventually("the spec of a class cannot be written", async || {

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, PostParams};
 use nsclass_certs::{bundle, fingerprint::Fingerprint};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, eventually};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

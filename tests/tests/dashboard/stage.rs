@@ -8,8 +8,8 @@ use anyhow::{Context, Result, anyhow, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::Api;
 use kube::api::{Patch, PatchParams, PostParams};
-use nsclass_tests::audit::Mark;
-use nsclass_tests::{
+use nsclass_testkit::audit::Mark;
+use nsclass_testkit::{
     Browser, ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, OperatorOptions, Program, eventually, http_get,
 };
 use serde_json::{Value, json};

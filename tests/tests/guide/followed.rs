@@ -5,7 +5,7 @@
 use std::{env, ffi::OsString, fs, os::unix::fs::symlink, path::PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::{
+use nsclass_testkit::{
     ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, Options, ScratchDir, assets,
     install::{ensure_accepted, ensure_namespace},
     program,

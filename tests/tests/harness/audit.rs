@@ -6,7 +6,7 @@ use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{DeleteParams, ListParams, ObjectMeta, Patch, PatchParams, PostParams, VersionMatch, WatchParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_tests::{ControlPlane, Identity, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, World, eventually};
 use serde_json::json;
 
 /// A namespace, and a client with a user of its own.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::{Program, eventually};
+use nsclass_testkit::{Program, eventually};
 use tempfile::TempDir;
 
 use crate::harness::ps;
@@ -66,7 +66,7 @@ async fn nothing_is_left_after_a_normal_end() -> Result<()> {
 async fn nothing_is_left_after_a_panic() -> Result<()> {
     let runner = Runner::start(&["--panic"], None).await?;
     let family = runner.family().await?;
-    let status = runner.program.wait(nsclass_tests::GENEROUS).await?;
+    let status = runner.program.wait(nsclass_testkit::GENEROUS).await?;
     ensure!(status.code() == Some(101), "{status}");
     runner.ensure_nothing_is_left(&family).await
 }
@@ -103,7 +103,7 @@ async fn nothing_is_left_after_a_kill_where_there_is_no_setpriv() -> Result<()> 
         symlink(String::from_utf8(found.stdout)?.trim(), path.path().join(tool))?;
     }
     // Found or built with the usual PATH, because the runner has no Go.
-    tokio::task::spawn_blocking(|| nsclass_tests::assets::find(&nsclass_tests::assets::CONTROL_PLANE)).await??;
+    tokio::task::spawn_blocking(|| nsclass_testkit::assets::find(&nsclass_testkit::assets::CONTROL_PLANE)).await??;
     let runner = Runner::start(&[], Some(path.path())).await?;
     let family = runner.family().await?;
     ensure!(family.len() == 4, "{family:?}");

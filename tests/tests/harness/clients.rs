@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::api::{ListParams, PostParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Api, Client, Config, ResourceExt};
-use nsclass_tests::{ControlPlane, Identity, World};
+use nsclass_testkit::{ControlPlane, Identity, World};
 
 async fn whoami(client: Client) -> Result<UserInfo> {
     let review = Api::all(client).create(&PostParams::default(), &SelfSubjectReview::default()).await?;

@@ -6,7 +6,7 @@ use anyhow::{Result, bail, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
 use kube::api::{ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
-use nsclass_tests::{ControlPlane, Options, World, eventually, eventually_within};
+use nsclass_testkit::{ControlPlane, Options, World, eventually, eventually_within};
 
 use crate::harness::ps;
 

@@ -10,10 +10,10 @@ use std::process::Command;
 use std::{env, thread};
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::{GENEROUS, Program, assets, eventually};
+use nsclass_testkit::{GENEROUS, Program, assets, eventually};
 use tempfile::TempDir;
 
-const GO_MOD: &str = include_str!("../../control-plane/kubernetes/go.mod");
+const GO_MOD: &str = include_str!("../../../testkit/control-plane/kubernetes/go.mod");
 const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 
 /// A machine with an empty cache, a `go` that always fails, and a server for releases.

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
-use nsclass_tests::{ControlPlane, World, until_rule_denies};
+use nsclass_testkit::{ControlPlane, World, until_rule_denies};
 use serde_json::{Value, json};
 
 /// The CRD of a namespaced kind that keeps every field.

@@ -1,7 +1,7 @@
 //! Programs of the workspace.
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use nsclass_tests::{GENEROUS, Program, eventually};
+use nsclass_testkit::{GENEROUS, Program, eventually};
 
 use crate::harness::ps;
 

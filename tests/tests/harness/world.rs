@@ -4,7 +4,7 @@ use anyhow::{Result, bail, ensure};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::ResourceExt;
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::{ControlPlane, World, eventually};
+use nsclass_testkit::{ControlPlane, World, eventually};
 use serde_json::json;
 
 /// A CRD with the name of our kind and without validation: these tests are about the harness.

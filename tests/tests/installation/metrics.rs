@@ -3,8 +3,10 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::webhook::{Caller, ServingFiles, Webhook};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Prometheus, World, check_metrics, eventually, http_get};
+use nsclass_testkit::webhook::{Caller, ServingFiles, Webhook};
+use nsclass_testkit::{
+    ControlPlane, Operator, OperatorOptions, Prometheus, World, check_metrics, eventually, http_get,
+};
 use serde_json::json;
 
 /// Fails unless the guide lists every metric that a process serves, with its type, labels and description.

@@ -7,7 +7,7 @@ use kube::Client;
 use nsclass_controller::leader::{Candidate, LeaderGuard, LeaseApi, Standing, WallClock};
 use nsclass_controller::metrics::Metrics;
 use nsclass_shared::lease::Timing;
-use nsclass_tests::{ControlPlane, Identity};
+use nsclass_testkit::{ControlPlane, Identity};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 

@@ -11,8 +11,8 @@ use kube::Api;
 use nsclass_controller::leader::WallClock;
 use nsclass_shared::lease::Timing;
 use nsclass_shared::runtime::Supervisor;
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::{ControlPlane, eventually, holds_for};
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::{ControlPlane, eventually, holds_for};
 use tokio_util::sync::CancellationToken;
 
 use crate::leadership::candidates::{Running, Setup};

@@ -5,8 +5,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::names::controller_lease;
-use nsclass_tests::replica::{holder, leases};
-use nsclass_tests::{ControlPlane, Options, Replica, World, eventually, holds_for};
+use nsclass_testkit::replica::{holder, leases};
+use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::leadership::{QUICK, class};

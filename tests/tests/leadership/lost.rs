@@ -1,7 +1,7 @@
 //! A leader that was paused for longer than its lease.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::{ControlPlane, Options, Replica, World, eventually};
+use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually};
 
 use crate::leadership::{QUICK, class};
 

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use kube::api::ListParams;
 use nsclass_shared::api::ClassStatus;
-use nsclass_tests::{ControlPlane, Options, Replica, World, eventually};
+use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually};
 use serde_json::json;
 
 use crate::leadership::{QUICK, class};

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
-use nsclass_tests::{ControlPlane, Options, Replica, World, eventually};
+use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually};
 
 use crate::leadership::{QUICK, class};
 

@@ -9,9 +9,9 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::get_condition;
-use nsclass_tests::audit::{Mark, Subject};
-use nsclass_tests::replica::EVENTS;
-use nsclass_tests::{ControlPlane, Options, Replica, World, eventually, eventually_within};
+use nsclass_testkit::audit::{Mark, Subject};
+use nsclass_testkit::replica::EVENTS;
+use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually, eventually_within};
 
 use crate::leadership::class;
 

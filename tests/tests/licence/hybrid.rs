@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use jiff::{SignedDuration, Timestamp};
 use kube::api::DeleteParams;
 use nsclass_shared::api::{ClassStatus, get_condition};
-use nsclass_tests::{eventually, install::apply_config};
+use nsclass_testkit::{eventually, install::apply_config};
 
 use crate::licence::stage::{Stage, class};
 

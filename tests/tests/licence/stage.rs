@@ -14,8 +14,8 @@ use kube::api::{DeleteParams, ListParams, ObjectMeta, Patch, PatchParams};
 use nsclass_shared::api::crds;
 use nsclass_shared::licence::{Licence, SigningKey, sign};
 use nsclass_shared::names::{LICENCE_LABEL, controller_lease};
-use nsclass_tests::install::{TEST_ADMIN, ensure_namespace};
-use nsclass_tests::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually};
+use nsclass_testkit::install::{TEST_ADMIN, ensure_namespace};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually};
 use serde_json::{Value, json};
 
 /// The label that the scopes of these tests select by; its value is the instance.
@@ -193,7 +193,7 @@ impl Stage {
         let program = Program::named("nsclass").args(args).env("KUBECONFIG", kubeconfig);
         let program =
             program.args(["--instance", &self.operator(), "--operator-namespace", &self.operator()]).start().await?;
-        let status = program.wait(nsclass_tests::GENEROUS).await?;
+        let status = program.wait(nsclass_testkit::GENEROUS).await?;
         ensure!(status.success(), "{status}: {}{}", program.stdout()?, program.stderr()?);
         program.stdout()
     }

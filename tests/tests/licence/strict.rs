@@ -7,7 +7,7 @@ use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::Api;
 use kube::api::DeleteParams;
 use nsclass_shared::api::get_condition;
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for};
 use serde_json::json;
 
 use crate::licence::stage::{Stage, class};

@@ -5,7 +5,7 @@ use kube::ResourceExt;
 use kube::api::DeleteParams;
 use nsclass_shared::names::usage_report;
 use nsclass_shared::usage::{REPORT_KEY, UsageReport};
-use nsclass_tests::{Identity, eventually};
+use nsclass_testkit::{Identity, eventually};
 use serde_json::{Value, json};
 
 use crate::licence::stage::Stage;
@@ -127,7 +127,7 @@ async fn s70_usage_is_reported_and_a_failed_read_keeps_the_last_report() -> Resu
     .await?;
     let written = "nsclass_usage_reports_total{result=\"written\"}";
     let (last, count) = (reported(&stage, |_| true).await?, operator.metric(written).await?);
-    nsclass_tests::holds_for(std::time::Duration::from_secs(3), "no more reports are written", async || {
+    nsclass_testkit::holds_for(std::time::Duration::from_secs(3), "no more reports are written", async || {
         // One may have been in progress.
         ensure!(operator.metric(written).await? < count + 1.5, "they are");
         Ok(())

@@ -8,7 +8,7 @@ mod periodic;
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::{core::v1::ConfigMap, rbac::v1::ClusterRole};
 use kube::{Api, ResourceExt};
-use nsclass_tests::World;
+use nsclass_testkit::World;
 use serde_json::{Value, json};
 
 /// An item with a `ConfigMap`.

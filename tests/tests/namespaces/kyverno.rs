@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{DynamicObject, Patch, PatchParams, PostParams};
-use nsclass_tests::audit::Mark;
-use nsclass_tests::{Identity, ScratchDir, eventually};
+use nsclass_testkit::audit::Mark;
+use nsclass_testkit::{Identity, ScratchDir, eventually};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, objects, says};

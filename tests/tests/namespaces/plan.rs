@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::PostParams;
-use nsclass_tests::{ControlPlane, GENEROUS, Identity, Program, ScratchDir};
+use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Program, ScratchDir};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, config_map, follows, for_objects, maps, says};
@@ -99,7 +99,7 @@ async fn c80_every_planned_change_happens_and_no_other() -> Result<()> {
             if edited.name_any() == world.name("team") {
                 follows(&world, short, &edited).await?;
             } else {
-                nsclass_tests::eventually("the included item is new", async || {
+                nsclass_testkit::eventually("the included item is new", async || {
                     let data = maps(&world, short).get("base").await?.data.context("data")?;
                     ensure!(data["v"] == "2", "{data:?}");
                     Ok(())
@@ -184,7 +184,7 @@ async fn c81_explain_shows_objects_fields_and_other_managers() -> Result<()> {
         "subjects": [{ "apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": tenant }],
     });
     world.cp.apply_yaml(&binding.to_string()).await?;
-    nsclass_tests::eventually("the tenant sees her objects", async || {
+    nsclass_testkit::eventually("the tenant sees her objects", async || {
         let (_, said) = nsclass(world.cp, &Identity::user(tenant.clone(), &[]), &["explain", &name]).await?;
         says(
             &said,

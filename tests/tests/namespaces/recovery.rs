@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::Api;
 use kube::api::ListParams;
-use nsclass_tests::World;
+use nsclass_testkit::World;
 use serde_json::{Value, json};
 
 /// A class with these `ConfigMap`s, and a `ClusterRole` for each namespace.

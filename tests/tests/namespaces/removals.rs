@@ -13,7 +13,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use kube::api::{ListParams, Patch, PatchParams};
 use nsclass_shared::api::{ClassStatus, get_condition};
-use nsclass_tests::{ControlPlane, World, eventually, holds_for, nsclass};
+use nsclass_testkit::{ControlPlane, World, eventually, holds_for, nsclass};
 use serde_json::{Value, json};
 
 /// A class with these `ConfigMap`s.

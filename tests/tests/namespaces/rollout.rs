@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{Patch, PatchParams, PostParams};
 use nsclass_shared::api::get_condition;
-use nsclass_tests::{Identity, eventually};
+use nsclass_testkit::{Identity, eventually};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, maps, says};

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::ListParams;
 use nsclass_shared::names::FINALIZER;
-use nsclass_tests::{ControlPlane, GENEROUS, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, GENEROUS, Operator, OperatorOptions, Options, World, eventually};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::nsclass_smoke::stage::{end, ensure_clean, ensure_says, made, start};

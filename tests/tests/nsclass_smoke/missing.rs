@@ -3,8 +3,8 @@
 use anyhow::Result;
 use nsclass_shared::api::crds;
 use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease};
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::{ControlPlane, OPERATOR_NAMESPACE, Options};
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, Options};
 use serde_json::{Value, json};
 
 use crate::nsclass_smoke::stage::{ensure_clean, ensure_says, smoke};

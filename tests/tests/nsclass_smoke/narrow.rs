@@ -1,7 +1,7 @@
 //! Operators with few permissions or a small scope, without webhook and policies.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::{ControlPlane, Identity, Operator, OperatorOptions, Options};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options};
 
 use crate::nsclass_smoke::stage::{ensure_clean, ensure_says, smoke};
 

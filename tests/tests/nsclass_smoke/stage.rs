@@ -8,7 +8,7 @@ use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
-use nsclass_tests::{ControlPlane, Identity, Program};
+use nsclass_testkit::{ControlPlane, Identity, Program};
 
 /// The longest duration of a run: the sum of its deadlines.
 const LONGEST: Duration = Duration::from_secs(300);

@@ -5,10 +5,10 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use nsclass_shared::api::crds;
 use nsclass_shared::config::CertificatesConfig;
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::policies::binding_of;
-use nsclass_tests::webhook::{ServingFiles, Webhook, template_at};
-use nsclass_tests::{
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::policies::binding_of;
+use nsclass_testkit::webhook::{ServingFiles, Webhook, template_at};
+use nsclass_testkit::{
     ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, OperatorOptions, Options, World, eventually,
 };
 use serde_json::json;

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail, ensure};
 use kube::Client;
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;

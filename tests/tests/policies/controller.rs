@@ -6,9 +6,9 @@ use anyhow::{Result, anyhow};
 use nsclass_shared::class::rights::RBAC_GROUP;
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::rights::{for_kinds, manifests, own_objects};
-use nsclass_tests::{OPERATOR_NAMESPACE, Operator, OperatorOptions};
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::rights::{for_kinds, manifests, own_objects};
+use nsclass_testkit::{OPERATOR_NAMESPACE, Operator, OperatorOptions};
 use tokio::sync::OnceCell;
 
 use crate::policies::stage::Stage;

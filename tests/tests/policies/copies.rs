@@ -3,7 +3,7 @@
 
 use anyhow::{Result, ensure};
 use nsclass_shared::names::{CLASS_LABEL, OBJECT_ANNOTATION};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use kube::ResourceExt;
 use nsclass_shared::names::{FINALIZER, LOCKED_KEYS_ANNOTATION};
-use nsclass_tests::{eventually, policies};
+use nsclass_testkit::{eventually, policies};
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;

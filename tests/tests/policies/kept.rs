@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::names::{CLASS_LABEL, FINALIZER};
-use nsclass_tests::{World, eventually};
+use nsclass_testkit::{World, eventually};
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;

@@ -4,7 +4,7 @@
 use anyhow::{Result, ensure};
 use nsclass_shared::class::rank::Rank;
 use nsclass_shared::names::DRIFT_ANNOTATION;
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;

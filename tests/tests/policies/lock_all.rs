@@ -2,7 +2,7 @@
 //! affected.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::{eventually, policies};
+use nsclass_testkit::{eventually, policies};
 use serde_json::json;
 
 use crate::policies::ask::Ask;

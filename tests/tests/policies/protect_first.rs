@@ -3,7 +3,7 @@
 
 use anyhow::{Result, ensure};
 use nsclass_shared::names::PROTECTED_LABEL;
-use nsclass_tests::{eventually, holds_for, policies};
+use nsclass_testkit::{eventually, holds_for, policies};
 use serde_json::json;
 use std::time::Duration;
 

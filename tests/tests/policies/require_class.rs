@@ -3,7 +3,7 @@
 
 use anyhow::{Result, ensure};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::{eventually, policies};
+use nsclass_testkit::{eventually, policies};
 use serde_json::json;
 
 use crate::policies::ask::Ask;

@@ -5,7 +5,7 @@ use std::ops::Deref;
 use anyhow::Result;
 use kube::Client;
 use nsclass_shared::api::crds;
-use nsclass_tests::{ControlPlane, World};
+use nsclass_testkit::{ControlPlane, World};
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 

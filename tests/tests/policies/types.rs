@@ -1,8 +1,8 @@
 //! The API server's checks of the policies.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::policies::{OPTIONAL_POLICIES, POLICIES, policy};
-use nsclass_tests::{eventually, policies};
+use nsclass_testkit::policies::{OPTIONAL_POLICIES, POLICIES, policy};
+use nsclass_testkit::{eventually, policies};
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
 use k8s_openapi::ByteString;
-use nsclass_tests::ControlPlane;
-use nsclass_tests::webhook::{ServingFiles, Webhook, template_at};
+use nsclass_testkit::ControlPlane;
+use nsclass_testkit::webhook::{ServingFiles, Webhook, template_at};
 use serde_json::json;
 use tokio::sync::OnceCell;
 

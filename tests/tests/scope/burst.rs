@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use kube::api::ListParams;
 use nsclass_shared::api::get_condition;
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, eventually_within};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, eventually_within};
 
 use crate::scope::stage::{LABEL, Stage, class};
 

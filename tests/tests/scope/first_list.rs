@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, ensure};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 
 use crate::scope::stage::{LABEL, Stage, verdict};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::{ResourceExt, api::DeleteParams};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for};
 
 use crate::scope::stage::{Stage, class, debug, verdict};
 

@@ -6,10 +6,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::audit::Mark;
-use nsclass_tests::replica::EVENTS;
-use nsclass_tests::webhook::{Caller, ServingFiles, Webhook};
-use nsclass_tests::{ControlPlane, Options, Replica, World, eventually, eventually_within, http_get};
+use nsclass_testkit::audit::Mark;
+use nsclass_testkit::replica::EVENTS;
+use nsclass_testkit::webhook::{Caller, ServingFiles, Webhook};
+use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually, eventually_within, http_get};
 use serde_json::{Value, json};
 
 use crate::scope::stage::{LABEL, Stage, class};

@@ -1,7 +1,7 @@
 //! The scope is changed while the controller runs.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 
 use crate::scope::stage::{LABEL, Stage, class, verdict};
 

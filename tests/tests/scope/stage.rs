@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use nsclass_shared::api::{NamespaceClassBinding, get_condition};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::{Value, json};
 
 /// The label that the scopes of these tests select by.

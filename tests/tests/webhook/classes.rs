@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use http::{Request, header::CONTENT_TYPE};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::names::{ALLOW_REMOVALS_ANNOTATION, FINALIZER, SUSPEND_ANNOTATION};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::webhook::stage::{Stage, classes_of_author, config_map, denied, says};

@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use http::Request;
 use kube::ResourceExt;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PropagationPolicy};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::json;
 
 use crate::webhook::stage::{Stage, classes_of_author, classes_of_collector, config_map, denied, says};

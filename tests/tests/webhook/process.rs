@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use nsclass_tests::webhook::{ServingFiles, Webhook};
-use nsclass_tests::{ControlPlane, eventually};
+use nsclass_testkit::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::{ControlPlane, eventually};
 
 use crate::webhook::raw::{RawClient, review};
 use crate::webhook::stage::{config_map, says};

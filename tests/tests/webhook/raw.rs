@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use futures::future::join_all;
-use nsclass_tests::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::webhook::{ServingFiles, Webhook};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use serde_json::{Value, json};

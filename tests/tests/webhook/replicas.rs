@@ -11,9 +11,9 @@ use kube::api::{DeleteParams, DynamicObject, ObjectMeta, Patch, PatchParams, Pos
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
 use nsclass_shared::names::{FINALIZER, SUSPEND_ANNOTATION};
-use nsclass_tests::rights::{manifests, own_objects};
-use nsclass_tests::webhook::{Balancer, ServingFiles, Webhook, ask_about_classes};
-use nsclass_tests::{ControlPlane, World, eventually, holds_for};
+use nsclass_testkit::rights::{manifests, own_objects};
+use nsclass_testkit::webhook::{Balancer, ServingFiles, Webhook, ask_about_classes};
+use nsclass_testkit::{ControlPlane, World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::webhook::stage::{classes_of_author, classes_of_collector, config_map};

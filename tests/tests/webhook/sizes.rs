@@ -2,8 +2,8 @@
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{Patch, PatchParams};
-use nsclass_tests::ControlPlane;
-use nsclass_tests::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::ControlPlane;
+use nsclass_testkit::webhook::{ServingFiles, Webhook};
 use serde_json::{Value, json};
 
 use crate::webhook::raw::{RawClient, review};

@@ -6,8 +6,8 @@ use anyhow::{Context, Result, bail};
 use kube::Api;
 use kube::api::{DynamicObject, ListParams, PostParams};
 use kube::core::Status;
-use nsclass_tests::webhook::{InstalledWebhook, ServingFiles, Webhook, ask_about_classes};
-use nsclass_tests::{ControlPlane, World, eventually};
+use nsclass_testkit::webhook::{InstalledWebhook, ServingFiles, Webhook, ask_about_classes};
+use nsclass_testkit::{ControlPlane, World, eventually};
 use serde_json::{Value, json};
 
 /// A test's world on the shared control plane.

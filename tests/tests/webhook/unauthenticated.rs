@@ -3,8 +3,8 @@
 use std::io::Write;
 
 use anyhow::{Result, ensure};
-use nsclass_tests::ControlPlane;
-use nsclass_tests::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::ControlPlane;
+use nsclass_testkit::webhook::{ServingFiles, Webhook};
 use serde_json::json;
 
 use crate::webhook::raw::{RawClient, head, review, review_of};

@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use kube::api::{Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{GitProvider, GitTarget, WatchRule};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::webhook::stage::{Stage, denied, says};

@@ -11,7 +11,7 @@ use k8s_openapi::api::{apps::v1::Deployment, core::v1::ConfigMap};
 use kube::api::{Patch, PatchParams};
 use kube::{Api, Client};
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
-use nsclass_tests::{ControlPlane, Program, World, assets};
+use nsclass_testkit::{ControlPlane, Program, World, assets};
 use serde_json::{Value, json};
 
 const KUSTOMIZATION: &str = "\

@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Result, ensure};
 use kube::ResourceExt;
-use nsclass_tests::{ControlPlane, World, eventually};
+use nsclass_testkit::{ControlPlane, World, eventually};
 use serde_json::Value;
 
 use super::folders::put;

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use nsclass_tests::node::isolation;
-use nsclass_tests::{Interrupts, Screen};
+use nsclass_testkit::node::isolation;
+use nsclass_testkit::{Interrupts, Screen};
 
 use crate::args::Args;
 use crate::inputs::Inputs;

@@ -9,7 +9,7 @@ use kube::api::{DynamicObject, PostParams};
 use kube::core::ApiResource;
 use kube::{Api, Client};
 use nsclass_shared::api::NamespaceClass;
-use nsclass_tests::{ControlPlane, Identity};
+use nsclass_testkit::{ControlPlane, Identity};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Result;
-use nsclass_tests::node::image::{Image, Images};
-use nsclass_tests::node::{isolation, programs};
-use nsclass_tests::{ScratchDir, assets, program};
+use nsclass_testkit::node::image::{Image, Images};
+use nsclass_testkit::node::{isolation, programs};
+use nsclass_testkit::{ScratchDir, assets, program};
 use tokio::task::spawn_blocking;
 
 use crate::args::Args;

@@ -11,9 +11,9 @@ use kube::api::{DeleteParams, DynamicObject, ListParams, LogParams};
 use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, get_condition};
-use nsclass_tests::audit::Mark;
-use nsclass_tests::node::Node;
-use nsclass_tests::{ControlPlane, Identity, Screen};
+use nsclass_testkit::audit::Mark;
+use nsclass_testkit::node::Node;
+use nsclass_testkit::{ControlPlane, Identity, Screen};
 
 use crate::components::NAMESPACE;
 use crate::inputs::Inputs;

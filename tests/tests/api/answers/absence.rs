@@ -1,7 +1,7 @@
 //! A missing object, kind or namespace. Only a missing object proves that the object does not exist (class.md C03, C41).
 
 use anyhow::{Result, ensure};
-use nsclass_tests::{Identity, eventually};
+use nsclass_testkit::{Identity, eventually};
 use serde_json::json;
 
 use crate::api::answers::server::{Object, Server};

@@ -1,7 +1,7 @@
 //! Requests for which the user has no permission.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::{Identity, eventually};
+use nsclass_testkit::{Identity, eventually};
 use serde_json::{Value, json};
 
 use crate::api::answers::server::{Object, Server};

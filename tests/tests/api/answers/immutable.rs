@@ -1,7 +1,7 @@
 //! Fields that cannot change once they are set.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::api::answers::server::Server;

@@ -9,7 +9,7 @@ use kube::{
     core::Status,
 };
 use nsclass_shared::names;
-use nsclass_tests::{ControlPlane, Identity};
+use nsclass_testkit::{ControlPlane, Identity};
 use serde_json::{Value, json};
 
 use crate::api::answers::{
@@ -159,13 +159,13 @@ impl Object {
 
     /// [`Object::made`], repeated until the server accepts it: pods wait for their `ServiceAccount`.
     pub(crate) async fn made_at_last(&self, fields: Value) -> Result<String> {
-        nsclass_tests::eventually("the object is created", async || self.made(fields.clone()).await).await
+        nsclass_testkit::eventually("the object is created", async || self.made(fields.clone()).await).await
     }
 
     /// Waits until the server refuses to create the object, because new policies and quotas take a moment to take effect.
     pub(crate) async fn refused_at_last(&self, fields: Value) -> Result<(RowAction, Answered)> {
         let trial = Self { dry_run: true, ..self.clone() };
-        nsclass_tests::eventually("the object is refused", async || {
+        nsclass_testkit::eventually("the object is refused", async || {
             let (_, answered) = trial.create(fields.clone()).await?;
             anyhow::ensure!(answered.is_err(), "the server would create it");
             Ok(())

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::{Operator, World};
+use nsclass_testkit::{Operator, World};
 use serde_json::{Value, json};
 
 use super::files::{class, gallery, labels};

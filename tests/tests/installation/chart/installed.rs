@@ -9,9 +9,9 @@ use k8s_openapi::api::rbac::v1::ClusterRole;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_tests::helm::{CHART, Helm, RELEASE, set};
-use nsclass_tests::install::ensure_accepted;
-use nsclass_tests::{ControlPlane, Identity, Options, eventually};
+use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
+use nsclass_testkit::install::ensure_accepted;
+use nsclass_testkit::{ControlPlane, Identity, Options, eventually};
 
 use crate::installation::chart::stage::{Rendered, title};
 use crate::installation::chart::values::COMBINATIONS;

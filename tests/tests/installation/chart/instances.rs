@@ -1,8 +1,8 @@
 //! Two instances in one cluster, and values that only a cluster can reject.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::helm::{CHART, Helm, RELEASE, set};
-use nsclass_tests::{ControlPlane, Identity, Options};
+use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
+use nsclass_testkit::{ControlPlane, Identity, Options};
 
 use crate::installation::chart::installed::helm;
 use crate::installation::chart::refused::sentence_of_fail;

@@ -3,7 +3,7 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::helm::chart_file;
+use nsclass_testkit::helm::chart_file;
 use serde_json::{Value, json};
 
 use crate::installation::chart::stage::Rendered;

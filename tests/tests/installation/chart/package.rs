@@ -3,8 +3,8 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::ScratchDir;
-use nsclass_tests::helm::RELEASE;
+use nsclass_testkit::ScratchDir;
+use nsclass_testkit::helm::RELEASE;
 
 use crate::installation::chart::stage::helm;
 

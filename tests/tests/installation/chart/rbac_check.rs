@@ -4,8 +4,8 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::helm::{Helm, RELEASE};
-use nsclass_tests::{ControlPlane, GENEROUS, Identity, Options, Program, World, eventually};
+use nsclass_testkit::helm::{Helm, RELEASE};
+use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Options, Program, World, eventually};
 use serde_json::json;
 
 use crate::installation::chart::installed::helm;

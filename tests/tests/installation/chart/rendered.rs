@@ -6,7 +6,7 @@ use std::fs;
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::names::controller_lease;
-use nsclass_tests::helm::{CHART, chart_file};
+use nsclass_testkit::helm::{CHART, chart_file};
 use serde_json::{Value, json};
 
 use crate::installation::chart::stage::{Rendered, helm, title};

@@ -10,11 +10,11 @@ use kube::api::{DynamicObject, Patch, PatchParams, PostParams};
 use nsclass_shared::class::rights::RBAC_GROUP;
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
-use nsclass_tests::audit::Requests;
-use nsclass_tests::helm::{Helm, RELEASE};
-use nsclass_tests::rights::{for_kinds, own_objects, unused};
-use nsclass_tests::webhook::{ServingFiles, Webhook};
-use nsclass_tests::{
+use nsclass_testkit::audit::Requests;
+use nsclass_testkit::helm::{Helm, RELEASE};
+use nsclass_testkit::rights::{for_kinds, own_objects, unused};
+use nsclass_testkit::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::{
     ControlPlane, GENEROUS, Identity, Operator, Options, Program, World, eventually, until_rule_denies,
 };
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use anyhow::{Context, Result, anyhow};
 use nsclass_shared::mutex::lock;
-use nsclass_tests::helm::{Helm, RELEASE};
+use nsclass_testkit::helm::{Helm, RELEASE};
 use serde_json::Value;
 
 /// Helm without a cluster, shared by all tests.

@@ -2,8 +2,8 @@
 
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::api::crds;
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::{ControlPlane, GENEROUS, Identity, Operator, OperatorOptions, Options, Program};
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Operator, OperatorOptions, Options, Program};
 use serde_json::Value;
 
 /// The last line of a controller that ends by itself, which is the message for the user.

@@ -6,8 +6,8 @@ use kube::Api;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, PostParams};
 use nsclass_controller::webhook_configuration::{Filling, Reach, Template};
 use nsclass_shared::config::Config;
-use nsclass_tests::helm::{Helm, RELEASE};
-use nsclass_tests::{ControlPlane, Identity, Operator, Options, eventually, holds_for};
+use nsclass_testkit::helm::{Helm, RELEASE};
+use nsclass_testkit::{ControlPlane, Identity, Operator, Options, eventually, holds_for};
 use serde_json::{Value, json};
 use std::time::Duration;
 

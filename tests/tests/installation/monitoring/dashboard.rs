@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::helm::chart_file;
+use nsclass_testkit::helm::chart_file;
 use serde_json::Value;
 
 /// A query of a panel, with the dashboard's variables filled in as Grafana does when all values are selected.

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::helm::chart_file;
-use nsclass_tests::{ScratchDir, promtool};
+use nsclass_testkit::helm::chart_file;
+use nsclass_testkit::{ScratchDir, promtool};
 use serde_json::{Value, json};
 
 use crate::installation::monitoring::scenarios::{HEALTHY, SCENARIOS, Scenario, healthy};

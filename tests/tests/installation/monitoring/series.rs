@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::licence::SigningKey;
-use nsclass_tests::webhook::{Caller, ServingFiles, Webhook};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Prometheus, World, eventually};
+use nsclass_testkit::webhook::{Caller, ServingFiles, Webhook};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Prometheus, World, eventually};
 use serde_json::{Value, json};
 
 use crate::installation::monitoring::dashboard::queries;

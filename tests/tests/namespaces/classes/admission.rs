@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use k8s_openapi::ByteString;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use nsclass_tests::{eventually, until_rule_denies};
+use nsclass_testkit::{eventually, until_rule_denies};
 use serde_json::{Value, json};
 
 use crate::denier::Denier;

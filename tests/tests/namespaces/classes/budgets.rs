@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::{Api, api::ListParams};
-use nsclass_tests::eventually_within;
+use nsclass_testkit::eventually_within;
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, for_objects, items, refused, says};

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for};
 use serde_json::json;
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, for_objects, items, maps, says};

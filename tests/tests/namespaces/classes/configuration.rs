@@ -5,8 +5,8 @@ use std::fs;
 use anyhow::{Context, Result, ensure};
 use kube::api::{ListParams, Patch, PatchParams};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::install::ensure_namespace;
-use nsclass_tests::{ControlPlane, GENEROUS, Operator, OperatorOptions, Options, Program, World, eventually};
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::{ControlPlane, GENEROUS, Operator, OperatorOptions, Options, Program, World, eventually};
 use serde_json::json;
 use tokio::sync::{Mutex, MutexGuard};
 

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{Event, Secret};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::get_condition;
-use nsclass_tests::{World, eventually};
+use nsclass_testkit::{World, eventually};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, items, refused, says};

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::names::FINALIZER;
-use nsclass_tests::{World, eventually};
+use nsclass_testkit::{World, eventually};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, maps, says};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{DeleteParams, Patch, PatchParams};
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::configuration::Configured;

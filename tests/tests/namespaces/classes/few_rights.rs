@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::api::rbac::v1::ClusterRoleBinding;
 use kube::Api;
 use kube::api::DeleteParams;
-use nsclass_tests::{ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{config_map, ensure_maps, items, maps, objects, says};

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, follows, objects, refused, says};

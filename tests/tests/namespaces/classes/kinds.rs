@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
 use kube::api::DeleteParams;
-use nsclass_tests::{eventually, holds_for, served};
+use nsclass_testkit::{eventually, holds_for, served};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::{Operator, World, eventually_within, served};
+use nsclass_testkit::{Operator, World, eventually_within, served};
 use serde_json::json;
 
 /// Discovery lists a new kind after about a second. A controller that relied on it too early would wait for ten seconds.

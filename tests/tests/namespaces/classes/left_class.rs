@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::NamespaceClass;
-use nsclass_tests::{Operator, World, eventually, holds_for};
+use nsclass_testkit::{Operator, World, eventually, holds_for};
 use serde_json::json;
 
 /// Checks that class `short` counts `bound` namespaces; returns whether it has the finalizer.

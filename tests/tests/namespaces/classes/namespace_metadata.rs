@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use kube::ResourceExt;
 use kube::api::{Patch, PatchParams};
 use nsclass_shared::names::{FIELD_MANAGER, LOCKED_KEYS_ANNOTATION};
-use nsclass_tests::{World, eventually, holds_for};
+use nsclass_testkit::{World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, says};

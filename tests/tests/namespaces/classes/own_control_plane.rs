@@ -7,7 +7,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::api::DeleteParams;
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{crds, get_condition};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, holds_for};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{

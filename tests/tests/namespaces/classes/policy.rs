@@ -1,7 +1,7 @@
 //! Items that a class must not have (class.md C14, C15, C19–C23), without admission.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::configuration::Configured;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use nsclass_shared::api::get_condition;
-use nsclass_tests::{World, eventually, holds_for};
+use nsclass_testkit::{World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, class_says, config_map, ensure_maps, refused, says};

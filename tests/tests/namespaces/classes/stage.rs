@@ -7,8 +7,8 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, get_condition};
-use nsclass_tests::audit::{Mark, Requests};
-use nsclass_tests::{ControlPlane, Operator, World, eventually};
+use nsclass_testkit::audit::{Mark, Requests};
+use nsclass_testkit::{ControlPlane, Operator, World, eventually};
 use serde_json::{Value, json};
 
 /// A test's world on the shared control plane.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::api::{NamespaceCounts, get_condition};
-use nsclass_tests::holds_for;
+use nsclass_testkit::holds_for;
 use serde_json::json;
 
 use crate::namespaces::classes::stage::{Stage, class_says, config_map, items, maps, of_controller, says};

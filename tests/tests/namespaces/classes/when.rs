@@ -1,7 +1,7 @@
 //! Items for some namespaces (class.md C60).
 
 use anyhow::{Result, ensure};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, items, objects, refused, says};

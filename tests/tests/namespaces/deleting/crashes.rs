@@ -9,7 +9,7 @@ use kube::{
     api::{ListParams, Patch, PatchParams},
 };
 use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
 use serde_json::{Value, json};
 
 use crate::namespaces::deleting::{cluster_role, config_map};

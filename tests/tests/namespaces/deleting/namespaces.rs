@@ -9,7 +9,7 @@ use kube::{
     api::{DeleteParams, Patch, PatchParams, PostParams},
 };
 use nsclass_shared::api::crds;
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::deleting::{cluster_role, config_map, config_maps, ensure_held, role_of};

@@ -6,7 +6,7 @@ use kube::{
     Api, ResourceExt,
     api::{DeleteParams, Patch, PatchParams, PostParams},
 };
-use nsclass_tests::{Operator, World, eventually};
+use nsclass_testkit::{Operator, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::deleting::{config_map, config_maps, inventory};

@@ -4,7 +4,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use kube::api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::names::FIELD_MANAGER;
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
 use serde_json::json;
 use tokio::sync::OnceCell;
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::api::get_condition;
-use nsclass_tests::{eventually, eventually_within, holds_for};
+use nsclass_testkit::{eventually, eventually_within, holds_for};
 use serde_json::json;
 
 use crate::namespaces::drift::stage::{Stage, config_map, for_objects, items, maps};

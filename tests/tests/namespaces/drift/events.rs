@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use k8s_openapi::api::events::v1::Event;
 use kube::Api;
 use kube::api::{DeleteParams, ListParams};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::json;
 
 use crate::namespaces::drift::stage::{Stage, config_map, items, maps};

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams, PostParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_tests::{World, eventually, holds_for};
+use nsclass_testkit::{World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::namespaces::drift::stage::{Stage, config_map, for_objects, items, maps, objects};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::namespaces::drift::stage::{Stage, config_map, follows, for_objects, items, maps, objects};

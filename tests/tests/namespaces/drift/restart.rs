@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::drift::stage::{config_map, items, maps, objects, of_controller};

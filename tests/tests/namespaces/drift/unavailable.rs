@@ -4,8 +4,8 @@ use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{DeleteParams, ListParams};
 use nsclass_shared::{api::get_condition, names::MANAGED_LABEL};
-use nsclass_tests::served::{definition, make_unavailable};
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, eventually_within};
+use nsclass_testkit::served::{definition, make_unavailable};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, eventually_within};
 use serde_json::json;
 use std::time::Duration;
 

@@ -3,8 +3,8 @@
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
-use nsclass_tests::audit::Requests;
-use nsclass_tests::{Operator, World, eventually};
+use nsclass_testkit::audit::Requests;
+use nsclass_testkit::{Operator, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::recovery::{class, objects};

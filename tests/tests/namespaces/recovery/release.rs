@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::{Api, ResourceExt, api::DeleteParams};
 use nsclass_shared::names::{FINALIZER, RELEASED_ANNOTATION, controller_lease};
-use nsclass_tests::{
+use nsclass_testkit::{
     ControlPlane, GENEROUS, Operator, OperatorOptions, Options, World, eventually, holds_for, nsclass,
 };
 

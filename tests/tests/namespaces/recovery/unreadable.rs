@@ -9,7 +9,7 @@ use kube::{
     client::ClientBuilder,
 };
 use nsclass_shared::{api::get_condition, names::controller_lease, runtime::TrimAnswers};
-use nsclass_tests::{
+use nsclass_testkit::{
     ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually, nsclass,
     webhook::{ServingFiles, Webhook},
 };
@@ -125,6 +125,6 @@ async fn fault12_objects_that_cannot_be_decoded_affect_only_themselves() -> Resu
     }
     let said = nsclass(&cp, &["release"]).await?;
     ensure!(said.contains("2 namespaces"), "{said}");
-    operator.program().wait(nsclass_tests::GENEROUS).await?;
+    operator.program().wait(nsclass_testkit::GENEROUS).await?;
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! An edit or the deletion of a class that would delete most objects of its namespaces (class.md C47).
 
 use anyhow::{Result, ensure};
-use nsclass_tests::{Operator, World, eventually};
+use nsclass_testkit::{Operator, World, eventually};
 
 use crate::namespaces::removals::{allow_removals, class, fill, having, no_namespace_waits, settles_at, waiting};
 

@@ -6,7 +6,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::{ListParams, Patch, PatchParams};
 use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
-use nsclass_tests::{Operator, World, eventually, holds_for};
+use nsclass_testkit::{Operator, World, eventually, holds_for};
 use serde_json::json;
 
 use crate::namespaces::removals::{allow_removals, class, fill, having, settles_at, waiting};

@@ -7,7 +7,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::Api;
 use kube::api::DeleteParams;
 use nsclass_shared::api::crds;
-use nsclass_tests::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, holds_for};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, holds_for};
 
 use crate::namespaces::removals::{class, fill, having, settles_at, waiting};
 

@@ -8,7 +8,7 @@ use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::api::get_condition;
 use nsclass_shared::names::SUSPEND_ANNOTATION;
-use nsclass_tests::{Operator, World, eventually, holds_for};
+use nsclass_testkit::{Operator, World, eventually, holds_for};
 use serde_json::json;
 
 use crate::namespaces::removals::{annotate, class, having, status};

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use nsclass_shared::api::WatchRule;
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::json;
 
 use crate::writeback::cluster::stage::{Stage, definition};

@@ -6,8 +6,8 @@ use anyhow::{Context, Result, ensure};
 use kube::Api;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, Patch, PatchParams};
 use nsclass_shared::api::{GitProvider, WatchRule};
-use nsclass_tests::git_server::Fault;
-use nsclass_tests::{eventually, holds_for, served};
+use nsclass_testkit::git_server::Fault;
+use nsclass_testkit::{eventually, holds_for, served};
 use serde_json::{Value, json};
 
 use crate::writeback::cluster::stage::{Stage, definition};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::api::{GitTarget, WatchRule};
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for};
 use serde_json::json;
 
 use crate::writeback::cluster::stage::{SETTINGS, Stage};

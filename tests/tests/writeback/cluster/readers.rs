@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use kube::api::{Patch, PatchParams};
 use nsclass_shared::api::{GitTarget, WatchRule};
-use nsclass_tests::eventually;
+use nsclass_testkit::eventually;
 use serde_json::json;
 
 use crate::writeback::cluster::stage::Stage;

@@ -6,8 +6,8 @@ use kube::api::PostParams;
 use nsclass_shared::api::ClusterWatchRule;
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
-use nsclass_tests::rights::{own_objects, unused};
-use nsclass_tests::{OPERATOR_NAMESPACE, eventually};
+use nsclass_testkit::rights::{own_objects, unused};
+use nsclass_testkit::{OPERATOR_NAMESPACE, eventually};
 use serde_json::json;
 
 use crate::writeback::cluster::stage::Stage;

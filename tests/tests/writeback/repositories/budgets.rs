@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use nsclass_manifests::limits::Limits;
-use nsclass_tests::git_server::Origin;
+use nsclass_testkit::git_server::Origin;
 
 use crate::writeback::repositories::stage::{FILES, Live, Stage, Wanted, local};
 

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::eventually;
-use nsclass_tests::git_server::{Fault, Https, Origin};
+use nsclass_testkit::eventually;
+use nsclass_testkit::git_server::{Fault, Https, Origin};
 
 use crate::writeback::repositories::stage::{FILES, Leads, Live, Stage, Wanted, https, local};
 

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use nsclass_tests::git_server::{Https, Origin, Right, Ssh};
+use nsclass_testkit::git_server::{Https, Origin, Right, Ssh};
 use nsclass_writeback::change::Remote;
 use nsclass_writeback::rules::credentials::Credentials;
 use nsclass_writeback::rules::url::Transport;

@@ -1,7 +1,7 @@
 //! Names that Git refuses: many servers accept a tree with such a name, but it cannot be checked out.
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::git_server::Origin;
+use nsclass_testkit::git_server::Origin;
 use nsclass_writeback::change::Message;
 use nsclass_writeback::rules::path::unsafe_name;
 use serde_json::json;

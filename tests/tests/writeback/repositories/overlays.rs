@@ -4,9 +4,9 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use nsclass_manifests::identity::LiveId;
-use nsclass_tests::assets::{self, KUSTOMIZE};
-use nsclass_tests::eventually;
-use nsclass_tests::git_server::{Https, Origin};
+use nsclass_testkit::assets::{self, KUSTOMIZE};
+use nsclass_testkit::eventually;
+use nsclass_testkit::git_server::{Https, Origin};
 use serde_json::json;
 
 use crate::writeback::repositories::stage::{Live, Stage, Wanted, https};

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::assets::{AGE, find_debian, find_sops};
-use nsclass_tests::eventually;
-use nsclass_tests::git_server::Origin;
+use nsclass_testkit::assets::{AGE, find_debian, find_sops};
+use nsclass_testkit::eventually;
+use nsclass_testkit::git_server::Origin;
 use nsclass_writeback::change::Message;
 use nsclass_writeback::seal::Sealer;
 use serde_json::{Value, json};

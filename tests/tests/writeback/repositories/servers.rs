@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use nsclass_tests::git_server::{BROKEN, Fault, Https, Origin};
+use nsclass_testkit::git_server::{BROKEN, Fault, Https, Origin};
 use nsclass_writeback::change::Remote;
 use nsclass_writeback::rules::url::RepositoryUrl;
 

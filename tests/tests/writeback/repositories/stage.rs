@@ -13,9 +13,9 @@ use nsclass_manifests::limits::Limits;
 use nsclass_manifests::overlay::Kustomize;
 use nsclass_manifests::path::FolderPath;
 use nsclass_manifests::plan::Policy;
-use nsclass_tests::eventually;
-pub(crate) use nsclass_tests::git_server::SETTINGS;
-use nsclass_tests::git_server::{Https, Origin, Right};
+use nsclass_testkit::eventually;
+pub(crate) use nsclass_testkit::git_server::SETTINGS;
+use nsclass_testkit::git_server::{Https, Origin, Right};
 use nsclass_writeback::audit::Audit;
 use nsclass_writeback::change::{
     Change, Message, ObjectKey, Prune, Remote, RepositoryKey, Resync, Streamed, Target, TargetKey, What,

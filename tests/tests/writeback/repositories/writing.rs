@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use nsclass_tests::git_server::{Https, Origin};
-use nsclass_tests::{eventually, holds_for};
+use nsclass_testkit::git_server::{Https, Origin};
+use nsclass_testkit::{eventually, holds_for};
 use nsclass_writeback::change::{Message, Prune, Remote, Resync, Unfit};
 use nsclass_writeback::rules::message::MessageTemplate;
 use serde_json::json;

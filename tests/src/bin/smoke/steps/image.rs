@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_tests::Screen;
+use nsclass_testkit::Screen;
 use serde_json::Value;
 
 use crate::inputs::Inputs;

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
 use kube::api::ListParams;
-use nsclass_tests::{Prometheus, eventually};
+use nsclass_testkit::{Prometheus, eventually};
 
 use crate::components::{CONTROLLER, NAMESPACE, RELEASE, WEBHOOK};
 use crate::stage::Stage;

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use kube::api::PostParams;
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_tests::node::image::PAUSE;
+use nsclass_testkit::node::image::PAUSE;
 use serde_json::json;
 
 use crate::load;

@@ -6,8 +6,8 @@ use std::fs;
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::Api;
-use nsclass_tests::assets;
-use nsclass_tests::install::ensure_namespace;
+use nsclass_testkit::assets;
+use nsclass_testkit::install::ensure_namespace;
 use tokio::process::Command;
 
 use crate::outside::REGISTRY;

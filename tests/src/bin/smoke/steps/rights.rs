@@ -1,7 +1,7 @@
 //! The controller and the webhook use all permissions that the chart grants, and need no others.
 
 use anyhow::{Result, ensure};
-use nsclass_tests::audit::grants::{Grant, granted, unused};
+use nsclass_testkit::audit::grants::{Grant, granted, unused};
 use serde_json::Value;
 
 use crate::outside::TAG;

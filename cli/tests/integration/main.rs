@@ -1,0 +1,13 @@
+//! Tests of `nsclass` that need no cluster. They are one program, which is linked once.
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "helpers of tests fail as tests do"
+)]
+
+mod folder;
+mod licence;
+mod render;
+mod smoke;

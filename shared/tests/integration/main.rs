@@ -1,0 +1,17 @@
+//! Tests of the shared rules, and of the repository as a whole. They are one program, which is linked once.
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "helpers of tests fail as tests do"
+)]
+
+mod answers;
+mod lease_laws;
+mod lease_world;
+mod model;
+mod modules;
+mod plan_laws;
+mod promises;
+mod versions;
