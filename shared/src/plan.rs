@@ -8,7 +8,7 @@
 //! [`Pass::next_step`] and records its outcome. A test can therefore interrupt a pass before and after any step, and
 //! start a new one from the state of the server.
 //!
-//! Invariants, each a property test in `shared/tests/plan_laws.rs`:
+//! Invariants, each a property test in `shared/tests/integration/plan_laws.rs`:
 //! - an object is in the stored inventory before it is created (class.md C30);
 //! - a pass never deletes an object that it applied;
 //! - each delete has a UID as precondition, and is only for an object whose marks name the object itself (C40);
@@ -35,6 +35,7 @@ mod rendering;
 mod report;
 pub mod rollout;
 mod step;
+mod summary;
 mod tasks;
 
 pub use binding_status::is_doubtful;

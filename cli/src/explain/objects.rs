@@ -13,9 +13,9 @@ use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
 use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Ownership};
+use nsclass_shared::scope::WatchedNamespace;
 use serde_json::Value;
 
-use super::look::Seen;
 use crate::cluster::with_managers;
 use crate::output::{Output, Style};
 use crate::plan::check::live;
@@ -160,12 +160,17 @@ impl Found {
 }
 
 /// Prints where each field of an object comes from.
-pub(super) fn fields(found: &Found, seen: &Seen, classes: &Classes<'_>, out: &mut Output) -> Result<()> {
+pub(super) fn fields(
+    found: &Found,
+    namespace: Option<&WatchedNamespace>,
+    classes: &Classes<'_>,
+    out: &mut Output,
+) -> Result<()> {
     let identity = &found.object.identity;
     out.line(out.paint(Style::Strong, &identity.readable()))?;
     let live = found.live.as_ref().map_err(|why| anyhow::anyhow!("{}: {why}", identity.readable()))?;
     let class = live.labels.get(OBJECT_CLASS_LABEL).map_or("", String::as_str);
-    let origin = seen.namespace.as_ref().and_then(|namespace| classes.origin(class, namespace, identity));
+    let origin = namespace.and_then(|namespace| classes.origin(class, namespace, identity));
     match &origin {
         Some(origin) => {
             out.line(format!("From NamespaceClass {class}: {} ({})\n", origin.item.root(), origin.item.label))?;

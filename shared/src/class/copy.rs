@@ -3,7 +3,7 @@
 //! The content of the source is added to a rendered object just before it is applied. It is never part of the class, of
 //! a hash, or of a message.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -11,7 +11,6 @@ use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::core::ApiResource;
 use serde_json::{Map, Value, json};
 
-use super::render::{Rendered, RenderedObject, Withheld};
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
 use crate::identity::Gvk;
@@ -133,7 +132,7 @@ impl Content {
     }
 
     /// Adds everything but the data.
-    fn add_settings(&self, manifest: &mut Value) {
+    pub(super) fn add_settings(&self, manifest: &mut Value) {
         manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION] =
             json!(format!("{}/{}", self.uid, self.version));
         if let Some(fields) = manifest.as_object_mut() {
@@ -144,50 +143,6 @@ impl Content {
 
 /// What is known about each source: its content, or why it cannot be copied now.
 pub type Sources = BTreeMap<Source, Result<Arc<Content>, (Reason, String)>>;
-
-impl Rendered {
-    /// The sources of all copies.
-    pub fn sources(&self) -> BTreeSet<Source> {
-        let last = self.withheld.iter().filter_map(|withheld| withheld.last.as_ref());
-        self.objects.iter().chain(last).filter_map(|object| object.source.clone()).collect()
-    }
-
-    /// Adds the content of the sources. A copy whose source cannot be read is withheld, so that an existing one stays.
-    pub fn copy(&mut self, sources: &Sources) {
-        for object in std::mem::take(&mut self.objects) {
-            match copied(object, sources) {
-                Ok(object) => self.objects.push(object),
-                Err(withheld) => self.withheld.push(*withheld),
-            }
-        }
-        for withheld in &mut self.withheld {
-            withheld.last = withheld.last.take().and_then(|last| copied(last, sources).ok());
-        }
-    }
-}
-
-fn copied(mut object: RenderedObject, sources: &Sources) -> Result<RenderedObject, Box<Withheld>> {
-    let Some(source) = &object.source else { return Ok(object) };
-    let (reason, message) = match sources.get(source) {
-        Some(Ok(content)) => {
-            content.add_settings(&mut object.manifest);
-            object.content = Some(content.clone());
-            return Ok(object);
-        }
-        Some(Err((reason, message))) => (*reason, message.clone()),
-        None => (Reason::SourceNotFound, format!("{source} was not read")),
-    };
-    let path = FieldPath::of(["metadata", "annotations", FROM_ANNOTATION]);
-    let finding = object.item.error(reason, &path, message, reason.remedy());
-    Err(Box::new(Withheld {
-        item: object.item,
-        gvk: object.gvk,
-        name: Some(object.name),
-        findings: vec![finding],
-        withdrawn: false,
-        last: None,
-    }))
-}
 
 #[cfg(test)]
 mod tests;

@@ -1,5 +1,7 @@
 //! Renders a class for a namespace: each item becomes an object, independently of the others (class.md C10–C19).
 
+mod copies;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -2,54 +2,12 @@
 
 use jiff::Timestamp;
 
-use crate::api::{
-    Assessment, ClassStatus, NamespaceClassBinding, NamespaceCounts, Revision, RolloutProgress, get_condition,
-    set_condition,
-};
+use crate::api::{Assessment, ClassStatus, NamespaceCounts, RolloutProgress, get_condition, set_condition};
 use crate::plan::pace::Waits;
 use crate::plan::rollout::{RolloutState, Wait};
+pub use crate::plan::summary::NamespaceSummary;
 use crate::reason::{Reason, Remark};
 use crate::text::first_few;
-
-/// The state of one namespace that requests the class.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct NamespaceSummary {
-    /// The name of the namespace.
-    pub namespace: String,
-    /// The condition `Ready` of its binding. `None` if it is `Unknown` or missing.
-    pub ready: Option<bool>,
-    /// The reason of that condition.
-    pub reason: String,
-    /// The revision of the class that it has.
-    pub revision: Option<Revision>,
-    /// The revision with which it began to fail, if it fails.
-    pub failing_since: Option<Revision>,
-    /// Whether objects of a previous class or revision wait to be removed.
-    pub is_losing: bool,
-    /// Whether the class gives it an edit first.
-    pub is_canary: bool,
-}
-
-impl NamespaceSummary {
-    /// Summarises a binding.
-    pub fn of(binding: &NamespaceClassBinding) -> Self {
-        let status = binding.status.as_ref();
-        let ready = status.and_then(|status| get_condition(&status.conditions, "Ready"));
-        Self {
-            revision: status.and_then(|status| status.revision),
-            failing_since: status.and_then(|status| status.failing_since),
-            is_losing: binding.is_losing(),
-            is_canary: false,
-            namespace: binding.spec.namespace_name.clone(),
-            ready: ready.and_then(|c| match c.status.as_str() {
-                "True" => Some(true),
-                "False" => Some(false),
-                _ => None,
-            }),
-            reason: ready.map(|c| c.reason.clone()).unwrap_or_default(),
-        }
-    }
-}
 
 /// The current state of a class, without its namespaces.
 #[derive(Clone, Debug)]

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use sha2::{Digest, Sha256};
 
-use super::class_status::NamespaceSummary;
+use super::summary::NamespaceSummary;
 use crate::api::{ClassStatus, Revision, Rollout, RolloutProgress};
 
 /// The state of a rollout in the status of a class.

@@ -1,4 +1,6 @@
-//! The modules of a crate must not have circular imports.
+//! The modules of a crate must not have circular imports, at any level.
+//!
+//! Only siblings are compared. An import in a submodule counts for each module above it, and a module may use its parent.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -8,68 +10,97 @@ use std::{
 
 const CRATES: [&str; 7] = ["certs", "cli", "controller", "manifests", "shared", "webhook", "writeback"];
 
+/// The source of each module, by its path below the crate root.
+type Sources = BTreeMap<Vec<String>, String>;
+/// The siblings that each module imports.
+type Imports = BTreeMap<String, BTreeSet<String>>;
+
 #[test]
 fn there_are_no_circular_imports() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    for name in CRATES {
-        let mut modules: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        for entry in fs::read_dir(root.join(name).join("src")).unwrap() {
-            let path = entry.unwrap().path();
-            let module = path.file_stem().unwrap().to_str().unwrap().to_owned();
-            read(&path, 1, modules.entry(module).or_default());
-        }
-        modules.retain(|module, _| !["lib", "main", "bin"].contains(&module.as_str()));
-        for (module, imports) in &mut modules {
-            imports.remove(module);
-        }
-        // Remove modules without imports repeatedly. The rest is a circle or imports one.
-        let mut count = usize::MAX;
-        while modules.len() < count {
-            count = modules.len();
-            let left: BTreeSet<String> = modules.keys().cloned().collect();
-            modules.retain(|_, imports| {
-                imports.retain(|module| left.contains(module));
-                !imports.is_empty()
-            });
-        }
-        assert!(modules.is_empty(), "{name} has a circle among these modules and their imports: {modules:#?}");
-    }
+    let of_crate = |name: &'static str| {
+        let mut sources = Sources::new();
+        read(&root.join(name).join("src"), &[], &mut sources);
+        (name, circles(&sources))
+    };
+    let found: Vec<_> = CRATES.into_iter().map(of_crate).filter(|(_, circles)| !circles.is_empty()).collect();
+    assert!(found.is_empty(), "these modules import each other: {found:#?}");
 }
 
-/// Adds the modules that a file or the files of a directory import. `depth` is their level below the crate root.
-fn read(path: &Path, depth: usize, imports: &mut BTreeSet<String>) {
-    if path.file_stem().is_some_and(|name| name == "tests" || name == "laws") {
-        return;
-    }
-    if path.is_dir() {
-        for entry in fs::read_dir(path).unwrap() {
-            read(&entry.unwrap().path(), depth + 1, imports);
+#[test]
+fn a_circle_below_the_top_level_is_found() {
+    let sources = [
+        ("a::b", "use super::{c::{X, Y}, Parent};"),
+        ("a::c", ""),
+        ("a::c::d", "fn f() { crate::a::b::g() }"),
+        ("a::e", "use super::b;"),
+    ];
+    let sources = sources.map(|(path, code)| (path.split("::").map(str::to_owned).collect(), code.to_owned()));
+    assert_eq!(circles(&sources.into()).into_keys().collect::<Vec<_>>(), ["a::b", "a::c"]);
+}
+
+/// Adds the code of the modules in a directory, without tests and comments.
+fn read(directory: &Path, parent: &[String], sources: &mut Sources) {
+    for entry in fs::read_dir(directory).unwrap() {
+        let path = entry.unwrap().path();
+        let name = path.file_stem().unwrap().to_str().unwrap();
+        if name.ends_with("tests") || ["laws", "enumeration", "testing", "lib", "main", "bin"].contains(&name) {
+            continue;
         }
-    } else {
-        let text = fs::read_to_string(path).unwrap();
-        let product = text.split("\n#[cfg(test)]\nmod tests").next().unwrap();
-        let code: String = product.lines().filter_map(|line| line.split("//").next()).collect();
-        for root in ["crate::", &"super::".repeat(depth)] {
-            code.split(root).skip(1).for_each(|path| imports.extend(first_names(path)));
+        let module = [parent, &[name.to_owned()]].concat();
+        if path.is_dir() {
+            read(&path, &module, sources);
+        } else if path.extension().is_some_and(|end| end == "rs") {
+            let text = fs::read_to_string(&path).unwrap();
+            let product = text.split("\n#[cfg(test)]\nmod tests {").next().unwrap();
+            sources.insert(module, product.lines().filter_map(|line| line.split("//").next()).collect());
         }
     }
 }
 
-/// The first name of a path, or of each path in a group: `a` and `c` of `{a::{b, d}, c}`.
-fn first_names(path: &str) -> Vec<String> {
-    let name = |path: &str| path.trim_start().chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
-    let Some(group) = path.strip_prefix('{') else { return vec![name(path)] };
-    let (mut names, mut open) = (vec![name(group)], 1);
-    for (at, c) in group.char_indices() {
-        match c {
-            '{' => open += 1,
-            '}' => open -= 1,
-            ',' if open == 1 => names.push(name(&group[at + 1..])),
-            _ => {}
-        }
-        if open == 0 {
-            break;
+/// The imports that are part of a circle.
+fn circles(sources: &Sources) -> Imports {
+    let mut imports = Imports::new();
+    for (module, code) in sources {
+        let starts = code.match_indices("crate::").chain(code.match_indices("super::"));
+        for (at, _) in starts.filter(|(at, _)| !code[..*at].ends_with("::")) {
+            for path in paths(&mut &code[at..], module.clone()) {
+                let Some(fork) = module.iter().zip(&path).position(|(ours, theirs)| ours != theirs) else { continue };
+                imports.entry(module[..=fork].join("::")).or_default().insert(path[..=fork].join("::"));
+            }
         }
     }
-    names
+    loop {
+        let before = imports.clone();
+        imports.retain(|module, imported| {
+            imported.retain(|other| before.contains_key(other));
+            !imported.is_empty() && before.values().any(|others| others.contains(module))
+        });
+        if imports == before {
+            return imports;
+        }
+    }
+}
+
+/// Reads a path or a group of paths from the start of `code`, and resolves them against `base`.
+fn paths(code: &mut &str, mut base: Vec<String>) -> Vec<Vec<String>> {
+    *code = code.trim_start();
+    if code.starts_with('{') {
+        let mut all = Vec::new();
+        while !code.starts_with('}') {
+            *code = &code[1..];
+            all.extend(paths(code, base.clone()));
+            *code = code.trim_start_matches(|c| c != ',' && c != '}');
+        }
+        *code = &code[1..];
+        return all;
+    }
+    let rest = code.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_');
+    match &code[..code.len() - rest.len()] {
+        "crate" => base.clear(),
+        "super" => drop(base.pop()),
+        name => base.push(name.to_owned()),
+    }
+    *code = rest.strip_prefix("::").unwrap_or(rest);
+    if rest.starts_with("::") { paths(code, base) } else { vec![base] }
 }

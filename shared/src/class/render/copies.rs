@@ -1,0 +1,53 @@
+//! Adds the content of their sources to the copies in a rendered class.
+
+use std::collections::BTreeSet;
+
+use super::{Rendered, RenderedObject, Withheld};
+use crate::class::copy::{Source, Sources};
+use crate::class::finding::Reason;
+use crate::class::path::FieldPath;
+use crate::names::FROM_ANNOTATION;
+
+impl Rendered {
+    /// The sources of all copies.
+    pub fn sources(&self) -> BTreeSet<Source> {
+        let last = self.withheld.iter().filter_map(|withheld| withheld.last.as_ref());
+        self.objects.iter().chain(last).filter_map(|object| object.source.clone()).collect()
+    }
+
+    /// Adds the content of the sources. A copy whose source cannot be read is withheld, so that an existing one stays.
+    pub fn copy(&mut self, sources: &Sources) {
+        for object in std::mem::take(&mut self.objects) {
+            match copied(object, sources) {
+                Ok(object) => self.objects.push(object),
+                Err(withheld) => self.withheld.push(*withheld),
+            }
+        }
+        for withheld in &mut self.withheld {
+            withheld.last = withheld.last.take().and_then(|last| copied(last, sources).ok());
+        }
+    }
+}
+
+fn copied(mut object: RenderedObject, sources: &Sources) -> Result<RenderedObject, Box<Withheld>> {
+    let Some(source) = &object.source else { return Ok(object) };
+    let (reason, message) = match sources.get(source) {
+        Some(Ok(content)) => {
+            content.add_settings(&mut object.manifest);
+            object.content = Some(content.clone());
+            return Ok(object);
+        }
+        Some(Err((reason, message))) => (*reason, message.clone()),
+        None => (Reason::SourceNotFound, format!("{source} was not read")),
+    };
+    let path = FieldPath::of(["metadata", "annotations", FROM_ANNOTATION]);
+    let finding = object.item.error(reason, &path, message, reason.remedy());
+    Err(Box::new(Withheld {
+        item: object.item,
+        gvk: object.gvk,
+        name: Some(object.name),
+        findings: vec![finding],
+        withdrawn: false,
+        last: None,
+    }))
+}
