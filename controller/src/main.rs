@@ -11,6 +11,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
     // With huge pages, the allocator needs twice the memory. An error means that the kernel has none.
+    #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     // An error means that the process already has a TLS provider.
     let _ = rustls::crypto::ring::default_provider().install_default();

@@ -1,11 +1,10 @@
-//! Processor time, cores, priority and memory of a process, from the kernel.
+//! Processor time, cores, priority and memory of a process, from the kernel. Benchmarks use them, and only on Linux.
 
 use std::fs;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use rustix::process::{Pid, setpriority_process};
-use rustix::thread::{CpuSet, gettid, sched_setaffinity};
 
 /// A higher priority than other programs.
 const BEFORE_OTHERS: i32 = -10;
@@ -17,7 +16,7 @@ const FIRST: i32 = -20;
 /// # Errors
 /// The process has ended, or there is no such core.
 pub fn pin(pid: u32, core: usize) -> Result<()> {
-    each_thread(pid, |thread| Ok(sched_setaffinity(thread, &only(core))?))
+    each_thread(pid, |thread| keep_on(thread, core))
 }
 
 /// Keeps the calling thread on one core.
@@ -25,7 +24,7 @@ pub fn pin(pid: u32, core: usize) -> Result<()> {
 /// # Errors
 /// There is no such core.
 pub fn pin_thread(core: usize) -> Result<()> {
-    Ok(sched_setaffinity(None, &only(core))?)
+    keep_on(None, core)
 }
 
 /// Gives every thread of a process, and its future children, a higher priority than other programs. Does nothing if this is not allowed.
@@ -41,13 +40,20 @@ pub fn favour(pid: u32) -> Result<()> {
 
 /// Gives the calling thread the highest priority; returns whether this is allowed.
 pub fn favour_thread() -> bool {
-    setpriority_process(Some(gettid()), FIRST).is_ok()
+    // On Linux, the priority of "this process" is that of the calling thread.
+    setpriority_process(None, FIRST).is_ok()
 }
 
-fn only(core: usize) -> CpuSet {
-    let mut cores = CpuSet::new();
+#[cfg(target_os = "linux")]
+fn keep_on(thread: Option<Pid>, core: usize) -> Result<()> {
+    let mut cores = rustix::thread::CpuSet::new();
     cores.set(core);
-    cores
+    Ok(rustix::thread::sched_setaffinity(thread, &cores)?)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn keep_on(_: Option<Pid>, _: usize) -> Result<()> {
+    anyhow::bail!("only Linux can keep a thread on one core")
 }
 
 fn each_thread(pid: u32, mut act: impl FnMut(Option<Pid>) -> Result<()>) -> Result<()> {

@@ -253,7 +253,7 @@ fn f70_put_writes_to_an_overlay_only_if_overlays_are_allowed() {
     let arguments = ["folder", "put", "prod", "-f", "-", "--overlays"];
     let (code, out, _) = run_with("/nonexistent", directory.path(), &arguments, LIVE);
     assert!(code == 1 && out.contains("kustomize is not installed"), "{out}");
-    let path = kustomize::find().unwrap().parent().unwrap().to_str().unwrap();
+    let path = kustomize::find().parent().unwrap().to_str().unwrap();
     let (code, out, error) = run_with(path, directory.path(), &arguments, LIVE);
     assert_eq!((code, &*out), (0, "change kustomization.yaml\n"), "{error}");
     let text = fs::read_to_string(directory.path().join("prod/kustomization.yaml")).unwrap();

@@ -50,7 +50,7 @@ struct Application {
 
 /// Prints the figures for every repository in `corpus`.
 pub(crate) fn measure(corpus: &Path) {
-    let program = kustomize::find().expect("Go, to build kustomize");
+    let program = kustomize::find();
     let mut counts = Counts::default();
     let mut repositories: Vec<_> = fs::read_dir(corpus).unwrap().map(|entry| entry.unwrap().path()).collect();
     repositories.sort();

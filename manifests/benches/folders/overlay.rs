@@ -38,7 +38,7 @@ fn repository() -> MapSource {
 
 /// How long one edit takes.
 pub(crate) fn edit() -> Duration {
-    let program = kustomize::find().expect("Go, to build kustomize");
+    let program = kustomize::find();
     let (source, limits, options) = (repository(), Limits::default(), Options::default());
     let directory = FolderPath::new("prod/7").unwrap();
     let start = Instant::now();

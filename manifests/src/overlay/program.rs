@@ -22,6 +22,7 @@ const DEADLINE: Duration = Duration::from_secs(30);
 /// The most memory that it may use, in bytes. Applications with a megabyte of manifests need a tenth of it.
 const MEMORY: u64 = 256 << 20;
 /// The largest output, in bytes.
+#[cfg(target_os = "linux")]
 const OUTPUT: u64 = 64 << 20;
 /// The copy of the repository in the scratch directory.
 const COPY: &str = "repository";
@@ -115,6 +116,7 @@ fn run(program: &Path, scratch: &Path) -> io::Result<Option<ExitStatus>> {
         .stdout(File::create(scratch.join("output"))?)
         .stderr(File::create(scratch.join("error"))?)
         .spawn()?;
+    #[cfg(target_os = "linux")]
     limit(&child);
     let started = Instant::now();
     loop {
@@ -131,8 +133,8 @@ fn run(program: &Path, scratch: &Path) -> io::Result<Option<ExitStatus>> {
 }
 
 /// Limits memory and output, where the operating system can.
+#[cfg(target_os = "linux")]
 fn limit(child: &Child) {
-    #[cfg(target_os = "linux")]
     if let Some(pid) = i32::try_from(child.id()).ok().and_then(rustix::process::Pid::from_raw) {
         use rustix::process::{Resource, Rlimit, prlimit};
         for (resource, limit) in [(Resource::Data, MEMORY), (Resource::Fsize, OUTPUT)] {

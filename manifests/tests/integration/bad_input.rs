@@ -154,20 +154,18 @@ fn files_that_are_deleted_during_the_scan_are_reported() {
 }
 
 #[test]
-fn names_that_are_not_utf8_are_refused_and_fifos_are_ignored() {
+#[cfg(target_os = "linux")] // The file systems of macOS refuse such names.
+fn names_that_are_not_utf8_are_refused() {
     use std::os::unix::ffi::OsStrExt;
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join(std::ffi::OsStr::from_bytes(b"caf\xe9.yaml")), OBJECT).unwrap();
     assert_eq!(refusal(&read(directory.path()), "").0, Reason::Unreadable);
+}
+
+#[test]
+fn fifos_are_ignored() {
     let directory = tempfile::tempdir().unwrap();
-    rustix::fs::mknodat(
-        rustix::fs::CWD,
-        directory.path().join("pipe.yaml"),
-        rustix::fs::FileType::Fifo,
-        rustix::fs::Mode::from_raw_mode(0o644),
-        0,
-    )
-    .unwrap();
+    assert!(std::process::Command::new("mkfifo").arg(directory.path().join("pipe.yaml")).status().unwrap().success());
     assert!(quickly(|| read(directory.path())).verdict().is_valid(), "a FIFO is no file");
 }
 

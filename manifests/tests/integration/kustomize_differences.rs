@@ -192,11 +192,11 @@ fn folder(kustomization: &str, document: &str) -> Files {
     files(&[&[("kustomization.yaml", kustomization)], named].concat())
 }
 
-/// The results of kustomize for all cases. If kustomize can be built, they are compared with the recorded ones.
+/// The results of kustomize for all cases. They are compared with the recorded ones.
 fn theirs() -> Map<String, Value> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/folders/differences.json");
     let recorded = || -> Map<String, Value> { serde_json::from_str(&fs::read_to_string(&path).unwrap()).unwrap() };
-    let Some(kustomize) = kustomize::find() else { return recorded() };
+    let kustomize = kustomize::find();
     let built = cases().into_iter().map(|(name, files, root, _)| {
         let directory = tempfile::tempdir().unwrap();
         world::store(&files, directory.path());

@@ -104,7 +104,7 @@ fn evaluated(files: &Files, directory: &str, program: &str) -> Folder {
 }
 
 fn overlay(files: &Files, directory: &str) -> Folder {
-    let program = kustomize::find().unwrap_or_else(|| panic!("install Go, which builds kustomize"));
+    let program = kustomize::find();
     let folder = evaluated(files, directory, program.to_str().unwrap());
     assert!(folder.verdict().is_valid(), "{}", folder.verdict().message());
     folder

@@ -182,7 +182,7 @@ fn attempt(dice: &mut Dice<'_>, files: &Files) -> Result<u32, String> {
 
 /// Checks that the real kustomize renders the same objects from the written folder.
 fn agree(files: &Files, folder: &Folder) -> Result<(), String> {
-    let Some(kustomize) = kustomize::find() else { return Ok(()) };
+    let kustomize = kustomize::find();
     let directory = tempfile::tempdir().unwrap();
     world::store(files, directory.path());
     for root in folder.renders() {

@@ -24,10 +24,7 @@ const RENDERED_ALL_THE_SAME: [Reason; 2] = [Reason::NoNamespace, Reason::Conflic
 
 #[test]
 fn f16_generated_folders_render_as_kustomize_renders_them() {
-    let Some(kustomize) = kustomize::find() else {
-        // Without Go, use the recorded results.
-        return compare_with_record();
-    };
+    let kustomize = kustomize::find();
     let cases = std::env::var("PROPTEST_CASES").ok().map_or(CASES, |cases| cases.parse().unwrap());
     let mut runner = TestRunner::new(Config { cases, failure_persistence: None, ..Config::default() });
     let (valid, compared) = (Cell::new(0), Cell::new(0));
@@ -55,14 +52,9 @@ fn record_path() -> PathBuf {
 
 #[test]
 fn f16_recorded_folders_render_as_kustomize_rendered_them() {
-    if let (true, Some(kustomize)) = (records(), kustomize::find()) {
-        record(kustomize);
+    if records() {
+        record(kustomize::find());
     }
-    compare_with_record();
-}
-
-/// Compares our output with the recorded one of kustomize.
-fn compare_with_record() {
     let recorded: Vec<Value> = serde_json::from_str(&fs::read_to_string(record_path()).unwrap()).unwrap();
     assert_eq!(recorded.len(), RECORDED);
     for entry in recorded {

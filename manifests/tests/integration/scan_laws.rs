@@ -134,7 +134,7 @@ fn f16_f19_damaged_folders_that_are_still_valid_render_as_in_kustomize() {
 
 /// Checks that the real kustomize renders every root in the same way.
 fn agree(text: &[u8], folder: &nsclass_manifests::folder::Folder) -> Result<u32, String> {
-    let Some(kustomize) = kustomize::find() else { return Ok(0) };
+    let kustomize = kustomize::find();
     let directory = tempfile::tempdir().unwrap();
     let files = folder_of(text).into_iter().map(|(path, bytes)| (path.to_string(), bytes)).collect();
     world::store(&files, directory.path());

@@ -19,15 +19,14 @@ use proptest::{
 fn c41_a_grant_with_a_finalizer_is_emptied_once() {
     let mut world = World::default();
     let grant = crate::model::GRANT;
-    for event in [
-        Event::Edit(1, [grant].into(), 0),
-        Event::Label(Some(1)),
-        Event::AddFinalizer(grant),
-        Event::Edit(1, [crate::model::RESTRICTION].into(), 0),
-    ] {
+    for event in [Event::Edit(1, [grant].into(), 0), Event::Label(Some(1)), Event::AddFinalizer(grant)] {
         world.apply(&event);
         world.settle();
     }
+    world.apply(&Event::Edit(1, [crate::model::RESTRICTION].into(), 0));
+    let steps = (0..5).flat_map(|_| world.steps_of_one_pass_here());
+    assert_eq!(steps.filter(|step| matches!(step, Step::Revoke { .. })).count(), 1);
+    assert!(world.content_of(grant).is_some(), "its finalizer keeps it");
 }
 
 proptest! {

@@ -90,9 +90,7 @@ impl Example {
     /// The output of the real kustomize for each root: documents, `"refused"`, or `"not run"` if it would need a
     /// network or too much memory.
     pub fn kustomize(&self, folder: &Folder) -> Map<String, Value> {
-        let path = self.directory.join("kustomize.json");
-        let recorded = fs::read_to_string(&path).ok().map(|text| serde_json::from_str::<Map<_, _>>(&text).unwrap());
-        let Some(binary) = kustomize::find() else { return recorded.expect("a recorded golden") };
+        let binary = kustomize::find();
         // kustomize would expand this one until no memory is left.
         let is_bomb = self.name == "alias-bomb";
         let is_remote = folder.verdict().findings().iter().any(|finding| finding.what.contains("is remote"));

@@ -11,18 +11,18 @@ use serde_json::Value;
 const MODULE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../testkit/control-plane/kustomize");
 const PACKAGE: &str = "sigs.k8s.io/kustomize/kustomize/v5";
 
-/// The binary, or `None` if it is not installed and cannot be built because Go is missing.
-pub fn find() -> Option<&'static Path> {
-    static FOUND: OnceLock<Option<PathBuf>> = OnceLock::new();
-    FOUND.get_or_init(look).as_deref()
+/// The binary. Fails the test if it is not installed and cannot be built.
+pub fn find() -> &'static Path {
+    static FOUND: OnceLock<PathBuf> = OnceLock::new();
+    FOUND.get_or_init(look)
 }
 
 /// Tries the variable `KUSTOMIZE`, then the cache of the test control plane, and then builds it into that cache.
-fn look() -> Option<PathBuf> {
+fn look() -> PathBuf {
     if let Some(path) = env::var_os("KUSTOMIZE") {
         let path = PathBuf::from(path);
         assert!(path.is_file(), "KUSTOMIZE={} is no file", path.display());
-        return Some(path);
+        return path;
     }
     let go_mod = fs::read_to_string(Path::new(MODULE).join("go.mod")).unwrap();
     let version = go_mod.lines().find_map(|line| line.trim().strip_prefix(PACKAGE)?.strip_prefix(' ')).unwrap();
@@ -32,15 +32,18 @@ fn look() -> Option<PathBuf> {
     let directory = cache.join(format!("kustomize-{version}-{}-{}", env::consts::OS, env::consts::ARCH));
     let binary = directory.join("kustomize");
     if binary.is_file() {
-        return Some(binary);
+        return binary;
     }
     fs::create_dir_all(&directory).unwrap();
     let lock = File::create(cache.join("kustomize.lock")).unwrap();
     lock.lock().unwrap();
-    if binary.is_file() || build(&binary) { Some(binary) } else { None }
+    if !binary.is_file() {
+        build(&binary);
+    }
+    binary
 }
 
-fn build(binary: &Path) -> bool {
+fn build(binary: &Path) {
     let unfinished = binary.with_extension("unfinished");
     let go = Command::new("go")
         .args(["build", "-o"])
@@ -49,10 +52,9 @@ fn build(binary: &Path) -> bool {
         .env("CGO_ENABLED", "0")
         .current_dir(MODULE)
         .output();
-    let Ok(output) = go else { return false };
+    let output = go.expect("kustomize is missing: install Go, which builds it, or set KUSTOMIZE to its path");
     assert!(output.status.success(), "kustomize does not build: {}", String::from_utf8_lossy(&output.stderr));
     fs::rename(unfinished, binary).unwrap();
-    true
 }
 
 /// Runs `kustomize build` on a directory. Returns its documents or its error.

@@ -1,5 +1,5 @@
 //! Helpers for the tests of this crate: folders in memory, and the real kustomize.
-#![allow(dead_code, unreachable_pub, reason = "each test binary uses its own part")]
+#![allow(dead_code, unreachable_pub, reason = "the tests and the benchmark each use a part")]
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -10,7 +10,7 @@ use nsclass_testkit::{eventually, holds_for, served};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{
-    Stage, config_map, ensure_maps, follows, items, objects, of_controller, refused, says,
+    Stage, class_says, config_map, ensure_maps, follows, items, objects, of_controller, says,
 };
 
 /// The CRD of a namespaced kind, in a group that only this test uses.
@@ -99,7 +99,8 @@ async fn bad08_an_unknown_kind_or_version_is_a_warning() -> Result<()> {
     says(&message, &["does not serve v1/ConfgMap", "does not serve policy/v1beta1/PodDisruptionBudget"])?;
     ensure_maps(&world, "pay", &["a"]).await?;
     // The kind may be installed later, so the class is accepted.
-    let accepted = tokio::time::timeout(Duration::from_secs(1), refused(&world, "std")).await;
-    ensure!(accepted.is_err(), "the class is refused");
+    let status = class_says(&world, "std", |_| Ok(())).await?;
+    let is_accepted = status.conditions.iter().any(|it| it.type_ == "Accepted" && it.status == "True");
+    ensure!(is_accepted, "{:?}", status.conditions);
     Ok(())
 }
