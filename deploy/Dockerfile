@@ -19,6 +19,8 @@ WORKDIR /src
 COPY . .
 # Seconds since 1970 that every file is dated with.
 ARG SOURCE_DATE_EPOCH=0
+# A profile of Cargo.toml: `dist` for a release, or `smoke`, which is not optimised and compiles much faster.
+ARG PROFILE=dist
 # With `--target` the flags hold for what is put into the image and not for build scripts and macros, which cannot be static. Static
 # means no plug-ins of the C library: names are found in /etc/hosts and by DNS, and nowhere else that nsswitch.conf may name.
 RUN set -eu; \
@@ -26,11 +28,11 @@ RUN set -eu; \
     cargo_home=${CARGO_HOME:-$HOME/.cargo}; \
     export CARGO_INCREMENTAL=0 CFLAGS="-ffile-prefix-map=$cargo_home=/cargo -ffile-prefix-map=/src=/nsclass"; \
     export RUSTFLAGS="-C target-feature=+crt-static --remap-path-prefix=$cargo_home=/cargo --remap-path-prefix=/src=/nsclass"; \
-    cargo build --profile dist --locked --target "$host" --package nsclass-controller --package nsclass-webhook --package nsclass-cli \
+    cargo build --profile "$PROFILE" --locked --target "$host" --package nsclass-controller --package nsclass-webhook --package nsclass-cli \
         --bin nsclass-controller --bin nsclass-webhook --bin nsclass; \
     mkdir /out; \
     for program in nsclass-controller nsclass-webhook nsclass; do \
-        cp "${CARGO_TARGET_DIR:-target}/$host/dist/$program" /out/; \
+        cp "${CARGO_TARGET_DIR:-target}/$host/$PROFILE/$program" /out/; \
     done; \
     chmod 0755 /out/*; \
     touch -d "@$SOURCE_DATE_EPOCH" /out/*

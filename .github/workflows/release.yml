@@ -8,9 +8,13 @@ permissions:
   contents: read
 
 jobs:
+  checks:
+    uses: ./.github/workflows/ci.yml
+
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
+    needs: checks
     permissions:
       # To create the release.
       contents: write
@@ -18,11 +22,12 @@ jobs:
       - uses: actions/checkout@v6.0.2
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6.4.0
-        with:
-          go-version: "1.26"
-          cache-dependency-path: testkit/control-plane/helm/go.sum
-      - run: cargo dist-files
+      - uses: ./.github/actions/tools
+      # Both use the same compiled programs, so the image that is tested is the one that is released.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run smoke --profile dist --compile-twice
+      - run: sudo --preserve-env env "PATH=$PATH" cargo dist-files
+      # The caches are saved without root.
+      - run: sudo chown -R "$USER" target ~/.cache ~/.cargo ~/go
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes dist/*
         env:
           GH_TOKEN: ${{ github.token }}

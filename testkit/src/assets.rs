@@ -10,7 +10,6 @@ mod debian;
 mod download;
 mod machine;
 mod module;
-mod sops;
 
 use std::path::{Path, PathBuf};
 
@@ -20,7 +19,6 @@ pub(crate) use cache::cache_dir;
 pub(crate) use debian::install;
 pub use debian::{AGE, BROWSER, Installed, PROMETHEUS, Package, SSHD, find_debian, find_installed};
 use machine::{Machine, Source};
-pub use sops::find_sops;
 
 /// Where Go modules are listed, relative to this crate.
 const MODULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/control-plane");
@@ -121,6 +119,18 @@ pub static ACTIONLINT: Set = Set {
     ldflags: |_| String::new(),
 };
 
+/// sops, which encrypts Secrets for Git, and age-keygen, which makes its keys.
+pub static SOPS: Set = Set {
+    module: "sops",
+    tools: &[
+        Tool { program: "sops", package: "github.com/getsops/sops/v3/cmd/sops", module: "github.com/getsops/sops/v3" },
+        Tool { program: "age-keygen", package: "filippo.io/age/cmd/age-keygen", module: "filippo.io/age" },
+    ],
+    first_build: "about two minutes",
+    in_assets: false,
+    ldflags: |_| String::new(),
+};
+
 impl Set {
     /// The programs that are missing in `dir`.
     fn missing_in(&self, dir: &Path) -> Vec<&'static str> {
@@ -142,4 +152,12 @@ pub fn find(set: &Set) -> Result<PathBuf> {
 /// If a program is missing in the directory in `KUBEBUILDER_ASSETS`, if a download fails, or if a checksum does not match.
 pub fn download(set: &Set) -> Result<PathBuf> {
     Machine::this(Source::Releases)?.find(set)
+}
+
+/// The path of `sops`. `age-keygen` is beside it.
+///
+/// # Errors
+/// As [`find`].
+pub fn find_sops() -> Result<PathBuf> {
+    Ok(find(&SOPS)?.join("sops"))
 }

@@ -55,7 +55,7 @@ impl Browser {
     /// Starts it.
     ///
     /// # Errors
-    /// When Chromium or its driver is missing and cannot be installed, or does not get ready; with the end of its log.
+    /// When Chromium or its driver is missing, or does not get ready; with the end of its log.
     pub async fn start() -> Result<Self> {
         let programs = tokio::task::spawn_blocking(|| find_installed(&BROWSER)).await??;
         let [chromium, chromedriver] = <[PathBuf; 2]>::try_from(programs).ok().context("two programs")?;

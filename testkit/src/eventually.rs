@@ -75,6 +75,16 @@ where
     }
 }
 
+/// Checks that `text` contains all of `parts`.
+///
+/// # Errors
+/// The error names the missing parts, and shows the text.
+pub fn says(text: &str, parts: &[&str]) -> Result<()> {
+    let missing: Vec<_> = parts.iter().filter(|part| !text.contains(**part)).collect();
+    anyhow::ensure!(missing.is_empty(), "{missing:?} are not in: {text}");
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use anyhow::ensure;

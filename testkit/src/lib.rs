@@ -35,7 +35,7 @@ mod world;
 pub use audit::Audit;
 pub use browser::Browser;
 pub use control_plane::{ControlPlane, Identity, Options};
-pub use eventually::{GENEROUS, eventually, eventually_within, holds_for};
+pub use eventually::{GENEROUS, eventually, eventually_within, holds_for, says};
 pub use http::{http_get, http_send};
 pub use install::until_rule_denies;
 pub use interrupt::Interrupts;

@@ -1,13 +1,11 @@
 //! Programs of Debian packages: found on `PATH`, or unpacked from the package into the cache without installing it. Programs with many
-//! libraries are installed.
+//! libraries are only looked for: no test installs anything.
 
 use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Mutex;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_shared::mutex::lock;
 
 use super::cache::{cache_dir, make_once, run};
 use crate::process::ScratchDir;
@@ -46,7 +44,8 @@ pub struct Installed {
 
 /// Chromium and its `WebDriver`.
 pub static BROWSER: Installed = Installed {
-    programs: &[&["chromium", "google-chrome"], &["chromedriver"]],
+    // Chrome first: Ubuntu allows its sandbox, but not that of a Chromium from outside its packages.
+    programs: &[&["google-chrome", "chromium"], &["chromedriver"]],
     packages: &["chromium", "chromium-driver"],
 };
 
@@ -62,7 +61,9 @@ impl Package {
 /// If the programs are not on `PATH` and the package cannot be downloaded. The error says what to install.
 pub fn find_debian(package: &Package) -> Result<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
-    if let Some(dir) = env::split_paths(&path).find(|dir| package.is_complete(dir)) {
+    if let Some(dir) =
+        env::split_paths(&path).chain([Path::new("/").join(package.directory)]).find(|dir| package.is_complete(dir))
+    {
         return Ok(dir);
     }
     let unpacked = cache_dir()?.join("debian").join(package.name);
@@ -83,41 +84,39 @@ fn fetch(package: &Package, to: &Path) -> Result<()> {
     progress::say(&format!("downloading the Debian package {}, once", package.name));
     let scratch = ScratchDir::new("nsclass-debian-")?;
     let names = || std::iter::once(&package.name).chain(package.libraries);
-    let download =
-        || run(Command::new("apt-get").args(["download", "--quiet"]).args(names()).current_dir(scratch.path()));
-    if let Err(error) = download() {
-        // A fresh machine has no package lists yet; `apt-get update` needs root.
-        run(Command::new("apt-get").args(["update", "--quiet"])).map_err(|_| error)?;
-        download()?;
-    }
+    // With package lists of our own, this needs no root and changes nothing on the machine.
+    let state = ScratchDir::new("nsclass-apt-")?;
+    std::fs::create_dir(state.path().join("partial"))?;
+    let apt_get = |verb: &str| {
+        let mut command = Command::new("apt-get");
+        for option in ["Dir::State::Lists", "Dir::Cache"] {
+            command.arg("-o").arg(format!("{option}={}", state.path().display()));
+        }
+        command.args(["--quiet", verb]).current_dir(scratch.path());
+        command
+    };
+    run(&mut apt_get("update"))?;
+    run(apt_get("download").args(names()))?;
     let archives: Vec<PathBuf> =
         scratch.path().read_dir()?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<_>>()?;
     ensure!(archives.len() == names().count(), "apt-get download left {archives:?}");
     archives.iter().try_for_each(|archive| run(Command::new("dpkg-deb").arg("-x").arg(archive).arg(to)))
 }
 
-/// The paths of the programs; blocks while they are installed.
+/// The paths of the programs.
 ///
 /// # Errors
-/// If they are not on `PATH` and cannot be installed. The error says what to install.
+/// If they are not on `PATH`. The error says what to install.
 pub fn find_installed(set: &Installed) -> Result<Vec<PathBuf>> {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _lock = lock(&ONE_AT_A_TIME);
     let path = env::var_os("PATH").unwrap_or_default();
     let find = |names: &&[&str]| {
-        let mut files = env::split_paths(&path).flat_map(|dir| names.iter().map(move |name| dir.join(name)));
+        let mut files = names.iter().flat_map(|name| env::split_paths(&path).map(move |dir| dir.join(name)));
         files.find(|file| file.is_file())
     };
-    let find_all = || set.programs.iter().map(find).collect::<Option<Vec<PathBuf>>>();
-    if let Some(found) = find_all() {
-        return Ok(found);
-    }
-    let packages = set.packages.join(" and ");
-    let advice =
-        || format!("programs are missing: install the Debian packages {packages}, or put the same programs on PATH");
-    ensure!(rustix::process::geteuid().is_root(), advice());
-    install(set.packages).with_context(advice)?;
-    find_all().with_context(advice)
+    set.programs.iter().map(find).collect::<Option<_>>().with_context(|| {
+        let packages = set.packages.join(" and ");
+        format!("programs are missing: install the Debian packages {packages}, or put the same programs on PATH")
+    })
 }
 
 /// Installs packages. Removes none: a machine with another container engine keeps it.

@@ -37,6 +37,8 @@ pub struct Images {
     buildah: PathBuf,
     /// Cargo's target directory for the image, which is kept between runs.
     target: PathBuf,
+    /// The profile of Cargo.
+    profile: String,
 }
 
 impl Images {
@@ -51,9 +53,24 @@ impl Images {
         fs::create_dir_all(&target).with_context(|| format!("{} cannot be created", target.display()))?;
         let dir = ScratchDir::new("nsclass-images-")?;
         fs::create_dir(dir.path().join("tmp"))?;
-        let images = Self { buildah: programs::path("buildah")?, target, dir };
+        let images = Self { buildah: programs::path("buildah")?, target, dir, profile: "dist".to_owned() };
         images.make_builder()?;
         Ok(images)
+    }
+
+    /// Compiles with another profile than that of a release.
+    #[must_use]
+    pub fn with_profile(self, profile: &str) -> Self {
+        Self { profile: profile.to_owned(), ..self }
+    }
+
+    /// Makes the next build compile everything again, in a temporary directory.
+    ///
+    /// # Errors
+    /// When the directory cannot be created.
+    pub fn forget_compiled(&mut self) -> Result<()> {
+        self.target = self.dir.path().join("target");
+        Ok(fs::create_dir(&self.target)?)
     }
 
     /// Builds `deploy/Dockerfile` and saves it under `tag`; blocks meanwhile.
@@ -74,9 +91,10 @@ impl Images {
             (self.target.display().to_string(), "/target"),
         ];
         let mut args = vec![format!("--build-arg=BUILDER={BUILDER}"), format!("--build-arg=SOURCE_DATE_EPOCH={EPOCH}")];
+        args.push(format!("--build-arg=PROFILE={}", self.profile));
         args.extend(mounts.map(|(from, to)| format!("--volume={from}:{to}")));
         args.push(format!("--file={}", workspace.join("deploy/Dockerfile").display()));
-        self.build(&format!("{OPERATOR}:{tag}"), &args, &workspace, "building the operator's image, release code", to)
+        self.build(&format!("{OPERATOR}:{tag}"), &args, &workspace, "building the operator's image", to)
     }
 
     /// Saves an image that [`Images::operator`] has built, as an archive in the OCI format.
@@ -94,7 +112,7 @@ impl Images {
     /// When `rustc` cannot be run.
     pub fn command_line_tool(&self) -> Result<PathBuf> {
         let host = output(Command::new("rustc").args(["--print", "host-tuple"]).current_dir(WORKSPACE))?;
-        Ok(self.target.join(host.trim()).join("dist/nsclass"))
+        Ok(self.target.join(host.trim()).join(&self.profile).join("nsclass"))
     }
 
     /// Builds the pause image.

@@ -6,6 +6,7 @@ use anyhow::{Context, Result, bail};
 use kube::Api;
 use kube::api::{DynamicObject, ListParams, PostParams};
 use kube::core::Status;
+pub(crate) use nsclass_testkit::says;
 use nsclass_testkit::webhook::{InstalledWebhook, ServingFiles, Webhook, ask_about_classes};
 use nsclass_testkit::{ControlPlane, World, eventually};
 use serde_json::{Value, json};
@@ -101,11 +102,4 @@ pub(crate) fn denied<T>(answer: kube::Result<T>) -> Result<Status> {
 
 pub(crate) fn config_map(name: &str) -> Value {
     json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": name } })
-}
-
-/// Checks that `text` contains all of `parts`.
-pub(crate) fn says(text: &str, parts: &[&str]) -> Result<()> {
-    let missing: Vec<_> = parts.iter().filter(|part| !text.contains(**part)).collect();
-    anyhow::ensure!(missing.is_empty(), "{missing:?} are not in: {text}");
-    Ok(())
 }

@@ -15,6 +15,8 @@ pub struct Inputs {
     pub pause: PathBuf,
     /// The hash of the operator's image, from two builds.
     pub ids: [String; 2],
+    /// Whether the second build compiled the programs again.
+    pub compiled_twice: bool,
     /// Paths of this machine that must not be in the image.
     pub paths_of_the_build: Vec<String>,
     pub helm: PathBuf,

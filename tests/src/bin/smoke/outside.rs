@@ -30,27 +30,37 @@ pub async fn run(args: &Args) -> Result<ExitCode> {
     let dir = ScratchDir::new("nsclass-smoke-")?;
     // Inside, where nothing can be downloaded, Cargo finds it built.
     program::path("nsclass".to_owned()).await?;
-    let place = dir.path().to_owned();
-    spawn_blocking(move || prepare(&place)).await??.write(dir.path())?;
+    let (place, wanted) = (dir.path().to_owned(), args.clone());
+    spawn_blocking(move || prepare(&place, &wanted)).await??.write(dir.path())?;
     let mut inside = vec!["--inside".into(), dir.path().into()];
     inside.extend(args.keep.then(|| "--keep".into()));
     isolation::run(&dir, inside).await
 }
 
 /// Blocks while programs are downloaded and built.
-fn prepare(dir: &Path) -> Result<Inputs> {
+fn prepare(dir: &Path, args: &Args) -> Result<Inputs> {
     assets::find(&assets::CONTROL_PLANE)?;
     assets::find(&assets::NODE)?;
     assets::find_debian(&assets::PROMETHEUS)?;
     let helm = assets::find(&assets::HELM)?.join("helm");
-    let images = Images::new()?;
+    let mut images = Images::new()?.with_profile(&args.profile);
     let Image { archive: image, id } = images.operator(TAG, dir)?;
-    // Cargo rebuilds nothing; every layer of the image is built again.
+    if args.compile_twice {
+        images.forget_compiled()?;
+    }
     let next = images.operator(NEXT_TAG, dir)?;
     let pause = images.pause(dir)?.archive;
     let home = env::var_os("HOME").map(PathBuf::from);
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize()?;
     let paths = [Some(workspace), home].into_iter().flatten().chain([dir.to_owned()]);
     let paths_of_the_build = paths.map(|path| path.display().to_string()).filter(|path| path.len() > 1).collect();
-    Ok(Inputs { image, next_image: next.archive, pause, ids: [id, next.id], paths_of_the_build, helm })
+    Ok(Inputs {
+        image,
+        next_image: next.archive,
+        pause,
+        ids: [id, next.id],
+        compiled_twice: args.compile_twice,
+        paths_of_the_build,
+        helm,
+    })
 }

@@ -8,6 +8,7 @@ use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, get_condition};
 use nsclass_testkit::audit::{Mark, Requests};
+pub(crate) use nsclass_testkit::says;
 use nsclass_testkit::{ControlPlane, Operator, World, eventually};
 use serde_json::{Value, json};
 
@@ -137,11 +138,4 @@ pub(crate) async fn refused(world: &World, short: &str) -> Result<String> {
         Ok(())
     });
     Ok(get_condition(&status.await?.conditions, "Accepted").context("no condition")?.message.clone())
-}
-
-/// Checks that `text` contains all of `parts`.
-pub(crate) fn says(text: &str, parts: &[&str]) -> Result<()> {
-    let missing: Vec<_> = parts.iter().filter(|part| !text.contains(**part)).collect();
-    ensure!(missing.is_empty(), "{missing:?} are not in: {text}");
-    Ok(())
 }

@@ -113,6 +113,7 @@ async fn fault_a_locked_or_damaged_clone_is_repaired() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux has mount namespaces")]
 async fn fault_a_full_disk_is_reported_and_writes_continue_when_there_is_space() -> Result<()> {
     if std::env::var_os(CONTAINED).is_none() {
         return contained("fault_a_full_disk_is_reported_and_writes_continue_when_there_is_space").await;

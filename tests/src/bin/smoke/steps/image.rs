@@ -44,17 +44,21 @@ pub async fn play(screen: &Screen, inputs: &Inputs) -> Result<()> {
     screen
         .check_now("it contains no path of this machine", async || {
             for program in PROGRAMS {
-                let bytes = std::fs::read(unpacked.path().join(program))?;
                 for path in &inputs.paths_of_the_build {
-                    let is_there = bytes.windows(path.len()).any(|window| window == path.as_bytes());
-                    ensure!(!is_there, "{program} has {path}");
+                    let grep = Command::new("grep").args(["-qaF", path]).arg(unpacked.path().join(program)).status()?;
+                    ensure!(grep.code() == Some(1), "{program} has {path}");
                 }
             }
             Ok(())
         })
         .await?;
+    let again = if inputs.compiled_twice {
+        "compiled a second time, it has the same hash"
+    } else {
+        "packed a second time from the same programs, it has the same hash"
+    };
     screen
-        .check_now("a second build has the same hash", async || {
+        .check_now(again, async || {
             ensure!(inputs.ids[0] == inputs.ids[1], "{:?}", inputs.ids);
             Ok(inputs.ids[0].clone())
         })
