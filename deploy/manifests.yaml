@@ -1729,6 +1729,7 @@ spec:
                 x-kubernetes-list-type: map
               namespaces:
                 default:
+                  bound: 0
                   failing: 0
                   ready: 0
                   total: 0
@@ -1736,6 +1737,11 @@ spec:
                   nscb --field-selector spec.className=<name of this class>` lists
                   them.
                 properties:
+                  bound:
+                    description: 'Deprecated: use `total`, which has the same value.'
+                    format: int32
+                    minimum: 0
+                    type: integer
                   failing:
                     description: Of these, namespaces where something is missing.
                     format: int32
@@ -1755,7 +1761,6 @@ spec:
                 required:
                 - failing
                 - ready
-                - total
                 type: object
               observedGeneration:
                 description: The `metadata.generation` that this status is for. If

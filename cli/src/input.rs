@@ -5,7 +5,11 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use nsclass_shared::config::{Config, Settings};
+use nsclass_shared::deprecated::config_warnings;
 use serde_json::Value;
+
+use crate::output::print_warning;
 
 /// The text of a file, or of standard input.
 pub(crate) fn text(path: &Path) -> Result<String> {
@@ -15,6 +19,15 @@ pub(crate) fn text(path: &Path) -> Result<String> {
         return Ok(text);
     }
     fs::read_to_string(path).with_context(|| format!("{} cannot be read", path.display()))
+}
+
+/// Reads a configuration file of the operator, and warns about its deprecated keys.
+pub(crate) fn settings(path: &Path) -> Result<Settings> {
+    let text = text(path)?;
+    for warning in config_warnings(&text) {
+        print_warning(&format!("{}: {warning}", shown(path)));
+    }
+    Config::parse(&text).and_then(Config::settings).with_context(|| path.display().to_string())
 }
 
 /// Reads every document of a file as the API server reads YAML: 0644 is an octal number.

@@ -1,5 +1,6 @@
 //! `nsclass licence`: issues and verifies licences without a cluster, and shows the licences of a cluster.
 
+mod files;
 mod issue;
 mod keygen;
 mod show;

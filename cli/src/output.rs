@@ -112,3 +112,9 @@ pub(crate) fn print_error(error: &anyhow::Error) {
     // If standard error is closed, there is nothing left to do.
     let _ = writeln!(io::stderr(), "error: {error:#}");
 }
+
+/// Prints a warning to standard error.
+pub(crate) fn print_warning(text: &str) {
+    // If standard error is closed, there is nothing left to do.
+    let _ = writeln!(io::stderr(), "warning: {text}");
+}

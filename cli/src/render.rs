@@ -131,11 +131,10 @@ fn say(out: &Output, finding: &Finding, knows_all: bool) {
 }
 
 fn settings(command: &Render) -> Result<Settings> {
-    let (text, name) = match &command.config {
-        None => (String::new(), String::new()),
-        Some(path) => (text(path)?, path.display().to_string()),
-    };
-    Config::parse(&text).and_then(Config::settings).with_context(|| name)
+    match &command.config {
+        None => Ok(Config::default().settings()?),
+        Some(path) => crate::input::settings(path),
+    }
 }
 
 fn kinds(command: &Render) -> Result<KindTable> {

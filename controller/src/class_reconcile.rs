@@ -221,7 +221,8 @@ async fn write_status(
         elsewhere: &usage.elsewhere,
     };
     let status = class_status(before.as_ref(), &class_now, &usage.namespaces, now());
-    if before.as_ref() == Some(&status) {
+    // The counts of an earlier release can be equal and still lack `total` or `bound`.
+    if before.as_ref() == Some(&status) && class.data["status"]["namespaces"] == json!(status.namespaces) {
         return Ok(());
     }
     if let Some(next) = written.next_write(&name) {

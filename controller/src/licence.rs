@@ -51,6 +51,7 @@ async fn watch_until_settings_change(context: &Context) -> anyhow::Result<()> {
     let mode = settings.config.gate.mode;
     if mode == GateMode::None {
         context.metrics.licence_expiry.set(0);
+        context.metrics.licence_state.reset();
         if gate.rules.swap(None).is_some() {
             watches::enqueue_everything(context);
         }
@@ -93,6 +94,9 @@ async fn watch_until_settings_change(context: &Context) -> anyhow::Result<()> {
         let is_new = last.as_ref() != Some(&state);
         if is_new {
             context.metrics.licence_expiry.set(state.expiry().map_or(0, Timestamp::as_second));
+            for name in ["Valid", "Expired", "Absent"] {
+                context.metrics.licence_state.with_label_values(&[name]).set((name == state.name()).into());
+            }
             watches::enqueue_everything(context);
             gate.ready.set();
         }

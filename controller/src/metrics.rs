@@ -46,6 +46,8 @@ pub struct Metrics {
     pub usage_reports: IntCounterVec,
     /// When the licence expires.
     pub licence_expiry: IntGauge,
+    /// The state of the licence. It has no series while no licence is needed.
+    pub licence_state: IntGaugeVec,
     /// Reloads of the configuration file.
     pub reloads: ReloadMetrics,
     /// Certificates and the webhook configuration.
@@ -117,6 +119,11 @@ impl Metrics {
                 "nsclass_licence_expiry_seconds",
                 "When the licence expires or expired, in seconds since 1970; 0 without a licence or if none is needed.",
             )?,
+            licence_state: gauges(
+                "nsclass_licence_state",
+                "1 for the state of the licence: Valid, Expired or Absent.",
+                &["state"],
+            )?,
             reloads: ReloadMetrics::new(&registry)?,
             certificates: CertificateMetrics::new(&registry)?,
             leader: LeaderMetrics::new(&registry)?,
@@ -127,7 +134,7 @@ impl Metrics {
     }
 
     fn register(&self) -> prometheus::Result<()> {
-        let all: [Box<dyn Collector>; 17] = [
+        let all: [Box<dyn Collector>; 18] = [
             Box::new(self.passes.clone()),
             Box::new(self.pass_seconds.clone()),
             Box::new(self.requests.clone()),
@@ -145,6 +152,7 @@ impl Metrics {
             Box::new(self.other_instance.clone()),
             Box::new(self.usage_reports.clone()),
             Box::new(self.licence_expiry.clone()),
+            Box::new(self.licence_state.clone()),
         ];
         all.into_iter().try_for_each(|collector| self.registry.register(collector))
     }

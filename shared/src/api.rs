@@ -7,6 +7,7 @@ mod binding;
 mod branch;
 mod class;
 mod condition;
+mod counts;
 mod crd;
 mod delay;
 mod git_provider;
@@ -21,8 +22,9 @@ mod window;
 
 pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, ObjectsGone};
 pub use branch::BranchName;
-pub use class::{Adoption, ClassSpec, ClassStatus, Drift, Immutable, NamespaceClass, NamespaceCounts, OnDelete};
+pub use class::{Adoption, ClassSpec, ClassStatus, Drift, Immutable, NamespaceClass, OnDelete};
 pub use condition::{Assessment, get_condition, set_condition};
+pub use counts::NamespaceCounts;
 pub use crd::{crds, namespace_class_binding_crd, namespace_class_crd, writeback_crds};
 pub use delay::{BadDelay, OptOutDelay};
 pub use git_provider::{CommitSpec, GitProvider, GitProviderSpec, GitProviderStatus};

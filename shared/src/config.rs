@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     class::{guarded::GuardedKeys, policy::Policy},
+    deprecated::{config::Translated, config_warnings},
     licence::PublicKey,
     scope::ScopeRule,
     validity,
@@ -107,7 +108,8 @@ pub struct Settings {
 }
 
 impl Config {
-    /// Parses the text of a file. An empty file means all defaults.
+    /// Parses the text of a file. An empty file means all defaults. Deprecated keys are translated; see
+    /// [`config_warnings`].
     ///
     /// # Errors
     /// The first syntax error, with its position.
@@ -116,7 +118,12 @@ impl Config {
         if nothing {
             return Ok(Self::default());
         }
-        serde_saphyr::from_str(text).map_err(|error| {
+        let parsed = if config_warnings(text).is_empty() {
+            serde_saphyr::from_str(text)
+        } else {
+            serde_saphyr::from_str(text).map(|Translated(config)| config)
+        };
+        parsed.map_err(|error| {
             // The first line has the error and its position. The other lines are an excerpt of the file.
             let text = error.to_string();
             ConfigError::Syntax(

@@ -6,6 +6,7 @@ pub mod api_error;
 pub mod backoff;
 pub mod class;
 pub mod config;
+pub mod deprecated;
 pub mod identity;
 pub mod json;
 pub mod kinds;

@@ -1,18 +1,21 @@
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
-use clap::Args as ClapArgs;
+use anyhow::{Context, Result, ensure};
+use clap::{Args as ClapArgs, ValueEnum};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::api::ListParams;
 use kube::{Api, Client};
 use nsclass_shared::config::{Config, Settings};
-use nsclass_shared::licence::{documents, state};
+use nsclass_shared::deprecated;
+use nsclass_shared::licence::{Document, GateMode, PublicKey, documents, state};
 use nsclass_shared::names::LICENCE_LABEL;
 use nsclass_shared::runtime::connect;
 
+use super::files;
 use crate::cluster::block_on;
-use crate::output::Output;
+use crate::output::{Output, print_warning};
 
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
@@ -30,9 +33,60 @@ pub(crate) struct Show {
     /// The operator's namespace
     #[arg(long, env = "NSCLASS_OPERATOR_NAMESPACE", value_name = "NAME", default_value = "nsclass-system")]
     operator_namespace: String,
+    /// A file with licences to show in place of the cluster's; use `nsclass licence verify` instead
+    #[arg(short = 'f', long = "filename", value_name = "FILE", help_heading = "Deprecated")]
+    files: Vec<PathBuf>,
+    /// A public key to use in place of the operator's
+    #[arg(long, value_name = "KEY", help_heading = "Deprecated")]
+    public_key: Vec<PublicKey>,
+    /// A configuration whose gate.publicKeys to use in place of the operator's
+    #[arg(long, value_name = "FILE", help_heading = "Deprecated")]
+    config: Option<PathBuf>,
+    /// The mode to assume; by default that of the operator, or Hybrid for files
+    #[arg(long, value_enum, help_heading = "Deprecated")]
+    mode: Option<Mode>,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+#[value(rename_all = "PascalCase")]
+enum Mode {
+    None,
+    Hybrid,
+    Strict,
+}
+
+impl From<Mode> for GateMode {
+    fn from(mode: Mode) -> Self {
+        match mode {
+            Mode::None => Self::None,
+            Mode::Hybrid => Self::Hybrid,
+            Mode::Strict => Self::Strict,
+        }
+    }
 }
 
 pub(super) fn run(command: &Show, out: &mut Output) -> Result<ExitCode> {
+    if !command.files.is_empty() || !command.public_key.is_empty() || command.config.is_some() {
+        print_warning(deprecated::SHOW_FILES);
+    }
+    if command.mode.is_some() {
+        print_warning(deprecated::SHOW_MODE);
+    }
+    let keys = files::keys(&command.public_key, command.config.as_deref())?;
+    let (mode, documents) = if command.files.is_empty() {
+        of_cluster(command, &keys)?
+    } else {
+        ensure!(!keys.is_empty(), "no public key is given; pass --public-key, or --config with gate.publicKeys");
+        (GateMode::Hybrid, files::documents(&command.files, &keys)?)
+    };
+    super::print(&documents, out)?;
+    let (mode, state) = (command.mode.map_or(mode, GateMode::from), state(&documents, Timestamp::now()));
+    out.line(format!("gate.mode {mode:?}: {state}; {}", mode.effect(&state)))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The mode and the licences of the instance. Without `keys`, they are verified with the operator's keys.
+fn of_cluster(command: &Show, keys: &[PublicKey]) -> Result<(GateMode, Vec<Document>)> {
     let (settings, secrets) = block_on(async {
         let client = connect("nsclass").await?;
         let settings = settings(&client, command).await?;
@@ -41,16 +95,13 @@ pub(super) fn run(command: &Show, out: &mut Output) -> Result<ExitCode> {
             secrets.list(&ListParams::default().labels(LICENCE_LABEL)).await.context("cannot list Secrets")?;
         Ok((settings, secrets))
     })?;
-    let documents = documents(&secrets, &settings.public_keys);
-    super::print(&documents, out)?;
-    let (mode, state) = (settings.config.gate.mode, state(&documents, Timestamp::now()));
-    out.line(format!("gate.mode {mode:?}: {state}; {}", mode.effect(&state)))?;
-    Ok(ExitCode::SUCCESS)
+    let keys = if keys.is_empty() { &settings.public_keys } else { keys };
+    Ok((settings.config.gate.mode, documents(&secrets, keys)))
 }
 
 /// Reads the configuration of the instance.
 async fn settings(client: &Client, command: &Show) -> Result<Settings> {
-    let Show { instance, operator_namespace } = command;
+    let Show { instance, operator_namespace, .. } = command;
     let maps: Api<ConfigMap> = Api::namespaced(client.clone(), operator_namespace);
     let maps = maps
         .list(&ListParams::default().labels("app.kubernetes.io/name=nsclass"))

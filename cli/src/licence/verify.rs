@@ -1,12 +1,11 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::Args as ClapArgs;
-use nsclass_shared::config::Config;
-use nsclass_shared::licence::{Document, PublicKey};
+use nsclass_shared::licence::PublicKey;
 
-use crate::input::text;
+use super::files;
 use crate::output::Output;
 
 #[derive(Debug, ClapArgs)]
@@ -18,7 +17,7 @@ Examples:
 
 Exit code 0: all licences are valid now; 1: a licence is not valid; 2: a file could not be read.")]
 pub(crate) struct Verify {
-    /// A file with one licence; - for standard input
+    /// A file with one licence on each line; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
     /// A public key from `nsclass licence keygen` that licences may be signed with
@@ -30,12 +29,7 @@ pub(crate) struct Verify {
 }
 
 pub(super) fn run(command: &Verify, out: &mut Output) -> Result<ExitCode> {
-    let mut keys = command.public_key.clone();
-    if let Some(path) = &command.config {
-        let settings = Config::parse(&text(path)?).and_then(Config::settings);
-        keys.extend(settings.with_context(|| path.display().to_string())?.public_keys);
-    }
-    let read = |file: &PathBuf| Ok(Document::read(file.display().to_string(), text(file)?.as_bytes(), &keys));
-    let documents = command.files.iter().map(read).collect::<Result<Vec<_>>>()?;
+    let keys = files::keys(&command.public_key, command.config.as_deref())?;
+    let documents = files::documents(&command.files, &keys)?;
     Ok(if super::print(&documents, out)? { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }

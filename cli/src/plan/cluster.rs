@@ -146,7 +146,7 @@ impl Reader {
     async fn settings(&mut self, operator: &Operator) -> Result<Settings> {
         let Operator { instance, home, config } = operator;
         if let Some(path) = config {
-            return settings(&input::text(path)?).with_context(|| path.display().to_string());
+            return input::settings(path);
         }
         let api: Api<ConfigMap> = Api::namespaced(self.client.clone(), home);
         let found = api.list(&ListParams::default().labels("app.kubernetes.io/name=nsclass")).await;

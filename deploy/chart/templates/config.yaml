@@ -1,4 +1,8 @@
+{{- include "nsclass.deprecated" . -}}
 {{- include "nsclass.refuse" . -}}
+{{- range .Values.deprecations -}}
+# Warning: {{ . }}
+{{ end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::condition::conditions_schema;
-use super::{Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProgress};
+use super::{Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProgress, counts::NamespaceCounts};
 
 /// The objects that each namespace of this class gets, and how they are managed.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
@@ -207,18 +207,4 @@ impl ClassStatus {
     pub fn is_ahead_of(&self, revision: Option<Revision>) -> bool {
         self.rollout.is_some() && self.revision != revision
     }
-}
-
-/// Namespaces of a class by state.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct NamespaceCounts {
-    /// Namespaces that request this class.
-    #[schemars(with = "i32", range(min = 0))]
-    pub total: u32,
-    /// Of these, namespaces that have everything that the class defines.
-    #[schemars(with = "i32", range(min = 0))]
-    pub ready: u32,
-    /// Of these, namespaces where something is missing.
-    #[schemars(with = "i32", range(min = 0))]
-    pub failing: u32,
 }

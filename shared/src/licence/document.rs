@@ -3,6 +3,8 @@
 //! `KEY` is the ID of the public key ([`PublicKey::id`]), `CONTENT` is JSON, and `SIGNATURE` is the Ed25519 signature of everything before
 //! its dot; the last two are in URL-safe base64 without padding. Nothing of the content is read before the signature is verified.
 
+use std::num::NonZeroU32;
+
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -82,7 +84,22 @@ impl Licence {
 /// # Errors
 /// The holder or the times are invalid.
 pub fn sign(licence: Licence, key: &SigningKey) -> Result<String, LicenceError> {
+    sign_with_limit(licence, None, key)
+}
+
+/// Issues a licence with a limit of namespaces, which only operators of release 7856488 enforce.
+///
+/// # Errors
+/// As [`sign`].
+pub fn sign_with_limit(
+    licence: Licence,
+    namespaces: Option<NonZeroU32>,
+    key: &SigningKey,
+) -> Result<String, LicenceError> {
     let mut content = json!(licence.check()?);
+    if let Some(limit) = namespaces {
+        content["namespaces"] = limit.get().into();
+    }
     content["version"] = VERSION.into();
     Ok(sign_content(&content, key))
 }

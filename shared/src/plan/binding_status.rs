@@ -142,6 +142,7 @@ pub(super) fn settled(
         None => status.failing_since,
     };
     if !(verdict.status == Some(true) && observed.coverage.partial && is_doubtful(status)) {
+        status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
         set_condition(&mut status.conditions, "Ready", &verdict, NO_GENERATION, observed.now);
     }
     note_scope(observed, status);

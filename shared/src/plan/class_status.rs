@@ -59,6 +59,7 @@ pub fn class_status(
     let ready_ones = namespaces.iter().filter(|n| n.ready == Some(true)).count();
     let mut status = before.cloned().unwrap_or_default();
     status.observed_generation = generation;
+    status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
     let (RolloutState { revision, progress }, wait) = &class.rollout;
     (status.revision, status.rollout) = (*revision, progress.clone());
     status.namespaces =

@@ -7,6 +7,7 @@ use thiserror::Error;
 
 use super::LogFormat;
 use crate::config::{Config, ConfigError, Settings};
+use crate::deprecated::config_warnings;
 
 /// The trace layer of kube logs each response with status 500 as an error. Our own code logs those that matter.
 const QUIET: &str = "info,kube_client::client::builder=off";
@@ -37,6 +38,17 @@ pub struct CommonArgs {
     /// Prints the complete configuration as YAML, including defaults, and exits.
     #[arg(long)]
     pub print_config: bool,
+}
+
+impl CommonArgs {
+    /// Logs a warning for each deprecated setting in the configuration file.
+    pub(super) fn log_deprecations(&self) {
+        // `ConfigSource::load` reports a file that cannot be read.
+        let text = self.config.as_ref().and_then(|path| std::fs::read_to_string(path).ok());
+        for warning in config_warnings(&text.unwrap_or_default()) {
+            tracing::warn!("configuration: {warning}");
+        }
+    }
 }
 
 /// Format of log lines.

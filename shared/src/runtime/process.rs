@@ -32,6 +32,8 @@ where
 {
     let settings = source.check(source.load()?)?;
     let common = source.common();
+    init_logs(common.log_format.into(), &common.log).with_context(|| format!("--log {:?}", common.log))?;
+    common.log_deprecations();
     if common.print_config {
         #[allow(clippy::print_stdout, reason = "the user requested it")]
         {
@@ -39,7 +41,6 @@ where
         }
         return Ok(());
     }
-    init_logs(common.log_format.into(), &common.log).with_context(|| format!("--log {:?}", common.log))?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(run(source, settings))
 }

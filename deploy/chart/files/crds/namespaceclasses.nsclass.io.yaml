@@ -401,14 +401,19 @@ spec:
                   spec.className=<name of this class>` lists them.
                 type: object
                 default:
+                  bound: 0
                   failing: 0
                   ready: 0
                   total: 0
                 required:
                 - failing
                 - ready
-                - total
                 properties:
+                  bound:
+                    description: "Deprecated: use `total`, which has the same value."
+                    type: integer
+                    format: int32
+                    minimum: 0
                   failing:
                     description: Of these, namespaces where something is missing.
                     type: integer

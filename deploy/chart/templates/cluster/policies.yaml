@@ -1,3 +1,4 @@
+{{- include "nsclass.deprecated" . -}}
 {{- /* `cargo generate` copies the files from deploy/policies. This template inserts the values. */ -}}
 {{- if .Values.policies.enabled -}}
 {{- $files := list "bindings" "git-secrets" "marks" "namespace-class" "namespace-keys" "rule-authors" -}}

@@ -1,3 +1,4 @@
+{{- include "nsclass.deprecated" . -}}
 {{- $selector := include "nsclass.selector" (list . "controller") -}}
 apiVersion: apps/v1
 kind: Deployment

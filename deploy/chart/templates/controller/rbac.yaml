@@ -1,3 +1,4 @@
+{{- include "nsclass.deprecated" . -}}
 {{- $account := include "nsclass.controllerName" . -}}
 {{- $cluster := include "nsclass.clusterName" . -}}
 apiVersion: v1

@@ -7,6 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use nsclass_shared::deprecated::metric_alias;
 
 use super::ROOT;
 use crate::markdown::{self, code, table};
@@ -17,12 +18,20 @@ pub(crate) fn page() -> Result<GeneratedFile> {
     for dir in ["controller/src", "shared/src", "webhook/src", "writeback/src"] {
         read(&Path::new(ROOT).join(dir), &mut metrics)?;
     }
+    let aliases: Vec<_> = metrics.iter().filter_map(alias).collect();
+    metrics.extend(aliases);
     ensure!(metrics.len() > 40, "only {} metrics were found", metrics.len());
     let text = format!(
         "Both processes serve them at `/metrics` on port 8080. [Monitoring](../monitoring.md) explains the alerts.\n\n{}",
         table(["metric", "type", "labels", "description"], metrics)
     );
     Ok(markdown::page("metrics.md", "Metrics", &text))
+}
+
+/// The row for the earlier name of a metric, if it has one.
+fn alias([name, kind, labels, _]: &[String; 4]) -> Option<[String; 4]> {
+    let (name, description) = metric_alias(name.trim_matches('`'))?;
+    Some([code(&name), kind.clone(), labels.clone(), description])
 }
 
 fn read(dir: &Path, metrics: &mut BTreeSet<[String; 4]>) -> Result<()> {
