@@ -1,333 +1,204 @@
-# The generate rules of the public library https://github.com/kyverno/policies that namespaces trigger, by the Kyverno
-# authors, under the Apache License 2.0. Changed: without annotations and comments.
+# Test policies, one for each common shape of a generate rule that namespaces trigger.
 ---
-# best-practices/add-network-policy/add-network-policy.yaml
+# One synchronized object.
 apiVersion: kyverno.io/v1
 kind: ClusterPolicy
-metadata:
-  name: add-networkpolicy
+metadata: { name: neighbours }
 spec:
   rules:
-  - name: default-deny
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
+  - name: same-namespace
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
     generate:
       apiVersion: networking.k8s.io/v1
       kind: NetworkPolicy
-      name: default-deny
+      name: neighbours-only
       namespace: "{{request.object.metadata.name}}"
       synchronize: true
       data:
-        spec:
-          podSelector: {}
-          policyTypes:
-          - Ingress
-          - Egress
+        spec: { podSelector: {}, ingress: [{ from: [{ podSelector: {} }] }] }
 ---
-# best-practices/add-networkpolicy-dns/add-networkpolicy-dns.yaml
+# An object that is created once, with nested lists.
 apiVersion: kyverno.io/v1
 kind: ClusterPolicy
-metadata:
-  name: add-networkpolicy-dns
+metadata: { name: scraping }
 spec:
   rules:
-  - name: add-netpol-dns
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
+  - name: metrics-port
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
     generate:
       apiVersion: networking.k8s.io/v1
       kind: NetworkPolicy
-      name: allow-dns
+      name: from-monitoring
       namespace: "{{request.object.metadata.name}}"
       synchronize: false
       data:
         spec:
-          podSelector:
-            matchLabels: {}
-          policyTypes:
-          - Egress
-          egress:
-          - to:
-            - namespaceSelector:
-                matchLabels:
-                  name: kube-system
-            ports:
-            - protocol: UDP
-              port: 53
+          podSelector: { matchLabels: {} }
+          ingress:
+          - from: [{ namespaceSelector: { matchLabels: { purpose: monitoring } } }]
+            ports: [{ protocol: TCP, port: 9102 }]
 ---
-# best-practices/add-ns-quota/add-ns-quota.yaml
+# Two rules, with quantities.
 apiVersion: kyverno.io/v1
 kind: ClusterPolicy
-metadata:
-  name: add-ns-quota
+metadata: { name: storage }
 spec:
   rules:
-  - name: generate-resourcequota
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
+  - name: total
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
     generate:
       apiVersion: v1
       kind: ResourceQuota
-      name: default-resourcequota
-      synchronize: true
+      name: storage
       namespace: "{{request.object.metadata.name}}"
+      synchronize: true
       data:
-        spec:
-          hard:
-            requests.cpu: '4'
-            requests.memory: '16Gi'
-            limits.cpu: '4'
-            limits.memory: '16Gi'
-  - name: generate-limitrange
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
+        spec: { hard: { persistentvolumeclaims: '6', requests.storage: 90Gi } }
+  - name: each-claim
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
     generate:
       apiVersion: v1
       kind: LimitRange
-      name: default-limitrange
-      synchronize: true
+      name: claim-size
       namespace: "{{request.object.metadata.name}}"
+      synchronize: true
       data:
-        spec:
-          limits:
-          - default:
-              cpu: 500m
-              memory: 1Gi
-            defaultRequest:
-              cpu: 200m
-              memory: 256Mi
-            type: Container
+        spec: { limits: [{ type: PersistentVolumeClaim, min: { storage: 100Mi }, max: { storage: 30Gi } }] }
 ---
-# best-practices/add-rolebinding/add-rolebinding.yaml
+# A rule that depends on the user of the request.
 apiVersion: kyverno.io/v1
 kind: ClusterPolicy
-metadata:
-  name: add-rolebinding
+metadata: { name: creator }
 spec:
   background: false
   rules:
-    - name: generate-admin-binding
-      match:
-        any:
-        - resources:
-            kinds:
-              - Namespace
-      exclude:
-        any:
-        - clusterRoles:
-          - cluster-admin
-      generate:
-        synchronize: true
-        apiVersion: rbac.authorization.k8s.io/v1
-        kind: RoleBinding
-        name: "{{request.userInfo.username}}-admin-binding"
-        namespace: "{{request.object.metadata.name}}"
-        data:
-          metadata:
-            annotations:
-              kyverno.io/user: "{{request.userInfo.username}}"
-          roleRef:
-            apiGroup: rbac.authorization.k8s.io
-            kind: ClusterRole
-            name: admin
-          subjects:
-            - kind: User
-              name: "{{request.userInfo.username}}"
----
-# flux/generate-flux-multi-tenant-resources/generate-flux-multi-tenant-resources.yaml
-apiVersion: kyverno.io/v1
-kind: ClusterPolicy
-metadata:
-  name: generate-flux-multi-tenant-resources
-spec:
-  rules:
-  - name: generate-flux-sa
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
-          selector:
-            matchLabels:
-              toolkit.fluxcd.io/tenant: "?*"
-    generate:
-      apiVersion: v1
-      kind: ServiceAccount
-      name: "{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
-      namespace: "{{request.object.metadata.name}}"
-      synchronize: false
-      data:
-        metadata:
-          labels:
-            toolkit.fluxcd.io/tenant: "{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
-          name: "{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
-          namespace: "{{request.object.metadata.name}}"
-  - name: generate-flux-rolebinding
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
-          selector:
-            matchLabels:
-              toolkit.fluxcd.io/tenant: "?*"
+  - name: may-view
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
+    exclude: { any: [{ clusterRoles: [provisioner] }] }
     generate:
       apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding
-      name: "{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
+      name: "viewer-{{request.userInfo.username}}"
+      namespace: "{{request.object.metadata.name}}"
+      synchronize: true
+      data:
+        roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
+        subjects: [{ kind: User, name: "{{request.userInfo.username}}" }]
+---
+# A label with a quoted key in the selector, in names and in a grant. The name under `data` is overridden.
+apiVersion: kyverno.io/v1
+kind: ClusterPolicy
+metadata: { name: squad-pipeline }
+spec:
+  rules:
+  - name: account
+    match:
+      any:
+      - resources:
+          kinds: [Namespace]
+          selector: { matchLabels: { example.com/squad: "?*" } }
+    generate:
+      apiVersion: v1
+      kind: ServiceAccount
+      name: '{{request.object.metadata.labels."example.com/squad"}}'
       namespace: "{{request.object.metadata.name}}"
       synchronize: false
       data:
         metadata:
-          labels:
-            toolkit.fluxcd.io/tenant: "{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
-          name: "flux-{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
-          namespace: "{{request.object.metadata.name}}"
-        roleRef:
-          apiGroup: rbac.authorization.k8s.io
-          kind: ClusterRole
-          name: cluster-admin
-        subjects:
-        - kind: User
-          name: "flux:{{request.object.metadata.name}}:{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
-        - kind: ServiceAccount
-          name: "{{request.object.metadata.labels.\"toolkit.fluxcd.io/tenant\"}}"
-          namespace: "{{request.object.metadata.name}}"
----
-# istio/create-authorizationpolicy/create-authorizationpolicy.yaml
-apiVersion: kyverno.io/v1
-kind: ClusterPolicy
-metadata:
-  name: create-authorizationpolicy
-spec:
-  rules:
-  - name: generate-deny-authorizationpolicy
+          labels: { owner: '{{request.object.metadata.labels."example.com/squad"}}' }
+  - name: may-deploy
     match:
       any:
       - resources:
-          kinds:
-          - Namespace
+          kinds: [Namespace]
+          selector: { matchLabels: { example.com/squad: "?*" } }
     generate:
-      apiVersion: security.istio.io/v1beta1
-      kind: AuthorizationPolicy
-      name: default-deny
+      apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      name: '{{request.object.metadata.labels."example.com/squad"}}-deploys'
+      namespace: "{{request.object.metadata.name}}"
+      synchronize: false
+      data:
+        metadata: { name: overridden, namespace: "{{request.object.metadata.name}}" }
+        roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit }
+        subjects:
+        - kind: ServiceAccount
+          name: '{{request.object.metadata.labels."example.com/squad"}}'
+          namespace: "{{request.object.metadata.name}}"
+        - kind: Group
+          name: 'squads:{{request.object.metadata.labels."example.com/squad"}}:{{request.object.metadata.name}}'
+---
+# A custom resource with an empty spec.
+apiVersion: kyverno.io/v1
+kind: ClusterPolicy
+metadata: { name: tracing }
+spec:
+  rules:
+  - name: sampler
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
+    generate:
+      apiVersion: tracing.example.com/v1
+      kind: Sampler
+      name: standard
       namespace: "{{request.object.metadata.name}}"
       synchronize: true
-      data:
-        spec: {}
+      data: { spec: {} }
 ---
-# kasten/kasten-generate-policy-by-preset-label/kasten-generate-policy-by-preset-label.yaml
+# An object in another namespace, with an API call and a precondition.
 apiVersion: kyverno.io/v1
 kind: ClusterPolicy
-metadata:
-  name: kasten-generate-policy-by-preset-label
+metadata: { name: billing }
 spec:
   rules:
-  - name: kasten-generate-policy-by-preset-label
+  - name: open-account
     match:
       any:
       - resources:
-          kinds:
-            - Namespace
-          selector:
-            matchExpressions:
-              - key: dataprotection
-                operator: In
-                values:
-                - gold
-                - silver
-                - bronze
+          kinds: [Namespace]
+          selector: { matchExpressions: [{ key: plan, operator: In, values: [monthly, yearly] }] }
     context:
-    - name: existingPolicy
-      apiCall:
-        urlPath: "/apis/config.kio.kasten.io/v1alpha1/namespaces/kasten-io/policies"
-        jmesPath: "items[][[@.spec.presetRef][?name=='{{ request.object.metadata.labels.dataprotection }}'] && [@.spec.selector.matchExpressions[].values[?@=='{{ request.namespace }}']]][][][][] | length(@)"
-    preconditions:
-      any:
-      - key: "{{ existingPolicy }}"
-        operator: Equals
-        value: 0
+    - name: accounts
+      apiCall: { urlPath: /apis/billing.example.com/v1/accounts, jmesPath: length(items) }
+    preconditions: { any: [{ key: "{{ accounts }}", operator: LessThan, value: 500 }] }
     generate:
-      apiVersion: config.kio.kasten.io/v1alpha1
-      kind: Policy
-      name: "{{ request.namespace }}-{{ request.object.metadata.labels.dataprotection }}-backup"
-      namespace: kasten-io
+      apiVersion: billing.example.com/v1
+      kind: Account
+      name: "{{ request.namespace }}"
+      namespace: finance
       data:
-        spec:
-          comment: "Auto-generated by Kyverno"
-          paused: false
-          actions:
-            - action: backup
-          presetRef:
-            name: "{{ request.object.metadata.labels.dataprotection }}"
-            namespace: kasten-io
-          selector:
-            matchExpressions:
-              - key: k10.kasten.io/appNamespace
-                operator: In
-                values:
-                  - "{{ request.namespace }}"
+        spec: { plan: "{{ request.object.metadata.labels.plan }}" }
 ---
-# other/generate-networkpolicy-existing/generate-networkpolicy-existing.yaml
+# An object with labels, for existing namespaces too.
 apiVersion: kyverno.io/v1
 kind: ClusterPolicy
-metadata:
-  name: generate-networkpolicy-existing
+metadata: { name: support }
 spec:
   generateExisting: true
   rules:
-  - name: generate-existing-networkpolicy
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
+  - name: hours
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
     generate:
-      kind: NetworkPolicy
-      apiVersion: networking.k8s.io/v1
-      name: default-deny
+      apiVersion: v1
+      kind: ConfigMap
+      name: support
       namespace: "{{request.object.metadata.name}}"
       synchronize: true
       data:
-        metadata:
-          labels:
-            created-by: kyverno
-        spec:
-          podSelector: {}
-          policyTypes:
-          - Egress
+        metadata: { labels: { audience: tenants } }
+        data: { hours: weekdays }
 ---
-# other/sync-secrets/sync-secrets.yaml
+# A copy.
 apiVersion: kyverno.io/v1
 kind: ClusterPolicy
-metadata:
-  name: sync-secrets
+metadata: { name: proxy }
 spec:
   rules:
-  - name: sync-image-pull-secret
-    match:
-      any:
-      - resources:
-          kinds:
-          - Namespace
+  - name: login
+    match: { any: [{ resources: { kinds: [Namespace] } }] }
     generate:
       apiVersion: v1
       kind: Secret
-      name: regcred
+      name: proxy-login
       namespace: "{{request.object.metadata.name}}"
       synchronize: true
-      clone:
-        namespace: default
-        name: regcred
+      clone: { namespace: platform, name: proxy-login }

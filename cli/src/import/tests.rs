@@ -45,7 +45,7 @@ fn refused(rule: &Value, generate: &Value) -> String {
 
 #[test]
 #[allow(clippy::too_many_lines, reason = "a long snapshot")]
-fn c90_every_rule_of_the_public_library_is_imported_or_explained() {
+fn c90_every_shape_of_rule_is_imported_or_explained() {
     let policies = documents(include_str!("kyverno-policies.yaml"));
     let (mut rules, mut text) = (0, String::new());
     for policy in &policies {
@@ -66,16 +66,16 @@ fn c90_every_rule_of_the_public_library_is_imported_or_explained() {
       namespaceSelector: {}
       onDelete: Orphan
       resources:
-      # ClusterPolicy add-networkpolicy, rule default-deny
+      # ClusterPolicy neighbours, rule same-namespace
       - apiVersion: networking.k8s.io/v1
         kind: NetworkPolicy
         metadata:
-          name: default-deny
+          name: neighbours-only
         spec:
+          ingress:
+          - from:
+            - podSelector: {}
           podSelector: {}
-          policyTypes:
-          - Ingress
-          - Egress
     ---
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -87,24 +87,22 @@ fn c90_every_rule_of_the_public_library_is_imported_or_explained() {
       namespaceSelector: {}
       onDelete: Orphan
       resources:
-      # ClusterPolicy add-networkpolicy-dns, rule add-netpol-dns
+      # ClusterPolicy scraping, rule metrics-port
       - apiVersion: networking.k8s.io/v1
         kind: NetworkPolicy
         metadata:
-          name: allow-dns
+          name: from-monitoring
         spec:
-          egress:
-          - ports:
-            - port: 53
-              protocol: UDP
-            to:
+          ingress:
+          - from:
             - namespaceSelector:
                 matchLabels:
-                  name: kube-system
+                  purpose: monitoring
+            ports:
+            - port: 9102
+              protocol: TCP
           podSelector:
             matchLabels: {}
-          policyTypes:
-          - Egress
     ---
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -116,34 +114,30 @@ fn c90_every_rule_of_the_public_library_is_imported_or_explained() {
       namespaceSelector: {}
       onDelete: Orphan
       resources:
-      # ClusterPolicy add-ns-quota, rule generate-resourcequota
+      # ClusterPolicy storage, rule total
       - apiVersion: v1
         kind: ResourceQuota
         metadata:
-          name: default-resourcequota
+          name: storage
         spec:
           hard:
-            limits.cpu: "4"
-            limits.memory: 16Gi
-            requests.cpu: "4"
-            requests.memory: 16Gi
-      # ClusterPolicy add-ns-quota, rule generate-limitrange
+            persistentvolumeclaims: "6"
+            requests.storage: 90Gi
+      # ClusterPolicy storage, rule each-claim
       - apiVersion: v1
         kind: LimitRange
         metadata:
-          name: default-limitrange
+          name: claim-size
         spec:
           limits:
-          - default:
-              cpu: 500m
-              memory: 1Gi
-            defaultRequest:
-              cpu: 200m
-              memory: 256Mi
-            type: Container
-    # Not imported: ClusterPolicy add-rolebinding, rule generate-admin-binding: it depends on the user who creates the namespace, but a class is for every namespace with its label; set a guarded label on the namespaces that are meant; also, a class has no variable for {{request.userInfo.username}}; write the user into a guarded annotation of the namespace, such as var.nsclass.io/owner, and use {{ .Namespace.Annotations.var.nsclass.io/owner }}.
-    # Not imported: ClusterPolicy generate-flux-multi-tenant-resources, rule generate-flux-sa: it matches the label toolkit.fluxcd.io/tenant, which tenants can set; add toolkit.fluxcd.io/tenant to the value policy.guardedKeys, and import the rule with --guarded-key toolkit.fluxcd.io/tenant.
-    # Not imported: ClusterPolicy generate-flux-multi-tenant-resources, rule generate-flux-rolebinding: it matches the label toolkit.fluxcd.io/tenant, which tenants can set; add toolkit.fluxcd.io/tenant to the value policy.guardedKeys, and import the rule with --guarded-key toolkit.fluxcd.io/tenant.
+          - max:
+              storage: 30Gi
+            min:
+              storage: 100Mi
+            type: PersistentVolumeClaim
+    # Not imported: ClusterPolicy creator, rule may-view: it depends on the user who creates the namespace, but a class is for every namespace with its label; set a guarded label on the namespaces that are meant; also, a class has no variable for {{request.userInfo.username}}; write the user into a guarded annotation of the namespace, such as var.nsclass.io/owner, and use {{ .Namespace.Annotations.var.nsclass.io/owner }}.
+    # Not imported: ClusterPolicy squad-pipeline, rule account: it matches the label example.com/squad, which tenants can set; add example.com/squad to the value policy.guardedKeys, and import the rule with --guarded-key example.com/squad.
+    # Not imported: ClusterPolicy squad-pipeline, rule may-deploy: it matches the label example.com/squad, which tenants can set; add example.com/squad to the value policy.guardedKeys, and import the rule with --guarded-key example.com/squad.
     ---
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -155,13 +149,13 @@ fn c90_every_rule_of_the_public_library_is_imported_or_explained() {
       namespaceSelector: {}
       onDelete: Orphan
       resources:
-      # ClusterPolicy create-authorizationpolicy, rule generate-deny-authorizationpolicy
-      - apiVersion: security.istio.io/v1beta1
-        kind: AuthorizationPolicy
+      # ClusterPolicy tracing, rule sampler
+      - apiVersion: tracing.example.com/v1
+        kind: Sampler
         metadata:
-          name: default-deny
+          name: standard
         spec: {}
-    # Not imported: ClusterPolicy kasten-generate-policy-by-preset-label, rule kasten-generate-policy-by-preset-label: it generates objects in namespace kasten-io, but a class only in the namespace that has it; also, it has preconditions, which a class cannot evaluate; match a guarded label of the namespace instead.
+    # Not imported: ClusterPolicy billing, rule open-account: it generates objects in namespace finance, but a class only in the namespace that has it; also, it has preconditions, which a class cannot evaluate; match a guarded label of the namespace instead.
     ---
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -173,17 +167,15 @@ fn c90_every_rule_of_the_public_library_is_imported_or_explained() {
       namespaceSelector: {}
       onDelete: Orphan
       resources:
-      # ClusterPolicy generate-networkpolicy-existing, rule generate-existing-networkpolicy
-      - apiVersion: networking.k8s.io/v1
-        kind: NetworkPolicy
+      # ClusterPolicy support, rule hours
+      - apiVersion: v1
+        kind: ConfigMap
         metadata:
-          name: default-deny
+          name: support
           labels:
-            created-by: kyverno
-        spec:
-          podSelector: {}
-          policyTypes:
-          - Egress
+            audience: tenants
+        data:
+          hours: weekdays
     ---
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -195,22 +187,21 @@ fn c90_every_rule_of_the_public_library_is_imported_or_explained() {
       namespaceSelector: {}
       onDelete: Orphan
       resources:
-      # ClusterPolicy sync-secrets, rule sync-image-pull-secret
+      # ClusterPolicy proxy, rule login
       - apiVersion: v1
         kind: Secret
         metadata:
-          name: regcred
+          name: proxy-login
           annotations:
-            nsclass.io/from: default/regcred
+            nsclass.io/from: platform/proxy-login
     "#);
 }
 
 #[test]
 fn c90_guarded_keys_make_more_rules_possible() {
     let policies = documents(include_str!("kyverno-policies.yaml"));
-    let flux =
-        policies.iter().find(|policy| policy["metadata"]["name"] == "generate-flux-multi-tenant-resources").unwrap();
-    let import = imported(std::slice::from_ref(flux), &["toolkit.fluxcd.io/tenant"]);
+    let squad = policies.iter().find(|policy| policy["metadata"]["name"] == "squad-pipeline").unwrap();
+    let import = imported(std::slice::from_ref(squad), &["example.com/squad"]);
     assert!(import.refused.is_empty(), "{:?}", import.refused);
     insta::assert_snapshot!(import.yaml("team"), @r#"
     # With onDelete: Orphan, the objects stay when a namespace leaves the class, for example to go back to Kyverno. Remove it
@@ -224,34 +215,32 @@ fn c90_guarded_keys_make_more_rules_possible() {
       drift: Ignore
       namespaceSelector:
         matchExpressions:
-        - key: toolkit.fluxcd.io/tenant
+        - key: example.com/squad
           operator: Exists
       onDelete: Orphan
       resources:
-      # ClusterPolicy generate-flux-multi-tenant-resources, rule generate-flux-sa
+      # ClusterPolicy squad-pipeline, rule account
       - apiVersion: v1
         kind: ServiceAccount
         metadata:
-          name: "{{ .Namespace.Labels.toolkit.fluxcd.io/tenant }}"
+          name: "{{ .Namespace.Labels.example.com/squad }}"
           labels:
-            toolkit.fluxcd.io/tenant: "{{ .Namespace.Labels.toolkit.fluxcd.io/tenant }}"
-      # ClusterPolicy generate-flux-multi-tenant-resources, rule generate-flux-rolebinding
+            owner: "{{ .Namespace.Labels.example.com/squad }}"
+      # ClusterPolicy squad-pipeline, rule may-deploy
       - apiVersion: rbac.authorization.k8s.io/v1
         kind: RoleBinding
         metadata:
-          name: "{{ .Namespace.Labels.toolkit.fluxcd.io/tenant }}"
-          labels:
-            toolkit.fluxcd.io/tenant: "{{ .Namespace.Labels.toolkit.fluxcd.io/tenant }}"
+          name: "{{ .Namespace.Labels.example.com/squad }}-deploys"
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: ClusterRole
-          name: cluster-admin
+          name: edit
         subjects:
-        - kind: User
-          name: flux:{{ .Namespace.Name }}:{{ .Namespace.Labels.toolkit.fluxcd.io/tenant }}
         - kind: ServiceAccount
-          name: "{{ .Namespace.Labels.toolkit.fluxcd.io/tenant }}"
+          name: "{{ .Namespace.Labels.example.com/squad }}"
           namespace: "{{ .Namespace.Name }}"
+        - kind: Group
+          name: squads:{{ .Namespace.Labels.example.com/squad }}:{{ .Namespace.Name }}
     "#);
 }
 

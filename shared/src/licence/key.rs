@@ -138,7 +138,7 @@ mod tests {
 
     /// `openssl genpkey -algorithm ed25519`, made for this test.
     const OPENSSL: &str = "-----BEGIN PRIVATE KEY-----
-MC4CAQAwBQYDK2VwBCIEIJ+DYvh6SEqVTm50DFtMDoQikTmiCqirVv9mWG9qfSnF
+MC4CAQAwBQYDK2VwBCIEIFOS3Qmc9gZ4Tj90TMbaAAD3ewj4hNsw9z/TiKD40Z0u
 -----END PRIVATE KEY-----
 ";
 
@@ -157,7 +157,7 @@ MC4CAQAwBQYDK2VwBCIEIJ+DYvh6SEqVTm50DFtMDoQikTmiCqirVv9mWG9qfSnF
     #[test]
     fn a_key_of_openssl_can_be_read() {
         let key = SigningKey::from_pem(OPENSSL).unwrap();
-        insta::assert_snapshot!(key.public(), @"JrQLj5P/89iXES9+vFgrIy29clF9CC/oPPsw3c5D0bs=");
+        insta::assert_snapshot!(key.public(), @"iyR5X33DBaBsZ3dK0n5e9mlwRuJz6kVfaTYd1zbj4FI=");
     }
 
     #[test]
