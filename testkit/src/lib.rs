@@ -24,6 +24,7 @@ mod process;
 pub mod program;
 mod progress;
 mod prometheus;
+pub mod released;
 pub mod replica;
 pub mod rights;
 mod screen;

@@ -17,6 +17,7 @@ mod nsclass_smoke;
 mod policies;
 mod scope;
 mod soak;
+mod upgrade;
 mod webhook;
 mod workflows;
 mod writeback;

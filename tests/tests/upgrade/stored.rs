@@ -1,0 +1,152 @@
+//! The controller takes over what a release stored, with the configuration and the licence of that release.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{Patch, PatchParams};
+use kube::{Api, ResourceExt};
+use nsclass_shared::api::crds;
+use nsclass_shared::deprecated::config_warnings;
+use nsclass_testkit::git_server::Origin;
+use nsclass_testkit::released::export::{CLONES, Export, REPOSITORY, objects};
+use nsclass_testkit::released::{read, releases};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, ScratchDir, eventually};
+use serde_json::{Value, json};
+
+use super::restore::restore;
+
+/// The fields that an upgrade must not change in any object that has them.
+const KEPT: [&str; 8] = [
+    "/metadata/uid",
+    "/data",
+    "/rules",
+    "/spec",
+    "/status/objectsGo/at",
+    "/status/revision",
+    "/status/rollout/previous",
+    "/status/rollout/step",
+];
+
+#[tokio::test]
+async fn nothing_that_a_release_stored_is_deleted_or_recreated() -> Result<()> {
+    for release in releases()? {
+        upgrade(&release).await.with_context(|| format!("upgrade from {}", release.display()))?;
+    }
+    Ok(())
+}
+
+async fn upgrade(release: &Path) -> Result<()> {
+    let text = read(&release.join("export.json"))?;
+    let Export { files, .. } = serde_json::from_str(&text)?;
+    let origin = Origin::with(&files.iter().map(|(path, text)| (&**path, &**text)).collect::<Vec<_>>())?;
+    // Exports have the same cluster-scoped names, so they cannot share a control plane.
+    let cp = ControlPlane::start(Options::default()).await?;
+    cp.install_crds(&crds()).await?;
+    let mut export = serde_json::from_str(&text.replace(REPOSITORY, &origin.path().to_string_lossy()))?;
+    add_retired_conditions(&mut export);
+    restore(&cp.admin(), &export).await?;
+    let (before, mark) = (snapshot(&cp).await?, cp.audit().mark().await?);
+
+    let clones = ScratchDir::new("nsclass-clones-")?;
+    let config = read(&release.join("config.yaml"))?.replace(CLONES, &clones.path().to_string_lossy());
+    let warnings = config_warnings(&config);
+    let operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
+    for warning in warnings {
+        ensure!(operator.log()?.contains(warning), "the log lacks the warning {warning}");
+    }
+    ensure_working(&cp, &operator, &origin).await?;
+    ensure!(origin.files()? == files, "the folder has changed: {:?}", origin.files()?);
+    operator.program().terminate().await?;
+
+    let after = snapshot(&cp).await?;
+    for (name, old) in &before {
+        // A deleted class goes as soon as its bindings have recorded the deletion.
+        if old["metadata"]["deletionTimestamp"].is_string() {
+            continue;
+        }
+        let new = after.get(name).with_context(|| format!("{name} was deleted"))?;
+        for field in KEPT.iter().filter(|field| old.pointer(field).is_some()) {
+            ensure!(old.pointer(field) == new.pointer(field), "{field} of {name} has changed:\n{old}\n{new}");
+        }
+        ensure!(condition(old, "Ready") == condition(new, "Ready"), "Ready of {name} has changed:\n{old}\n{new}");
+    }
+    for (name, object) in after.iter().filter(|(name, _)| !before.contains_key(*name)) {
+        ensure!(object["metadata"]["namespace"] == "nsclass-system", "{name} was created");
+    }
+    let deletes = cp.audit().since(mark).await?.verb("delete");
+    ensure!(deletes.is_empty(), "{deletes:?}");
+    Ok(())
+}
+
+/// Adds the conditions that 7856488 leaves behind after a held removal and after drift.
+fn add_retired_conditions(export: &mut Export) {
+    for object in &mut export.objects {
+        let kind = match object.name_any().as_str() {
+            "staged" => "GuardEngaged",
+            "steady" => "Drifted",
+            _ => continue,
+        };
+        if let Some(Value::Array(conditions)) = object.data.pointer_mut("/status/conditions") {
+            let mut condition = conditions[0].clone();
+            condition["type"] = kind.into();
+            conditions.push(condition);
+        }
+    }
+}
+
+/// Waits until the controller shows that it works with the stored objects: it repairs, commits and counts.
+async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin) -> Result<()> {
+    let (maps, params) = (|namespace| Api::<ConfigMap>::namespaced(cp.admin(), namespace), PatchParams::default());
+    // In the middle of a rollout, `waiting` can be repaired only from the stored revision.
+    for namespace in ["steady", "canary", "waiting"] {
+        let data = maps(namespace).get("about").await?.data;
+        maps(namespace).patch("about", &params, &Patch::Merge(json!({ "data": null }))).await?;
+        eventually(format!("the ConfigMap in {namespace} is repaired"), async || {
+            let now = maps(namespace).get("about").await?.data;
+            ensure!(now == data, "{now:?}");
+            Ok(())
+        })
+        .await?;
+    }
+    for level in ["debug", "info"] {
+        maps("steady").patch("settings", &params, &Patch::Merge(json!({ "data": { "level": level } }))).await?;
+        eventually("the change is in Git", async || {
+            let files = origin.files()?;
+            ensure!(files.values().any(|text| text.contains(&format!("level: {level}"))), "{files:?}");
+            Ok(())
+        })
+        .await?;
+    }
+    eventually("the status and the metrics have the old and the new names", async || {
+        let all = snapshot(cp).await?;
+        let counts = &all["NamespaceClass /staged"]["status"]["namespaces"];
+        ensure!(*counts == json!({ "total": 2, "bound": 2, "ready": 2, "failing": 0 }), "{counts}");
+        for (name, retired) in
+            [("NamespaceClass /staged", "GuardEngaged"), ("NamespaceClassBinding /steady", "Drifted")]
+        {
+            ensure!(condition(&all[name], retired).is_none(), "{name} still has the condition {retired}");
+        }
+        for series in ["nsclass_writeback_commits_total", "nsclass_git_commits_total"] {
+            ensure!(operator.metric(series).await? >= 2.0, "{series}");
+        }
+        ensure!(operator.metric("nsclass_licence_state{state=\"Valid\"}").await? > 0.0, "the licence is not valid");
+        Ok(())
+    })
+    .await
+}
+
+/// The objects by `Kind namespace/name`, without the usage report, which changes with time.
+async fn snapshot(cp: &ControlPlane) -> Result<BTreeMap<String, Value>> {
+    let mut all = BTreeMap::new();
+    for object in objects(&cp.admin()).await?.iter().filter(|object| !object.name_any().contains("usage")) {
+        let kind = &object.types.as_ref().context("an object has no kind")?.kind;
+        all.insert(format!("{kind} {}/{}", object.namespace().unwrap_or_default(), object.name_any()), json!(object));
+    }
+    Ok(all)
+}
+
+fn condition<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> {
+    object["status"]["conditions"].as_array()?.iter().find(|it| it["type"] == kind).map(|it| &it["status"])
+}

@@ -1,0 +1,120 @@
+//! Runs the controller of a release on a real control plane, and exports what it stored.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use jiff::Timestamp;
+use kube::ResourceExt;
+use kube::api::{DeleteParams, Patch, PatchParams};
+use nsclass_testkit::git_server::Origin;
+use nsclass_testkit::released::export::{CLONES, Export, REPOSITORY, objects};
+use nsclass_testkit::released::{entries, run};
+use nsclass_testkit::{ControlPlane, Identity, Options, ScratchDir, World, eventually};
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+const BINDING: &str = "NamespaceClassBinding";
+
+/// The texts of `config.yaml` and `export.json`. `names` tells which features the release has.
+pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String>) -> Result<(String, String)> {
+    let cp = ControlPlane::start(Options::default()).await?;
+    let (dir, origin) = (ScratchDir::new("nsclass-record-")?, Origin::with(&[("apps/README.md", "Settings.\n")])?);
+    let [key, file, clones] =
+        ["issuer.pem", "nsclass.yaml", "clones"].map(|it| dir.path().join(it).display().to_string());
+    let repository = origin.path().display().to_string();
+    for crd in entries(&source.join("deploy/crds"))? {
+        cp.apply_file(crd).await?;
+    }
+    cp.apply_yaml(&include_str!("scenario.yaml").replace(REPOSITORY, &repository)).await?;
+
+    let (cli, controller) = (programs.join("nsclass"), programs.join("nsclass-controller"));
+    let (public_key, _) = run(&cli, ["licence", "keygen", "--key", &key])?;
+    let mut issue = vec!["licence", "issue", "--key", &key, "--holder=Upgrade test", "--output=secret"];
+    issue.extend(["--not-before=2020-01-01T00:00:00Z", "--expiry=2200-01-01T00:00:00Z"]);
+    issue.extend(names.contains("flag nsclass licence issue --namespaces").then_some("--namespaces=50"));
+    cp.apply_yaml(&run(&cli, issue)?.0).await?;
+
+    let writeback = if names.contains("config writeback") { "writeback" } else { "git" };
+    let config = json!({
+        "gate": { "mode": "Strict", "publicKeys": [public_key.trim()] },
+        writeback: { "enabled": true, "allowLocal": true, "directory": clones },
+    });
+    fs::create_dir(&clones)?;
+    fs::write(&file, config.to_string())?;
+    let (config, _) = run(&controller, ["--config", &file, "--print-config"])?;
+    let mut process = Command::new(&controller)
+        .args(["--config", &file, "--admin-address=127.0.0.1:0", "--log=warn"])
+        .env("KUBECONFIG", cp.kubeconfig("release", &Identity::Admin)?)
+        .kill_on_drop(true)
+        .spawn()?;
+
+    begin_removal(&cp).await?;
+    if names.contains("field v1alpha1/NamespaceClassBinding status.objectsGo.classDeleted") {
+        World::new(&cp, "record").classes().delete("retired", &DeleteParams::default()).await?;
+        until(&cp, BINDING, "retiring", |status| status["objectsGo"].is_object()).await?;
+    }
+    if names.contains("field v1alpha1/NamespaceClass spec.rollout") {
+        begin_rollout(&cp).await?;
+    }
+    let committed = eventually("the ConfigMap is in Git", async || {
+        let files = origin.files()?;
+        ensure!(files.len() > 1, "{files:?}");
+        Ok(files)
+    })
+    .await?;
+    until(&cp, "GitTarget", "apps", is_ready).await?;
+    process.kill().await?;
+
+    let export = Export { time: Timestamp::now(), files: committed, objects: objects(&cp.admin()).await? };
+    Ok((config.replace(&clones, CLONES), text(&export).replace(&repository, REPOSITORY)))
+}
+
+async fn begin_removal(cp: &ControlPlane) -> Result<()> {
+    for namespace in ["steady", "leaving", "retiring", "canary", "waiting"] {
+        until(cp, BINDING, namespace, is_ready).await?;
+    }
+    for class in ["team", "retired", "staged"] {
+        until(cp, "NamespaceClass", class, is_ready).await?;
+    }
+    let world = World::new(cp, "record");
+    let leave = Patch::Merge(json!({ "metadata": { "labels": { "nsclass.io/name": null } } }));
+    world.namespaces().patch("leaving", &PatchParams::default(), &leave).await?;
+    until(cp, BINDING, "leaving", |status| status["objectsGo"].is_object()).await?;
+    until(cp, "NamespaceClass", "team", |status| status["namespaces"]["ready"] == 1).await
+}
+
+async fn begin_rollout(cp: &ControlPlane) -> Result<()> {
+    let edit = Patch::Merge(json!({ "spec": {
+        "rollout": { "canary": { "matchLabels": { "var.nsclass.io/canary": "true" } }, "pause": "24h" },
+        "resources": [
+            { "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "news" }, "data": { "edition": "second" } },
+            { "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": { "edition": "second" } },
+        ],
+    } }));
+    World::new(cp, "record").classes().patch("staged", &PatchParams::default(), &edit).await?;
+    until(cp, "NamespaceClass", "staged", |status| status["rollout"]["readySince"].is_string()).await
+}
+
+fn is_ready(status: &Value) -> bool {
+    status["conditions"].as_array().into_iter().flatten().any(|it| it["type"] == "Ready" && it["status"] == "True")
+}
+
+/// Waits for the status of an object. It is not decoded, because the release has other types than this version.
+async fn until(cp: &ControlPlane, kind: &str, name: &str, wanted: fn(&Value) -> bool) -> Result<()> {
+    eventually(format!("{kind} {name} has the expected status"), async || {
+        let mut all = objects(&cp.admin()).await?.into_iter();
+        let found = all.find(|it| it.name_any() == name && it.types.as_ref().is_some_and(|types| types.kind == kind));
+        let status = found.context("it does not exist")?.data["status"].take();
+        ensure!(wanted(&status), "{status}");
+        Ok(())
+    })
+    .await
+}
+
+/// JSON with one object on each line.
+fn text(Export { time, files, objects }: &Export) -> String {
+    let objects: Vec<String> = objects.iter().map(|object| json!(object).to_string()).collect();
+    format!("{{\"time\":\"{time}\",\n\"files\":{},\n\"objects\":[\n{}\n]}}\n", json!(files), objects.join(",\n"))
+}
