@@ -17,6 +17,7 @@ mod replicas;
 mod report;
 mod secrets;
 mod watch;
+pub mod webhook_configuration;
 
 use std::{sync::Arc, time::Duration};
 

@@ -8,6 +8,7 @@
 //! A [`Candidate`] runs as a supervised task, and the process exits when it ends. A leader that lost its lease must
 //! restart before it can lead again, so it never acts on outdated state.
 
+pub(crate) mod connect;
 mod fence;
 mod guard;
 mod identity;

@@ -1,55 +1,25 @@
 //! The controller. It watches namespaces, classes and bindings, and applies to each namespace the objects of its class.
 //!
 //! ```text
-//! watches ──keys──▶ queues ──▶ reconcile: observe → plan (pure, nsclass_shared::plan) → execute ──▶ API server
-//!   └──▶ stores (namespaces, classes, bindings) ──▶ observe
+//! watch ──keys──▶ queues ──▶ namespace: observe → plan (pure, nsclass_shared::plan) → execute ──▶ api
+//!   │                   └──▶ class: finalizer, revisions, status ───────────────────────────────▶ api
+//!   └──▶ state (namespaces, classes, bindings, drift), which both reconciles read
 //! ```
 //! [`run`] connects the parts.
 
-mod api_errors;
-pub mod args;
-pub mod bindings;
+mod api;
 pub mod certs;
-mod class_reconcile;
-pub mod classes;
-mod connect;
-pub mod context;
-mod deferred_bindings;
-mod definitions;
-mod drift;
-mod drift_watches;
-mod duplicate_instance;
-mod events;
-mod execute;
+mod class;
 pub mod leader;
 pub mod licence;
-mod licence_gate;
 pub mod metrics;
-mod observe;
-mod own_config_map;
-pub mod queue;
-mod read_class;
-mod ready;
-mod reconcile;
-mod recover;
-mod reload;
-pub mod removals;
-mod requests;
-pub mod retry_state;
-mod revisions;
-mod right_contents;
-pub mod run;
-mod scope;
-mod seen;
-mod selecting_classes;
-mod selection;
-mod source_watches;
-mod sources;
-
+mod namespace;
+mod process;
+mod state;
 #[cfg(test)]
 mod testing;
-mod usage;
-mod watches;
-pub mod webhook_configuration;
-mod worker;
-mod writeback;
+mod watch;
+
+pub use certs::webhook_configuration;
+pub use process::{args, run};
+pub use state::{bindings, classes, context, queue, removals, retry_state};

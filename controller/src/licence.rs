@@ -1,6 +1,8 @@
 //! Keeps the licence gate (scope.md S60–S62) up to date. The leader watches the licences, and queues everything when
 //! their state changes.
 
+pub(crate) mod usage;
+
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
@@ -22,7 +24,7 @@ use nsclass_shared::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{context::Context, licence_gate::Rules, watches};
+use crate::{state::context::Context, state::licence_gate::Rules, watch::watches};
 
 /// How often the state is checked, and the warning repeated while no licence is valid.
 const CHECK_EVERY: Duration = Duration::from_secs(300);

@@ -28,14 +28,14 @@ use tokio::time::Instant;
 use tower::Layer;
 
 use crate::{
-    bindings::Bindings,
-    classes::Classes,
-    context::{Context, Listed, WatchedNamespace},
     leader::LeaderGuard,
     metrics::Metrics,
-    queue::WorkQueue,
-    retry_state::RetryState,
-    selecting_classes::SelectingClasses,
+    state::bindings::Bindings,
+    state::classes::Classes,
+    state::context::{Context, Listed, WatchedNamespace},
+    state::queue::WorkQueue,
+    state::retry_state::RetryState,
+    state::selecting_classes::SelectingClasses,
 };
 
 /// A request and the code of its response.
@@ -191,7 +191,7 @@ pub(crate) fn context(server: &FakeServer, class: &Value, namespaces: &[String])
     let metrics = Metrics::new().unwrap();
     let (scope, _) = Scope::new(settings.scope.clone(), None, &metrics.registry).unwrap();
     publish(&scope, settings.scope.clone(), watched);
-    let events = crate::events::Events::new(scope.handle().clone(), metrics.events.clone());
+    let events = crate::state::events::Events::new(scope.handle().clone(), metrics.events.clone());
     let context = Context {
         selections: SelectingClasses::default(),
         client: client.clone(),
@@ -201,15 +201,15 @@ pub(crate) fn context(server: &FakeServer, class: &Value, namespaces: &[String])
         classes: Classes::new(client.clone(), class_writer.as_reader()),
         bindings: Bindings::default(),
         kinds: ServedKinds::new(client),
-        right_contents: crate::right_contents::RightContents::default(),
-        removals: crate::removals::Removals::default(),
-        drift: crate::drift::Drift::default(),
+        right_contents: crate::state::right_contents::RightContents::default(),
+        removals: crate::state::removals::Removals::default(),
+        drift: crate::state::drift::Drift::default(),
         events,
         retry_state: RetryState::new(settings.periodic_pass()),
         namespace_queue: WorkQueue::default(),
         class_queue: WorkQueue::default(),
         listed: Listed::default(),
-        licence: crate::licence_gate::Gate::default(),
+        licence: crate::state::licence_gate::Gate::default(),
         certificates: Arc::default(),
         metrics,
         settings: Arc::new(arc_swap::ArcSwap::from_pointee(settings)),

@@ -3,7 +3,7 @@
 use nsclass_certs::authority::AuthorityError;
 use thiserror::Error;
 
-use crate::webhook_configuration::TemplateError;
+use crate::certs::webhook_configuration::TemplateError;
 
 /// Why a reconcile failed. The message names the object and the fix.
 #[derive(Error, Debug)]

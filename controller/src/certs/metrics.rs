@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use prometheus::{IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
 
 use super::error::CertsError;
-use crate::webhook_configuration::Wrote;
+use crate::certs::webhook_configuration::Wrote;
 
 /// The metrics of certificates. They are 0 on a standby.
 #[derive(Clone, Debug)]

@@ -22,8 +22,8 @@ use super::{
     secrets::Secrets,
 };
 use crate::{
-    requests::is_definitely_absent,
-    webhook_configuration::{Filling, Following, Keeper, Live, Reach, Template, Wrote},
+    api::requests::is_definitely_absent,
+    certs::webhook_configuration::{Filling, Following, Keeper, Live, Reach, Template, Wrote},
 };
 
 /// Key of the template in its `ConfigMap`.

@@ -14,7 +14,7 @@ use nsclass_certs::{
 use nsclass_shared::{config::CertificatesConfig, names};
 
 use super::error::CertsError;
-use crate::requests::is_definitely_absent;
+use crate::api::requests::is_definitely_absent;
 
 const CURRENT: [&str; 2] = ["current.crt", "current.key"];
 const NEXT: [&str; 2] = ["next.crt", "next.key"];

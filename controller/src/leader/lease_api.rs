@@ -21,7 +21,7 @@ use nsclass_shared::{
 use serde_json::json;
 use thiserror::Error;
 
-use crate::requests::is_definitely_absent;
+use crate::api::requests::is_definitely_absent;
 
 /// The clock for the times in the Lease. They are informational; no decision depends on them.
 pub type WallClock = Arc<dyn Fn() -> Timestamp + Send + Sync>;

@@ -1,6 +1,6 @@
 //! Refuses requests that can change something while this replica does not lead.
 //!
-//! The check is part of the client, so that no write can bypass it. [`crate::connect`] creates the only clients, and
+//! The check is part of the client, so that no write can bypass it. [`crate::leader::connect`] creates the only clients, and
 //! `clippy.toml` forbids creating others.
 
 use std::{

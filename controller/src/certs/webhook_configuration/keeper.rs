@@ -1,0 +1,138 @@
+//! Reads the webhook configuration, and replaces it if it differs from the desired one.
+
+use k8s_openapi::{ByteString, api::admissionregistration::v1::ValidatingWebhookConfiguration};
+use kube::{
+    Api, Client,
+    api::{ApiResource, DynamicObject, PostParams},
+};
+use nsclass_shared::names;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::api::requests::is_definitely_absent;
+
+/// Why the configuration was written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Wrote {
+    /// It did not exist when this process started.
+    Created,
+    /// The desired configuration changed.
+    Changed,
+    /// Another client changed or deleted it.
+    Repaired,
+}
+
+impl Wrote {
+    /// The label of this reason in metrics.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Created => "created",
+            Self::Changed => "changed",
+            Self::Repaired => "repaired",
+        }
+    }
+}
+
+/// The live configuration.
+#[derive(Debug, Clone)]
+pub struct Live(DynamicObject);
+
+impl Live {
+    /// The CA bundle of each webhook as PEM, or empty if it has none.
+    pub fn bundles(&self) -> Vec<Vec<u8>> {
+        let bundle = |webhook: &Value| ByteString::deserialize(&webhook["clientConfig"]["caBundle"]);
+        self.webhooks().map(|webhook| bundle(webhook).map(|bytes| bytes.0).unwrap_or_default()).collect()
+    }
+
+    /// The namespace selectors of all webhooks that have one.
+    pub fn selectors(&self) -> impl Iterator<Item = &Value> {
+        let is_one = |selector: &&Value| selector.as_object().is_some_and(|selector| !selector.is_empty());
+        self.webhooks().map(|webhook| &webhook["namespaceSelector"]).filter(is_one)
+    }
+
+    fn webhooks(&self) -> impl Iterator<Item = &Value> {
+        self.0.data["webhooks"].as_array().into_iter().flatten()
+    }
+}
+
+/// Reads and writes the configuration, and remembers the result of its last write.
+pub struct Keeper {
+    api: Api<DynamicObject>,
+    last: Option<Last>,
+}
+
+struct Last {
+    wanted: Value,
+    /// The webhooks as the API server returned them, with its defaults. Comparing with these works for every version of
+    /// the API server.
+    webhooks: Value,
+}
+
+impl Keeper {
+    /// Uses this client.
+    pub fn new(client: Client) -> Self {
+        let resource = ApiResource::erase::<ValidatingWebhookConfiguration>(&());
+        Self { api: Api::all_with(client, &resource), last: None }
+    }
+
+    /// Reads the configuration with this name, if it exists.
+    ///
+    /// # Errors
+    /// The request failed, so it is unknown whether the configuration exists.
+    pub async fn read(&self, name: &str) -> Result<Option<Live>, kube::Error> {
+        match self.api.get(name).await {
+            Ok(found) => Ok(Some(Live(found))),
+            Err(kube::Error::Api(status)) if is_definitely_absent(&status, name) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Writes the configuration if `live` differs from `wanted`. Returns why it was written, or `None`. Fails if the
+    /// configuration changed since it was read.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub async fn keep(&mut self, live: Option<&Live>, wanted: &Value) -> Result<Option<Wrote>, kube::Error> {
+        let params = PostParams { field_manager: Some(names::CERTS_MANAGER.to_owned()), ..PostParams::default() };
+        let is_same_wanted = self.last.as_ref().is_some_and(|last| last.wanted == *wanted);
+        let (written, why) = match live {
+            None => {
+                let why = if self.last.is_some() { Wrote::Repaired } else { Wrote::Created };
+                (self.api.create(&params, &object(wanted)?).await?, Some(why))
+            }
+            Some(live) => {
+                if is_same_wanted && self.is_in_step(live, wanted) {
+                    return Ok(None);
+                }
+                let mut next = object(wanted)?;
+                let mut metadata = live.0.metadata.clone();
+                metadata.labels.get_or_insert_default().extend(next.metadata.labels.unwrap_or_default());
+                metadata.annotations.get_or_insert_default().extend(next.metadata.annotations.unwrap_or_default());
+                next.metadata = metadata;
+                let written = self.api.replace(&next.metadata.name.clone().unwrap_or_default(), &params, &next).await?;
+                // If nothing changed, the API server keeps the resourceVersion.
+                let is_written = written.metadata.resource_version != live.0.metadata.resource_version;
+                let why = if is_same_wanted { Wrote::Repaired } else { Wrote::Changed };
+                (written, is_written.then_some(why))
+            }
+        };
+        self.last = Some(Last { wanted: wanted.clone(), webhooks: written.data["webhooks"].clone() });
+        Ok(why)
+    }
+
+    fn is_in_step(&self, live: &Live, wanted: &Value) -> bool {
+        let has = |field: &str, live: &Option<std::collections::BTreeMap<String, String>>| {
+            let wanted = wanted["metadata"][field].as_object().into_iter().flatten();
+            let live = live.clone().unwrap_or_default();
+            wanted.into_iter().all(|(key, value)| live.get(key).is_some_and(|there| *value == json!(there)))
+        };
+        let metadata = &live.0.metadata;
+        self.last.as_ref().is_some_and(|last| last.webhooks == live.0.data["webhooks"])
+            && has("labels", &metadata.labels)
+            && has("annotations", &metadata.annotations)
+    }
+}
+
+fn object(wanted: &Value) -> Result<DynamicObject, kube::Error> {
+    serde_json::from_value(wanted.clone()).map_err(kube::Error::SerdeError)
+}

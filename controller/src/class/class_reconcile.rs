@@ -1,0 +1,365 @@
+//! Reconciles classes: the finalizer and the status of each. Their objects are applied by the reconcile of namespaces.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use kube::{
+    Api, ResourceExt,
+    api::{DynamicObject, Patch, PatchParams},
+};
+use nsclass_shared::{
+    api::{Assessment, ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition},
+    backoff::random,
+    config::Settings,
+    mutex::lock,
+    names,
+    plan::{
+        class_status::{ClassNow, FinalizerChange, NamespaceSummary, Protection, class_status},
+        is_suspended,
+        rollout::{RolloutState, Wait},
+    },
+    reason::{Reason, Remark},
+    scope::Verdict,
+};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    api::api_errors, namespace::observe::now, namespace::scope, namespace::selection, state::classes,
+    state::context::Context, state::retry_state, state::worker,
+};
+
+/// The minimum time between two writes of a class's status, and between two counts of its bindings.
+const STATUS_EVERY: Duration = Duration::from_secs(5);
+
+/// When the status of each class was last written and its bindings counted, and its failures in a row.
+#[derive(Debug, Default)]
+struct Written {
+    at: Mutex<HashMap<String, Instant>>,
+    counted: Mutex<HashMap<String, Instant>>,
+    failures: Mutex<HashMap<String, u32>>,
+}
+
+/// Reconciles classes until shutdown.
+///
+/// # Errors
+/// None; the signature is that of a supervised task.
+pub async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let written = Written::default();
+    let again = |name: &str| context.class_queue.add_at(name, Instant::now() + written.pause(name));
+    let handle = |name: String| {
+        let (context, written) = (&context, &written);
+        async move {
+            match reconcile(context, written, &name).await {
+                Ok(()) => written.succeeded(&name),
+                Err(error) => {
+                    tracing::warn!(class = name, %error, "class status not written; retrying");
+                    // Wait for the longer of our own backoff and the API server's Retry-After.
+                    let pause = written.pause(&name).max(api_errors::retry_after(&error).unwrap_or_default());
+                    context.class_queue.add_at(&name, Instant::now() + pause);
+                }
+            }
+        }
+    };
+    worker::work(&context.class_queue, &context.metrics.panics, &shutdown, handle, again).await;
+    Ok(())
+}
+
+async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(), kube::Error> {
+    if !context.guard.may_write() {
+        // This replica no longer leads. The next leader reconciles every class.
+        return Ok(());
+    }
+    let Some(class) = context.classes.get(name) else {
+        context.classes.forget(name);
+        written.forget(name);
+        return Ok(());
+    };
+    let deleting = class.metadata.deletion_timestamp.is_some();
+    let next = written.next_count(name).filter(|_| !deleting && classes::is_protected(&class));
+    if let Some(next) = next {
+        // After an edit of the class, each of its bindings enqueues it again. Counting all bindings each time would
+        // take quadratic time, also if the result stays the same.
+        context.class_queue.add_at(name, next);
+        return Ok(());
+    }
+    let usage = ClassUsage::of(context, name, deleting);
+    let protection = Protection {
+        deleting,
+        withdrawn: deleting && classes::definition_is_going(&context.client).await?,
+        protected: classes::is_protected(&class),
+        requested: usage.requested,
+        requested_elsewhere: usage.requested_elsewhere,
+        bound: usage.bound,
+    };
+    if !change_finalizer(context, &class, protection.change()).await? {
+        return Ok(());
+    }
+    write_status(context, written, &class, &usage).await?;
+    written.record_count(name);
+    Ok(())
+}
+
+/// The namespaces that use a class, and what their bindings report.
+#[derive(Default)]
+struct ClassUsage {
+    /// The namespaces that request the class, whether they have its objects or not.
+    namespaces: Vec<NamespaceSummary>,
+    elsewhere: Vec<(String, String)>,
+    /// A managed namespace requests it.
+    requested: bool,
+    /// A namespace that is not managed requests it.
+    requested_elsewhere: bool,
+    /// A namespace has objects of the class. If the class is being deleted, only namespaces count that have not
+    /// recorded yet when their objects will be deleted.
+    bound: bool,
+}
+
+impl ClassUsage {
+    fn of(context: &Context, class: &str, deleting: bool) -> Self {
+        let (settings, scope) = (context.settings(), context.scope.handle().load_full());
+        let (mut usage, mut asking) = (Self::default(), BTreeMap::new());
+        for namespace in scope.namespaces() {
+            let name = namespace.name_any();
+            let asks = namespace.labels().get(names::CLASS_LABEL).is_some_and(|label| label == class);
+            if !asks || settings.is_reserved(&name) {
+                continue;
+            }
+            if scope.verdict(&name) == Verdict::InScope {
+                asking.insert(name.clone(), NamespaceSummary { namespace: name, ..NamespaceSummary::default() });
+                usage.requested = true;
+            } else {
+                usage.requested_elsewhere = true;
+            }
+        }
+        let others = scope::OtherInstances::of(context);
+        context.bindings.visit(|binding| {
+            let name = &binding.spec.namespace_name;
+            let asked_for = binding.status.as_ref().map_or("", |status| status.requested_class.as_str());
+            let asks = asked_for == class || (asked_for.is_empty() && binding.spec.class_name == class);
+            // If a binding names no instance, the namespace is not managed.
+            if asks && !binding.spec.instance.is_empty() {
+                asking.insert(name.clone(), NamespaceSummary::of(binding));
+            }
+            if binding.spec.class_name == class {
+                usage.bound |= !deleting || is_awaited(context, &settings, binding);
+                usage.elsewhere.extend(others.manager_of(binding).map(|other| (name.clone(), other.to_owned())));
+            }
+        });
+        let canary = context.classes.get(class).and_then(|class| context.classes.canary(&class));
+        for summary in asking.values_mut() {
+            let labels = scope.namespace(&summary.namespace).map(|namespace| namespace.labels());
+            summary.is_canary = labels.zip(canary.as_ref()).is_some_and(|(labels, canary)| canary.matches(labels));
+        }
+        usage.namespaces = asking.into_values().collect();
+        usage
+    }
+}
+
+/// Whether the finalizer of a deleted class waits for this binding to record when its objects will be deleted. It does
+/// not wait for namespaces that are suspended, not managed or being deleted.
+fn is_awaited(context: &Context, settings: &Settings, binding: &NamespaceClassBinding) -> bool {
+    let Some(status) = &binding.status else { return false };
+    let is_recorded = status.objects_go.as_ref().is_some_and(|gone| gone.class_deleted);
+    let namespace = context.namespace(&binding.spec.namespace_name);
+    let acts = namespace.is_some_and(|namespace| {
+        namespace.metadata.deletion_timestamp.is_none()
+            && !is_suspended(namespace.annotations())
+            && !settings.is_reserved(&binding.spec.namespace_name)
+    });
+    let class = context.classes.get(&binding.spec.class_name);
+    let is_suspended = class.is_some_and(|class| is_suspended(class.annotations()));
+    acts && !is_suspended && !binding.spec.instance.is_empty() && !status.inventory.is_empty() && !is_recorded
+}
+
+/// Adds or removes our finalizer. Returns whether the class still exists.
+async fn change_finalizer(
+    context: &Context,
+    class: &DynamicObject,
+    change: FinalizerChange,
+) -> Result<bool, kube::Error> {
+    let mut finalizers = class.finalizers().to_vec();
+    match change {
+        FinalizerChange::Keep => return Ok(true),
+        FinalizerChange::Protect => finalizers.push(names::FINALIZER.to_owned()),
+        FinalizerChange::Release => finalizers.retain(|f| f != names::FINALIZER),
+    }
+    let gone =
+        change == FinalizerChange::Release && class.metadata.deletion_timestamp.is_some() && finalizers.is_empty();
+    // The resourceVersion makes the patch fail if another client changed the finalizers.
+    let patch = json!({ "metadata": { "resourceVersion": class.resource_version(), "finalizers": finalizers } });
+    let api: Api<NamespaceClass> = Api::all(context.client.clone());
+    let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
+    match api.patch_metadata(&class.name_any(), &params, &Patch::Merge(patch)).await {
+        Ok(_) => Ok(!gone),
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+async fn write_status(
+    context: &Context,
+    written: &Written,
+    class: &DynamicObject,
+    usage: &ClassUsage,
+) -> Result<(), kube::Error> {
+    let name = class.name_any();
+    let before = ClassStatus::of(class);
+    let settings = context.settings();
+    let accepted = context.classes.verdict(class, &context.kinds, &settings).await?;
+    let rollout = roll_out(context, class, &accepted, before.as_ref(), usage, &settings).await?;
+    let class_now = ClassNow {
+        name: &name,
+        generation: class.metadata.generation.unwrap_or_default(),
+        accepted,
+        suspended: is_suspended(class.annotations()),
+        removals: context.removals.waits(&name),
+        selection: selection::state(context, &name),
+        rollout,
+        instance: &settings.config.instance,
+        elsewhere: &usage.elsewhere,
+    };
+    let status = class_status(before.as_ref(), &class_now, &usage.namespaces, now());
+    // The counts of an earlier release can be equal and still lack `total` or `bound`.
+    if before.as_ref() == Some(&status) && class.data["status"]["namespaces"] == json!(status.namespaces) {
+        return Ok(());
+    }
+    if let Some(next) = written.next_write(&name) {
+        context.class_queue.add_at(&name, next);
+        return Ok(());
+    }
+    patch_status(context, class, &json!(status)).await?;
+    written.record_write(&name);
+    Ok(())
+}
+
+/// Records a new revision of a class, and decides which namespaces get it.
+async fn roll_out(
+    context: &Context,
+    class: &DynamicObject,
+    accepted: &Assessment,
+    before: Option<&ClassStatus>,
+    usage: &ClassUsage,
+    settings: &Settings,
+) -> Result<(RolloutState, Wait), kube::Error> {
+    let (name, state) = (class.name_any(), before.map(RolloutState::of).unwrap_or_default());
+    if accepted.status != Some(true) {
+        return Ok((state, Wait::Applying));
+    }
+    let last = context.classes.composed(class, &settings.guarded);
+    if state.revision != Some(last.revision) {
+        let mut used: BTreeSet<Revision> = usage.namespaces.iter().filter_map(|it| it.revision).collect();
+        used.extend(state.revision.into_iter().chain(state.progress.as_ref().map(|progress| progress.previous)));
+        let specs = context.classes.specs(&name);
+        let place = &settings.config.operator_namespace;
+        context.classes.revisions.record(place, &name, last.revision, &specs, &used).await?;
+    }
+    let (state, wait) = state.next(&name, last.rollout.as_ref(), last.revision, &usage.namespaces, now());
+    if let Wait::Holding(until) = wait {
+        let left = Duration::try_from(until.duration_since(now())).unwrap_or_default();
+        context.class_queue.add_at(&name, Instant::now() + left);
+    }
+    Ok((state, wait))
+}
+
+/// Merges `status` into the status of a class. If the class was deleted or recreated, this does nothing, because the
+/// watch enqueues it again.
+async fn patch_status(context: &Context, class: &DynamicObject, status: &Value) -> Result<(), kube::Error> {
+    let name = class.name_any();
+    let body = json!({
+        "metadata": { "uid": class.uid() },
+        "status": status,
+    });
+    let api: Api<NamespaceClass> = Api::all(context.client.clone());
+    let params = PatchParams { field_manager: Some(names::STATUS_MANAGER.into()), ..PatchParams::default() };
+    // This is not a server-side apply, because that fails if the stored class does not match the current schema, and
+    // such a class must get its condition too. For the same reason the response is not decoded as a `NamespaceClass`.
+    let request =
+        kube::core::Request::new(api.resource_url()).patch_subresource("status", &name, &params, &Patch::Merge(body));
+    let request = request.map_err(kube::Error::BuildRequest)?;
+    match context.client.request::<DynamicObject>(request).await {
+        Ok(_) => Ok(()),
+        Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Updates the gauge of bindings by reason.
+pub fn count_bindings(context: &Context) {
+    let mut counts: HashMap<&'static str, i64> = HashMap::new();
+    context.bindings.visit(|binding| *counts.entry(reason_word(binding)).or_default() += 1);
+    context.metrics.bindings.reset();
+    for (reason, count) in counts {
+        context.metrics.bindings.with_label_values(&[reason]).set(count);
+    }
+}
+
+/// Updates the gauge of halted rollouts.
+pub fn count_halted(context: &Context) {
+    let is_halted = |class: &DynamicObject| {
+        let status = ClassStatus::of(class).filter(|status| status.rollout.is_some());
+        let condition = status.and_then(|status| get_condition(&status.conditions, "RolledOut").cloned());
+        condition.is_some_and(|condition| condition.reason == Remark::RolloutHalted.as_str())
+    };
+    let classes = context.classes.watched().state();
+    let halted = classes.iter().filter(|class| is_halted(class)).count();
+    context.metrics.rollouts_halted.set(i64::try_from(halted).unwrap_or(i64::MAX));
+}
+
+/// The reason of the `Ready` condition as a metric label, limited to known reasons. A binding has no condition until
+/// its first reconcile ends.
+fn reason_word(binding: &NamespaceClassBinding) -> &'static str {
+    let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, "Ready"));
+    if ready.is_none() {
+        return Reason::Applying.as_str();
+    }
+    let mut known = Reason::ALL.iter().map(|reason| reason.as_str());
+    known.find(|word| ready.is_some_and(|ready| ready.reason == *word)).unwrap_or("unknown")
+}
+
+impl Written {
+    fn record_write(&self, name: &str) {
+        lock(&self.at).insert(name.to_owned(), Instant::now());
+    }
+
+    /// When the status may be written again, or `None` if now.
+    fn next_write(&self, name: &str) -> Option<Instant> {
+        next_after(&self.at, name)
+    }
+
+    fn record_count(&self, name: &str) {
+        lock(&self.counted).insert(name.to_owned(), Instant::now());
+    }
+
+    /// When the bindings may be counted again, or `None` if now.
+    fn next_count(&self, name: &str) -> Option<Instant> {
+        next_after(&self.counted, name)
+    }
+
+    fn succeeded(&self, name: &str) {
+        lock(&self.failures).remove(name);
+    }
+
+    fn pause(&self, name: &str) -> Duration {
+        let mut failures = lock(&self.failures);
+        let count = failures.entry(name.to_owned()).or_default();
+        *count += 1;
+        retry_state::pause(*count, random())
+    }
+
+    fn forget(&self, name: &str) {
+        lock(&self.at).remove(name);
+        lock(&self.counted).remove(name);
+        self.succeeded(name);
+    }
+}
+
+/// When [`STATUS_EVERY`] will have passed since the recorded time, or `None` if it has.
+fn next_after(noted: &Mutex<HashMap<String, Instant>>, name: &str) -> Option<Instant> {
+    let next = *lock(noted).get(name)? + STATUS_EVERY;
+    (next > Instant::now()).then_some(next)
+}

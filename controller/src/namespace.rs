@@ -1,0 +1,9 @@
+//! The reconcile of a namespace: observe, plan, execute.
+
+pub(crate) mod deferred_bindings;
+pub(crate) mod execute;
+pub(crate) mod observe;
+pub(crate) mod reconcile;
+pub(crate) mod recover;
+pub(crate) mod scope;
+pub(crate) mod selection;

@@ -1,0 +1,258 @@
+//! Executes the steps of a plan. Each step is a request to the API server, and each response becomes an outcome.
+
+mod content;
+mod record;
+
+use http::header::{ACCEPT, HeaderValue};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::{
+    Api, ResourceExt,
+    api::{
+        ApiResource, DeleteParams, Patch, PatchParams, Preconditions, PropagationPolicy, Request, ValidationDirective,
+    },
+};
+use nsclass_shared::{
+    api_error::Action,
+    identity::ObjectIdentity,
+    names,
+    plan::{ObjectRef, Outcome, Precondition, Refusal, Step},
+    reason::Reason,
+};
+use serde_json::{Value, json};
+
+use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
+
+/// Executes one step for the namespace `name`, and logs and counts it.
+pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
+    // If this replica no longer leads, stop before any step, because its facts may be outdated.
+    let outcome = if context.guard.may_write() { send(context, name, step).await } else { Outcome::Stale };
+    tracing::debug!(namespace = name, step = step.word(), outcome = outcome.word(), "step");
+    context.metrics.requests.with_label_values(&[step.word(), outcome.word()]).inc();
+    outcome
+}
+
+async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
+    match step {
+        Step::AskPace { class } => ask_pace(context, name, class),
+        Step::WriteBinding(binding) => record::write(context, binding).await,
+        Step::RecordSuccess(binding) => record::write_or_defer(context, binding).await,
+        Step::DeleteBinding(binding) => record::delete(context, binding).await,
+        Step::HoldNamespace { uid } => set_finalizer(context, name, uid, true).await,
+        Step::FreeNamespace { uid } => set_finalizer(context, name, uid, false).await,
+        Step::MarkProtected { uid, protected } => {
+            let value = protected.then_some("true");
+            let patch = json!({ "metadata": { "uid": uid, "labels": { names::PROTECTED_LABEL: value } } });
+            patch_namespace(context, name, patch).await
+        }
+        Step::Read(object) => match requests::read(&context.client, &context.kinds, object).await {
+            Ok(found) => Outcome::Read(found.map(Box::new)),
+            Err(error) => match context.kinds.resource(&object.gvk()) {
+                Some((resource, _)) => api_errors::outcome(error.source(), Action::Read, &object.identity, &resource),
+                None => api_errors::unknown_kind(error.source(), Action::Read),
+            },
+        },
+        Step::Inspect { object, manifest, exact, marks } => {
+            content::inspect(context, object, manifest, *exact, *marks).await
+        }
+        Step::Apply { object, manifest, precondition, force } => {
+            apply(context, object, manifest, precondition, *force).await
+        }
+        Step::Replace { object, uid, manifest } => content::replace(context, object, uid, manifest).await,
+        Step::Revoke { object, uid } => {
+            merge(context, object, json!({ "metadata": { "uid": uid }, "subjects": null, "rules": null })).await
+        }
+        Step::Delete { object, uid } => delete(context, object, uid).await,
+        Step::Disown { object, uid } => merge(context, object, without_marks(uid)).await,
+    }
+}
+
+/// Asks whether this namespace may lose the objects of a class now. If it must wait, the status of the class shows
+/// that.
+fn ask_pace(context: &Context, namespace: &str, class: &str) -> Outcome {
+    let having = || {
+        let mut count = 0;
+        context.bindings.visit(|binding| count += usize::from(binding.has_objects_of(class)));
+        count
+    };
+    let percent = context.settings().config.removals.pace_percent;
+    let Some(turn) = context.removals.ask(namespace, class, having, percent) else { return Outcome::Done };
+    tracing::info!(namespace, class, %turn, "many namespaces are losing objects of this class; waiting");
+    context.class_queue.add(class);
+    Outcome::Wait(turn)
+}
+
+async fn apply(
+    context: &Context,
+    object: &ObjectRef,
+    manifest: &Value,
+    precondition: &Precondition,
+    force: bool,
+) -> Outcome {
+    let resource = context.kinds.resource(&object.gvk()).map(|(resource, _)| resource);
+    // The kinds of the core group are unknown as long as no class has an item of that group.
+    let is_namespace = object.identity.group_kind().is("", "Namespace");
+    let namespaces = || is_namespace.then(|| ApiResource::erase::<Namespace>(&()));
+    let Some(resource) = resource.or_else(namespaces) else {
+        let message = format!("the API server does not serve {}", object.gvk());
+        return Outcome::Refused(Refusal { reason: Reason::KindNotFound, message });
+    };
+    let mut body = Value::clone(manifest);
+    match precondition {
+        // With a resourceVersion, an apply creates the object, and fails with a conflict if it exists, also if forced.
+        Precondition::Absent => body["metadata"]["resourceVersion"] = json!("1"),
+        Precondition::Uid(uid) => body["metadata"]["uid"] = json!(uid),
+    }
+    let params = PatchParams {
+        field_manager: Some(names::FIELD_MANAGER.into()),
+        force,
+        // Validation would only add warnings, which are not used, and the API server would parse the body twice for
+        // them. Unknown fields fail an apply anyway (in custom resources they are pruned), and a parsed manifest has no
+        // duplicate fields.
+        field_validation: Some(ValidationDirective::Ignore),
+        ..PatchParams::default()
+    };
+    let api = requests::api(&context.client, &object.identity, &resource);
+    let request = apply_request(api.resource_url(), &object.identity.name, &params, &body);
+    match requests::send::<Seen>(&context.client, request).await {
+        Ok(applied) => applied.applied(),
+        Err(error) => {
+            let action = match precondition {
+                Precondition::Absent => Action::Create,
+                Precondition::Uid(_) => Action::Update,
+            };
+            let outcome = api_errors::outcome(&error, action, &object.identity, &resource);
+            if matches!(&outcome, Outcome::Refused(refusal) if refusal.reason == Reason::KindNotFound) {
+                context.kinds.forget_group(&object.identity.group);
+            }
+            outcome
+        }
+    }
+}
+
+/// Requests a response with only the metadata. Aggregated API servers that do not support that return the whole object.
+const METADATA_FIRST: HeaderValue =
+    HeaderValue::from_static("application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json");
+
+/// An apply whose response has only the metadata, because objects can be large.
+fn apply_request(
+    url: &str,
+    name: &str,
+    params: &PatchParams,
+    body: &Value,
+) -> Result<http::Request<Vec<u8>>, kube::core::request::Error> {
+    let mut request = Request::new(url).patch(name, params, &Patch::Apply(body))?;
+    request.headers_mut().insert(ACCEPT, METADATA_FIRST);
+    Ok(request)
+}
+
+async fn delete(context: &Context, object: &ObjectRef, uid: &str) -> Outcome {
+    let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
+        Ok(Some(resource)) => resource,
+        Ok(None) => return Outcome::Read(None),
+        Err(error) => return api_errors::unknown_kind(&error, Action::Delete),
+    };
+    let params = DeleteParams {
+        preconditions: Some(Preconditions { uid: Some(uid.to_owned()), resource_version: None }),
+        propagation_policy: Some(PropagationPolicy::Background),
+        ..DeleteParams::default()
+    };
+    match requests::api(&context.client, &object.identity, &resource).delete(&object.identity.name, &params).await {
+        // A `Status` means that the object was deleted. Some kinds return the deleted object instead, so only a read
+        // can tell.
+        Ok(answer) if answer.is_right() => Outcome::Read(None),
+        Ok(_) => Outcome::DeleteAccepted,
+        Err(error) => api_errors::outcome(&error, Action::Delete, &object.identity, &resource),
+    }
+}
+
+/// A patch that removes our labels and annotations from the object with this UID.
+fn without_marks(uid: &str) -> Value {
+    let none =
+        |keys: &[&str]| keys.iter().map(|key| ((*key).to_owned(), Value::Null)).collect::<serde_json::Map<_, _>>();
+    json!({ "metadata": {
+        "uid": uid,
+        "labels": none(&[names::MANAGED_LABEL, names::OBJECT_CLASS_LABEL, names::OBJECT_NAMESPACE_LABEL]),
+        "annotations": none(&[
+            names::OBJECT_ANNOTATION,
+            names::OWNER_UID_ANNOTATION,
+            names::DRIFT_ANNOTATION,
+            names::RENDERED_ANNOTATION,
+            names::SOURCE_VERSION_ANNOTATION,
+            names::LOCKED_KEYS_ANNOTATION,
+            names::NAMESPACE_METADATA_ANNOTATION,
+        ]),
+    }})
+}
+
+/// Sends a merge patch for an object that is being removed from the inventory.
+async fn merge(context: &Context, object: &ObjectRef, patch: Value) -> Outcome {
+    let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
+        Ok(Some(resource)) => resource,
+        Ok(None) => return Outcome::Read(None),
+        Err(error) => return api_errors::unknown_kind(&error, Action::Delete),
+    };
+    let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
+    let api = requests::api(&context.client, &object.identity, &resource);
+    match api.patch_metadata(&object.identity.name, &params, &Patch::Merge(patch)).await {
+        Ok(_) => Outcome::Done,
+        Err(error) => api_errors::outcome(&error, Action::Delete, &object.identity, &resource),
+    }
+}
+
+/// Adds or removes our finalizer on the namespace with this UID. Other finalizers are kept.
+async fn set_finalizer(context: &Context, name: &str, uid: &str, on: bool) -> Outcome {
+    let api: Api<Namespace> = Api::all(context.client.clone());
+    let live = match api.get_metadata(name).await {
+        Ok(live) if live.uid().as_deref() == Some(uid) => live,
+        Ok(_) => return Outcome::Stale,
+        Err(kube::Error::Api(status)) if requests::is_definitely_absent(&status, name) => return Outcome::Stale,
+        Err(error) => return api_errors::no_response(&error, Action::Record),
+    };
+    let mut finalizers = live.finalizers().to_vec();
+    let there = finalizers.iter().any(|f| f == names::FINALIZER);
+    if there == on {
+        return Outcome::Done;
+    }
+    if on && live.metadata.deletion_timestamp.is_some() {
+        return Outcome::Stale;
+    }
+    if on {
+        finalizers.push(names::FINALIZER.to_owned());
+    } else {
+        finalizers.retain(|f| f != names::FINALIZER);
+    }
+    let patch =
+        json!({ "metadata": { "uid": uid, "resourceVersion": live.resource_version(), "finalizers": finalizers } });
+    patch_namespace(context, name, patch).await
+}
+
+/// Sends a merge patch for the namespace, with its UID as precondition.
+async fn patch_namespace(context: &Context, name: &str, patch: Value) -> Outcome {
+    let api: Api<Namespace> = Api::all(context.client.clone());
+    let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
+    match api.patch_metadata(name, &params, &Patch::Merge(patch)).await {
+        Ok(_) => Outcome::Done,
+        Err(kube::Error::Api(status)) if status.code == 409 || status.code == 404 => Outcome::Stale,
+        Err(error) => api_errors::outcome(
+            &error,
+            Action::Record,
+            &ObjectIdentity::of_namespace(name),
+            &ApiResource::erase::<Namespace>(&()),
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_apply_requests_only_metadata_and_accepts_the_whole_object() {
+        let params = PatchParams::apply(names::FIELD_MANAGER);
+        let request = apply_request("/api/v1/namespaces/pay/configmaps", "about", &params, &json!({})).unwrap();
+        assert_eq!(request.headers().get_all(ACCEPT).iter().count(), 1);
+        let accepted = request.headers()[ACCEPT].to_str().unwrap();
+        assert_eq!(accepted, "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json");
+        assert_eq!(request.headers()[http::header::CONTENT_TYPE], "application/apply-patch+yaml");
+    }
+}

@@ -1,0 +1,180 @@
+//! Compares the content of an object with its manifest (class.md C34).
+//!
+//! `managedFields` show who changed what, but any client that can write the object can forge them. So the content
+//! decides: the object is correct if applying the manifest again would not change it. A dry run on the live object
+//! shows that, including all defaulting and admission. The result is cached, also for other namespaces, so that
+//! checking an unchanged object takes one read.
+
+use http::Request as HttpRequest;
+use kube::{
+    api::{ApiResource, GetParams, Patch, PatchParams, Request, ValidationDirective},
+    core::request::Error as RequestError,
+};
+use nsclass_shared::{
+    api_error::Action,
+    names,
+    plan::{
+        Inspected, ObjectRef, Outcome,
+        content::{content, correction},
+        fields::{changed_by, merge_patch},
+    },
+    reason::Reason,
+};
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
+
+/// Reads the object and compares it with its manifest.
+pub(super) async fn inspect(
+    context: &Context,
+    object: &ObjectRef,
+    manifest: &Value,
+    exact: bool,
+    marks: bool,
+) -> Outcome {
+    let found = match read(context, object).await {
+        Ok(found) => found,
+        Err(outcome) => return outcome,
+    };
+    let difference = match changed_content(context, object, &found, manifest, exact).await {
+        Ok(patch) => {
+            let mut fields = changed_metadata(&found.metadata, &manifest["metadata"], marks);
+            fields.extend(patch.and_then(|patch| changed_by(&patch).as_object().cloned()).into_iter().flatten());
+            Ok((!fields.is_empty()).then_some(Value::Object(fields)))
+        }
+        Err(Outcome::Refused(refusal)) => Err(refusal),
+        Err(outcome) => return outcome,
+    };
+    Outcome::Inspected(Box::new(Inspected { live: *found.seen.live, difference }))
+}
+
+/// Replaces the content of the object with this UID by that of the manifest. An apply would keep the fields that others
+/// added.
+pub(super) async fn replace(context: &Context, object: &ObjectRef, uid: &str, manifest: &Value) -> Outcome {
+    let found = match read(context, object).await {
+        Ok(found) if found.seen.live.uid == uid => found,
+        Ok(_) => return Outcome::PreconditionFailed,
+        Err(outcome) => return outcome,
+    };
+    match requests::send::<Seen>(&context.client, found.write(object, manifest, true, false)).await {
+        Ok(replaced) => replaced.applied(),
+        Err(error) => api_errors::outcome(&error, Action::Update, &object.identity, &found.resource),
+    }
+}
+
+/// A live object with its whole content.
+struct Found {
+    resource: ApiResource,
+    url: String,
+    seen: Seen,
+    metadata: Value,
+    content: Value,
+}
+
+async fn read(context: &Context, object: &ObjectRef) -> Result<Found, Outcome> {
+    let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
+        Ok(resource) => resource.ok_or(Outcome::Read(None))?,
+        Err(error) => return Err(api_errors::no_response(&error, Action::Read)),
+    };
+    let url = requests::api(&context.client, &object.identity, &resource).resource_url().to_owned();
+    let request = Request::new(&url).get(&object.identity.name, &GetParams::default());
+    let found = requests::send::<Value>(&context.client, request).await;
+    match found.and_then(|found| Ok((Seen::deserialize(&found).map_err(kube::Error::SerdeError)?, found))) {
+        Ok((seen, mut found)) => {
+            let metadata = found["metadata"].take();
+            Ok(Found { resource, url, seen, metadata, content: content(&found) })
+        }
+        Err(error) => Err(api_errors::outcome(&error, Action::Read, &object.identity, &resource)),
+    }
+}
+
+impl Found {
+    /// A request that writes the manifest to this object. If `exact`, it replaces the whole content. Otherwise it is an
+    /// apply, which keeps the fields that others added.
+    fn write(
+        &self,
+        object: &ObjectRef,
+        manifest: &Value,
+        exact: bool,
+        dry_run: bool,
+    ) -> Result<HttpRequest<Vec<u8>>, RequestError> {
+        let params = PatchParams {
+            dry_run,
+            force: !exact,
+            field_manager: Some(names::FIELD_MANAGER.into()),
+            field_validation: Some(ValidationDirective::Ignore),
+        };
+        let body = correction(&self.content, &self.seen.live.uid, manifest, exact);
+        let patch = if exact { Patch::Merge(body) } else { Patch::Apply(body) };
+        Request::new(&self.url).patch(&object.identity.name, &params, &patch)
+    }
+}
+
+/// The patch that corrects the content, or `None` if the content is correct. Fails if the dry run gives no result.
+async fn changed_content(
+    context: &Context,
+    object: &ObjectRef,
+    found: &Found,
+    manifest: &Value,
+    exact: bool,
+) -> Result<Option<Value>, Outcome> {
+    let (live, wanted) = (&found.content, content(manifest));
+    let Some(patch) = merge_patch(live, &wanted) else { return Ok(None) };
+    let (right, kind) = (&context.right_contents, &object.identity);
+    let hash = right.hash((&kind.group, &kind.kind, &object.version, exact, &wanted, live));
+    if right.contains(hash) {
+        return Ok(None);
+    }
+    let written = requests::send::<Value>(&context.client, found.write(object, manifest, exact, true)).await;
+    match written.map(|written| merge_patch(live, &content(&written))) {
+        Ok(None) => {
+            right.add(hash);
+            Ok(None)
+        }
+        Ok(difference) => Ok(difference),
+        Err(error) => match api_errors::outcome(&error, Action::Update, &object.identity, &found.resource) {
+            // The API server rejects the change from the live content to the manifest, so they differ.
+            Outcome::Refused(refusal)
+                if [Reason::ImmutableField, Reason::InvalidManifest].contains(&refusal.reason) =>
+            {
+                Ok(Some(patch))
+            }
+            outcome => Err(outcome),
+        },
+    }
+}
+
+/// The labels and annotations of the manifest that are missing or different on the object, in the format of
+/// `managedFields`. Our own ones count only if `marks` is set.
+fn changed_metadata(live: &Value, wanted: &Value, marks: bool) -> Map<String, Value> {
+    let mut changed = Value::Null;
+    for part in ["labels", "annotations"] {
+        for (key, value) in wanted[part].as_object().into_iter().flatten() {
+            let counts = marks || !key.starts_with("nsclass.io/");
+            if counts && live[part].get(key) != Some(value) {
+                changed["f:metadata"][format!("f:{part}")][format!("f:{key}")] = json!({});
+            }
+        }
+    }
+    changed.as_object().cloned().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c34_changed_labels_of_the_class_are_drift_and_our_own_only_if_they_are_repaired() {
+        let wanted =
+            json!({ "labels": { "team": "blue", "nsclass.io/managed": "true" }, "annotations": { "note": "x" } });
+        let live = json!({ "labels": { "team": "red", "theirs": "1" }, "annotations": { "note": "x" } });
+        let changed = |marks: bool| Value::Object(changed_metadata(&live, &wanted, marks));
+        assert_eq!(changed(false), json!({ "f:metadata": { "f:labels": { "f:team": {} } } }));
+        assert_eq!(
+            changed(true),
+            json!({ "f:metadata": { "f:labels": { "f:team": {}, "f:nsclass.io/managed": {} } } })
+        );
+        assert!(changed_metadata(&wanted, &wanted, true).is_empty());
+    }
+}

@@ -1,0 +1,218 @@
+//! Reconciles one namespace: observes it, and executes the steps of a [`nsclass_shared::plan::Pass`].
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use kube::ResourceExt;
+use nsclass_shared::{
+    api::{NamespaceClassBinding, get_condition},
+    backoff::{jittered, random},
+    plan::{Intent, Outcome, Pass, Report, Requeue, Step},
+    scope::Verdict,
+};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    namespace::execute::execute,
+    namespace::observe::{ObserveError, observe},
+    namespace::scope,
+    namespace::selection,
+    state::context::Context,
+    state::retry_state,
+    state::worker,
+};
+
+/// How often a step is retried if the API server is busy, before the reconcile continues without it.
+const MOST_PUSHBACKS: u32 = 3;
+/// The longest Retry-After that a worker waits for. If it is longer, the namespace goes back into the queue.
+const LONGEST_WAIT: Duration = Duration::from_secs(5);
+
+/// Reconciles namespaces until shutdown. A reconcile in progress is completed.
+///
+/// # Errors
+/// None; the signature is that of a supervised task.
+pub async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let handle = |name: String| {
+        let context = &context;
+        async move { reconcile(context, &name).await }
+    };
+    let panicked = |name: &str| retry(&context, name, "panic");
+    worker::work(&context.namespace_queue, &context.metrics.panics, &shutdown, handle, panicked).await;
+    Ok(())
+}
+
+async fn reconcile(context: &Context, name: &str) {
+    let timer = context.metrics.pass_seconds.start_timer();
+    // Check the scope first (scope.md S32). Out of scope, no objects are read.
+    let verdict = context.scope.handle().verdict(name);
+    if verdict == Verdict::OutOfScope {
+        context.metrics.out_of_scope.inc();
+    }
+    if context.guard.may_write() && selection::assign(context, name).await {
+        return;
+    }
+    let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());
+    let possible_drift = context.drift.pass_begins(name);
+    let observed = observe(context, name, check_all, possible_drift).await;
+    if observed.is_err() {
+        let end = |binding: &NamespaceClassBinding| context.drift.pass_ended(name, None, binding.status.as_ref());
+        context.bindings.read(name, end);
+    }
+    match observed {
+        Ok(observed) => {
+            let before = ready_reason(observed.binding.as_deref());
+            let mut retry_after = Duration::ZERO;
+            let pass = run(context, name, Pass::begin(observed), &mut retry_after).await;
+            conclude(context, name, &pass, before.as_deref(), retry_after);
+        }
+        Err(ObserveError::Damaged(why)) => {
+            context.metrics.passes.with_label_values(&["error"]).inc();
+            tracing::error!(namespace = name, %why, "reconcile skipped: could not read the binding; retrying");
+            retry(context, name, "unreadable binding");
+        }
+        Err(why) => {
+            context.metrics.passes.with_label_values(&["error"]).inc();
+            tracing::warn!(namespace = name, %why, "reconcile skipped: could not read the cluster state; retrying");
+            retry(context, name, "unknown state");
+        }
+    }
+    timer.observe_duration();
+}
+
+/// Executes all steps of a pass. Sets `retry_after` to the longest Retry-After of the API server.
+async fn run(context: &Context, name: &str, mut pass: Pass, retry_after: &mut Duration) -> Pass {
+    let mut asked_pace = false;
+    while let Some(step) = pass.next_step() {
+        asked_pace |= matches!(step, Step::AskPace { .. });
+        let mut outcome = execute(context, name, &step).await;
+        // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
+        // sends nothing while it waits, so a busy API server gets fewer requests.
+        for _ in 0..MOST_PUSHBACKS {
+            let Outcome::Busy { after, .. } = &outcome else { break };
+            *retry_after = (*retry_after).max(*after);
+            if *after > LONGEST_WAIT {
+                break;
+            }
+            tokio::time::sleep(jittered(*after * 10 / 9, 10, random())).await;
+            outcome = execute(context, name, &step).await;
+        }
+        pass.record(outcome);
+    }
+    if !asked_pace {
+        if let Some(class) = context.removals.is_through(name) {
+            context.class_queue.add(&class);
+        }
+    } else if !pass.waits_for_turn() {
+        context.removals.turn_ended(name, pass.has_deleted());
+        if pass.report().requeue == Requeue::Rest {
+            context.removals.is_through(name);
+        }
+    }
+    pass
+}
+
+fn conclude(context: &Context, name: &str, pass: &Pass, reason_before: Option<&str>, retry_after: Duration) {
+    let report = pass.report();
+    log_report(context, name, pass, &report);
+    if pass.has_ended() {
+        let class = pass.binding().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
+        let class = class.map(|class| (class, context.classes.get(class).and_then(|class| class.uid())));
+        context.events.record_pass(name, class, pass, &report, reason_before);
+    }
+    let retried = report.requeue == Requeue::Backoff;
+    let failures = context.retry_state.ended(name, report.refused.clone(), retried);
+    context.retry_state.waits_for(name, groups_waited_for(pass));
+    let status = pass.binding().and_then(|binding| binding.status.as_ref());
+    let suspicion = context.drift.pass_ended(name, Some(&report), status);
+    if report.lost {
+        tracing::warn!(
+            namespace = name,
+            "the binding was lost; searching for the objects of this namespace by their labels"
+        );
+        context.retry_state.search(name);
+        context.namespace_queue.add(name);
+    }
+    let end = match report.requeue {
+        Requeue::Rest => {
+            if pass.binding().is_some() && is_periodic(pass.intent()) {
+                if let Some(at) = context.retry_state.next_check(name) {
+                    context.namespace_queue.add_at(name, at);
+                }
+            } else {
+                if pass.binding().is_none() {
+                    context.drift.forget(name);
+                }
+                scope::forget(context, name);
+            }
+            "rest"
+        }
+        Requeue::Now => {
+            context.namespace_queue.add(name);
+            "again"
+        }
+        Requeue::Backoff => {
+            let pause = retry_state::pause(failures, random()).max(retry_after.min(retry_state::LONGEST_PAUSE));
+            context.namespace_queue.add_at(name, Instant::now() + pause);
+            "retry"
+        }
+        Requeue::At(at) => {
+            let wait = at.duration_since(jiff::Timestamp::now()).max(jiff::SignedDuration::ZERO).unsigned_abs();
+            // Add a second, because the plan uses a clock of whole seconds.
+            context.namespace_queue.add_at(name, Instant::now() + wait + Duration::from_secs(1));
+            "wait"
+        }
+    };
+    if let Some(wake) = suspicion {
+        wake.enqueue(&context.namespace_queue, name);
+    }
+    context.metrics.passes.with_label_values(&[end]).inc();
+}
+
+fn retry(context: &Context, name: &str, why: &str) {
+    let failures = context.retry_state.ended(name, context.retry_state.refused(name), true);
+    let pause = retry_state::pause(failures, random());
+    tracing::debug!(namespace = name, why, ?pause, "retrying later");
+    context.namespace_queue.add_at(name, Instant::now() + pause);
+}
+
+fn log_report(context: &Context, name: &str, pass: &Pass, report: &Report) {
+    if let Intent::OtherInstance(instance) = pass.intent() {
+        tracing::warn!(namespace = name, instance, "another operator instance manages this namespace; skipping it");
+        if let Some(binding) = pass.binding() {
+            context.class_queue.add(&binding.spec.class_name);
+        }
+    }
+    for note in &report.notes {
+        tracing::warn!(namespace = name, note, "removed an entry from the inventory");
+    }
+    for repair in report.repairs.iter().filter(|repair| repair.done) {
+        context.metrics.repairs.inc();
+        tracing::info!(namespace = name, object = %repair.object, what = repair.what, "drift repaired");
+    }
+    for failure in &report.failures {
+        context.metrics.failures.with_label_values(&[failure.reason.as_str()]).inc();
+        let object = failure.object.as_ref().map(ToString::to_string);
+        let (reason, why) = (failure.reason, &failure.message);
+        tracing::warn!(namespace = name, object, %reason, why, "reconcile failed");
+    }
+}
+
+fn ready_reason(binding: Option<&NamespaceClassBinding>) -> Option<String> {
+    let conditions = &binding?.status.as_ref()?.conditions;
+    get_condition(conditions, "Ready").map(|ready| ready.reason.clone())
+}
+
+/// Whether the namespace is reconciled periodically.
+fn is_periodic(intent: &Intent) -> bool {
+    !matches!(intent, Intent::Nothing | Intent::OutOfScope(_) | Intent::OtherInstance(_))
+}
+
+fn groups_waited_for(pass: &Pass) -> BTreeSet<String> {
+    match pass.intent() {
+        Intent::Converge(goal) => goal.rendering.waiting.iter().map(|waiting| waiting.kind.group.clone()).collect(),
+        _ => BTreeSet::new(),
+    }
+}
+
+#[cfg(test)]
+mod pushback_tests;

@@ -1,0 +1,90 @@
+//! Handles changes of namespaces and of the scope.
+
+use std::{collections::HashMap, sync::Arc};
+
+use kube::ResourceExt;
+use nsclass_shared::{
+    api::NamespaceClassBinding,
+    config::Settings,
+    names,
+    scope::WatchedNamespace,
+    scope::{Change, Snapshot, Verdict},
+};
+
+use crate::state::context::{Context, class_of};
+
+/// The flow of namespaces after a change of the scope or a new list. There may be thousands, so they are not urgent.
+const MANY: &str = "scope";
+
+/// Enqueues a changed namespace if it has or requests a class, and also that class, which may need its finalizer now.
+pub fn on_change(context: &Context, change: &Change) {
+    let namespace = context.namespace(&change.namespace);
+    if namespace.as_ref().is_none_or(|namespace| is_affected(context, namespace)) {
+        if change.is_urgent {
+            context.namespace_queue.add(&change.namespace);
+        } else {
+            context.namespace_queue.add_to(MANY, &change.namespace);
+        }
+    }
+    let class = namespace.as_ref().map_or("", |namespace| class_of(namespace));
+    if !class.is_empty() {
+        context.class_queue.add(class);
+    }
+}
+
+/// Whether a namespace requests a class, is selected by one, has a binding, or has our finalizer.
+pub fn is_affected(context: &Context, namespace: &WatchedNamespace) -> bool {
+    let held = namespace.finalizers().iter().any(|f| f == names::FINALIZER);
+    let labelled = namespace.labels().contains_key(names::CLASS_LABEL);
+    labelled
+        || held
+        || context.selections.select(namespace.labels())
+        || !matches!(context.bindings.get(&namespace.name_any()), Ok(None))
+}
+
+/// Drops the retry state of a namespace that was deleted or left the scope (scope.md S32). If it comes back, the state
+/// is built again.
+pub fn forget(context: &Context, name: &str) {
+    context.retry_state.forget(name);
+}
+
+/// Logs if the selector is empty, because that may be a mistake in the configuration.
+pub fn log_empty_selector(settings: &Settings) {
+    if settings.config.scope.is_empty_selector() {
+        tracing::info!("scope.namespaceSelector is {{}}: every namespace is managed");
+    }
+}
+
+/// Finds namespaces in our scope that another instance manages (scope.md S35).
+pub struct OtherInstances {
+    scope: Arc<Snapshot>,
+    settings: Arc<Settings>,
+}
+
+impl OtherInstances {
+    /// Uses the current scope and settings.
+    pub fn of(context: &Context) -> Self {
+        Self { scope: context.scope.handle().load_full(), settings: context.settings() }
+    }
+
+    /// The other instance that manages this namespace, if it is in our scope.
+    pub fn manager_of<'a>(&self, binding: &'a NamespaceClassBinding) -> Option<&'a str> {
+        let other = &binding.spec.instance;
+        let elsewhere = !other.is_empty() && *other != self.settings.config.instance;
+        (elsewhere && self.scope.verdict(&binding.spec.namespace_name) == Verdict::InScope).then_some(other)
+    }
+}
+
+/// Updates the gauge of namespaces in our scope that another instance manages (scope.md S35).
+pub fn count_other_instances(context: &Context) {
+    let (others, mut counts) = (OtherInstances::of(context), HashMap::<String, i64>::new());
+    context.bindings.visit(|binding| {
+        if let Some(other) = others.manager_of(binding) {
+            *counts.entry(other.to_owned()).or_default() += 1;
+        }
+    });
+    context.metrics.other_instance.reset();
+    for (instance, count) in counts {
+        context.metrics.other_instance.with_label_values(&[&instance]).set(count);
+    }
+}

@@ -1,0 +1,64 @@
+//! Checks at startup that our CRDs are installed and have all fields that this version writes. For CRDs that are
+//! deleted later, see class.md C03.
+
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kube::{Api, Client, ResourceExt};
+use nsclass_shared::api::{crds, lacking};
+use thiserror::Error;
+
+use crate::api::requests::is_definitely_absent;
+
+/// Why the controller cannot start. The message names the CRD and the fix.
+#[derive(Error, Debug)]
+pub enum DefinitionError {
+    /// The CRD is not installed.
+    #[error("CustomResourceDefinition {0} is missing; apply deploy/crds, or install the chart with crds.enabled")]
+    Missing(String),
+    /// The CRD lacks fields, so the API server would drop them on a write.
+    #[error(
+        "CustomResourceDefinition {name} is older than this controller: it has no {lacking}; apply deploy/crds of this \
+         version, or upgrade the release that has the definitions"
+    )]
+    Old {
+        /// The name of the CRD.
+        name: String,
+        /// The missing fields.
+        lacking: String,
+    },
+    /// The controller has no permission to read CRDs.
+    #[error("{0}; grant the controller's ServiceAccount the rights that the chart gives it")]
+    Forbidden(String),
+    /// The request failed for another reason.
+    #[error("could not read CustomResourceDefinition {name}: {why}")]
+    Unknown {
+        /// The name of the CRD.
+        name: String,
+        /// The error response of the API server, or the error of the connection.
+        why: kube::Error,
+    },
+}
+
+/// Checks all CRDs of the operator.
+///
+/// # Errors
+/// The first problem.
+pub async fn ensure(client: &Client) -> Result<(), DefinitionError> {
+    let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
+    for needed in crds() {
+        let name = needed.name_any();
+        let live = match definitions.get(&name).await {
+            Ok(live) => live,
+            Err(kube::Error::Api(status)) if is_definitely_absent(&status, &name) => {
+                return Err(DefinitionError::Missing(name));
+            }
+            Err(kube::Error::Api(status)) if status.code == 403 => {
+                return Err(DefinitionError::Forbidden(status.message.clone()));
+            }
+            Err(why) => return Err(DefinitionError::Unknown { name, why }),
+        };
+        if let Some(lacking) = lacking(&needed, &live) {
+            return Err(DefinitionError::Old { name, lacking });
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,33 @@
+//! Applies a changed configuration while the process runs. Scope and policy change immediately.
+
+use std::sync::Arc;
+
+use kube::ResourceExt;
+use nsclass_shared::config::Settings;
+
+use crate::{namespace::scope, state::context::Context, watch::watches};
+
+/// Applies new settings, and enqueues everything that they may affect.
+pub fn take(context: &Context, mut settings: Settings) {
+    let now = context.settings();
+    let fixed = |s: &Settings| {
+        let c = &s.config;
+        (c.controller.clone(), c.leader_election.clone(), c.instance.clone(), c.operator_namespace.clone())
+    };
+    if fixed(&settings) != fixed(&now) {
+        tracing::warn!(
+            "changes to instance, operatorNamespace, controller and leaderElection take effect after a restart"
+        );
+        // The lease and the bindings use these values, so they must not change before a restart.
+        settings.config.instance.clone_from(&now.config.instance);
+        settings.config.operator_namespace.clone_from(&now.config.operator_namespace);
+    }
+    scope::log_empty_selector(&settings);
+    let rule = settings.scope.clone();
+    context.settings.store(Arc::new(settings));
+    context.scope.set_rule(&rule);
+    context.certificates.request_reconcile();
+    context.licence.settings_changed.notify_one();
+    watches::enqueue_labelled(context);
+    context.classes.watched().state().iter().for_each(|class| context.class_queue.add(&class.name_any()));
+}

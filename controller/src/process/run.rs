@@ -1,0 +1,221 @@
+//! Starts the tasks of the controller and connects them.
+
+use std::{sync::Arc, time::Duration};
+
+use anyhow::Context as _;
+use arc_swap::ArcSwap;
+use kube::{
+    Api,
+    api::{ApiResource, DynamicObject},
+    runtime::{WatchStreamExt, reflector::store::Writer, watcher::Config as WatchConfig},
+};
+use nsclass_shared::{
+    api::NamespaceClass,
+    config::Settings,
+    names,
+    runtime::{
+        Latch, Leads, Scope, ServedKinds, Supervisor, WATCH_SECONDS, follow_config, serve_admin, stop_on_signal,
+        watch_cluster,
+    },
+};
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    certs,
+    class::class_reconcile,
+    leader::connect::connect,
+    leader::{Candidate, LeaderGuard, LeaseApi, Standing, identity},
+    licence,
+    licence::usage,
+    metrics::Metrics,
+    namespace::deferred_bindings,
+    namespace::reconcile,
+    namespace::scope,
+    process::args::Args,
+    process::definitions,
+    process::duplicate_instance,
+    process::ready::Ready,
+    process::reload,
+    process::writeback,
+    state::bindings::{Bindings, Guarded},
+    state::classes::{self, Classes},
+    state::context::{Context, Listed, WatchedDefinition},
+    state::drift::Drift,
+    state::events::Events,
+    state::licence_gate::Gate,
+    state::queue::WorkQueue,
+    state::removals::Removals,
+    state::retry_state::RetryState,
+    state::right_contents::RightContents,
+    state::selecting_classes::SelectingClasses,
+    watch::drift_watches,
+    watch::source_watches,
+    watch::watches::{self, BindingWatch, ClassWatch, WatchTask},
+};
+
+/// How long tasks may take to end after SIGTERM.
+const GRACE: Duration = Duration::from_secs(25);
+
+/// Runs until `shutdown`, SIGTERM or SIGINT.
+///
+/// # Errors
+/// The cluster cannot be used, or a task failed.
+pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let guard = LeaderGuard::default();
+    let clients = connect(&guard).await?;
+    let client = clients.gated;
+    definitions::ensure(&client).await?;
+    let address = settings.config.controller.admin_address;
+    let listener = TcpListener::bind(address).await.with_context(|| format!("controller.adminAddress {address}"))?;
+    let (workers, config) = (settings.config.controller.workers, &settings.config);
+    let lease = LeaseApi::new(clients.lease, &config.operator_namespace, &names::controller_lease(&config.instance));
+    let (timing, standing) = (settings.config.leader_election.timing(), Arc::new(Standing::default()));
+
+    let class_writer = Writer::<DynamicObject>::new(ApiResource::erase::<NamespaceClass>(&()));
+    let metrics = Metrics::new()?;
+    scope::log_empty_selector(&settings);
+    let asks = guard.clone();
+    let leads: Leads = Arc::new(move || asks.may_write());
+    let (managed, scope_task) = Scope::new(settings.scope.clone(), Some(leads), &metrics.registry)?;
+    let context = Arc::new(Context {
+        client: client.clone(),
+        scope: managed.clone(),
+        guard: guard.clone(),
+        standing: standing.clone(),
+        classes: Classes::new(client.clone(), class_writer.as_reader()),
+        selections: SelectingClasses::default(),
+        bindings: Bindings::default(),
+        kinds: ServedKinds::new(client.clone()),
+        drift: Drift::default(),
+        events: Events::new(managed.handle().clone(), metrics.events.clone()),
+        right_contents: RightContents::default(),
+        removals: Removals::default(),
+        retry_state: RetryState::new(settings.periodic_pass()),
+        namespace_queue: WorkQueue::default(),
+        class_queue: WorkQueue::default(),
+        listed: Listed { namespaces: managed.seeded().clone(), ..Listed::default() },
+        licence: Gate::default(),
+        certificates: Arc::default(),
+        metrics,
+        settings: Arc::new(ArcSwap::from_pointee(settings)),
+    });
+    tracing::info!(address = %listener.local_addr()?, workers, "starting");
+
+    let mut tasks = Supervisor::new(shutdown.clone());
+    tasks.spawn("signals", stop_on_signal(shutdown.clone()));
+    let (readiness, registry) = (Arc::new(Ready(context.clone())), context.metrics.registry.clone());
+    tasks.spawn("admin", serve_admin(listener, readiness, registry, managed.routes(), shutdown.clone()));
+    let candidate =
+        Candidate { lease, identity: identity(), timing, guard, standing, metrics: context.metrics.leader.clone() };
+    tasks.spawn("lease", candidate.run(shutdown.clone()));
+    let config = || WatchConfig::default().timeout(WATCH_SECONDS);
+    let feed = |kind, listed: Option<&Latch>| WatchTask {
+        kind,
+        listed: listed.cloned(),
+        context: context.clone(),
+        shutdown: shutdown.clone(),
+    };
+    tasks.spawn("follow the scope", {
+        let context = context.clone();
+        managed.subscribe("namespaces").follow(move |change| scope::on_change(&context, change), shutdown.clone())
+    });
+    tasks.spawn("watch namespaces", scope_task.run(client.clone(), shutdown.clone()));
+    tasks.spawn("watch classes", {
+        let resource = ApiResource::erase::<NamespaceClass>(&());
+        let stream = watch_cluster(Api::<DynamicObject>::all_with(client.clone(), &resource), config());
+        let mut watch = ClassWatch::default();
+        let on = move |context: &Context, event| watch.on_class(context, event);
+        feed("NamespaceClass", Some(&context.listed.classes)).run(stream.modify(classes::slim), Some(class_writer), on)
+    });
+    tasks.spawn("watch bindings", {
+        let stream = watch_cluster(Api::<Guarded>::all(client.clone()), config());
+        let feed = feed("NamespaceClassBinding", Some(&context.listed.bindings));
+        let mut watch = BindingWatch::default();
+        feed.run(stream, None, move |context, event| watch.on_binding(context, event))
+    });
+    tasks.spawn("watch definitions", {
+        let stream = watch_cluster(Api::<WatchedDefinition>::all(client), config());
+        feed("CustomResourceDefinition", None).run(stream, None, watches::on_crd)
+    });
+    tasks.spawn("follow configuration", {
+        let (config, metrics) = (context.settings().config.clone(), context.metrics.reloads.clone());
+        let context = context.clone();
+        follow_config(args, config, metrics, move |settings| reload::take(&context, settings), shutdown.clone())
+    });
+    tasks.spawn("licence", licence::watch(context.clone(), shutdown.clone()));
+    tasks.spawn("usage", usage::report(context.clone(), shutdown.clone()));
+    tasks.spawn("certificates", certs::run(certificates(&context), shutdown.clone()));
+    tasks.spawn("events", write_events(context.clone(), shutdown.clone()));
+    tasks.spawn("count", count(context.clone(), shutdown.clone()));
+    tasks.spawn("start leading", start_leading(context.clone(), shutdown.clone()));
+    tasks.spawn("classes", class_reconcile::work(context.clone(), shutdown.clone()));
+    writeback::start(&context, &mut tasks, &shutdown).await?;
+    for _ in 0..workers {
+        tasks.spawn("namespaces", reconcile::work(context.clone(), shutdown.clone()));
+    }
+    tasks.spawn("deferred bindings", deferred_bindings::write(context.clone(), shutdown.clone()));
+    tasks.run(GRACE).await?;
+    tracing::info!("stopped");
+    Ok(())
+}
+
+/// The shared state that the certificate task uses.
+fn certificates(context: &Context) -> certs::Handles {
+    certs::Handles {
+        client: context.client.clone(),
+        guard: context.guard.clone(),
+        settings: context.settings.clone(),
+        report: context.certificates.clone(),
+        metrics: context.metrics.certificates.clone(),
+    }
+}
+
+/// Waits for the election and for the first complete list of each watch, then opens the queues and starts the watches
+/// of managed and of copied objects. Before that, an object that is missing in a store may exist. Fails if another
+/// installation of this instance leads.
+async fn start_leading(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let elected = async {
+        context.listed.namespaces.wait().await;
+        context.listed.classes.wait().await;
+        context.listed.bindings.wait().await;
+        context.guard.elected().await;
+        context.licence.ready.wait().await;
+        duplicate_instance::ensure_none(&context).await
+    };
+    tokio::select! {
+        () = shutdown.cancelled() => return Ok(()),
+        alone = elected => alone?,
+    }
+    context.namespace_queue.open();
+    context.class_queue.open();
+    watches::enqueue_everything(&context);
+    tracing::info!("elected leader; queued all namespaces and classes");
+    tokio::try_join!(drift_watches::run(context.clone(), shutdown.clone()), source_watches::run(context, shutdown))?;
+    Ok(())
+}
+
+/// Writes the events that reconciles queue.
+async fn write_events(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let instance = context.settings().config.instance.clone();
+    let waiting = || context.namespace_queue.depth();
+    context.events.write(context.client.clone(), instance, waiting, shutdown).await
+}
+
+/// Updates the gauges that are computed from state.
+async fn count(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let depth = |depth: usize| i64::try_from(depth).unwrap_or(i64::MAX);
+    loop {
+        let gauges = &context.metrics.queue_depth;
+        gauges.with_label_values(&["namespaces"]).set(depth(context.namespace_queue.depth()));
+        gauges.with_label_values(&["classes"]).set(depth(context.class_queue.depth()));
+        context.metrics.removals_waiting.set(depth(context.removals.waiting()));
+        class_reconcile::count_bindings(&context);
+        class_reconcile::count_halted(&context);
+        scope::count_other_instances(&context);
+        tokio::select! {
+            () = shutdown.cancelled() => return Ok(()),
+            () = tokio::time::sleep(Duration::from_secs(2)) => {}
+        }
+    }
+}

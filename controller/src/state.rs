@@ -1,0 +1,17 @@
+//! What the watches write and the reconciles read.
+
+pub mod bindings;
+pub mod classes;
+pub mod context;
+pub(crate) mod drift;
+pub(crate) mod events;
+pub(crate) mod licence_gate;
+pub mod queue;
+pub(crate) mod read_class;
+pub mod removals;
+pub mod retry_state;
+pub(crate) mod revisions;
+pub(crate) mod right_contents;
+pub(crate) mod selecting_classes;
+pub(crate) mod sources;
+pub(crate) mod worker;

@@ -1,0 +1,164 @@
+//! Drift: detects when another client changes or deletes a managed object (class.md C34, C35).
+//!
+//! ```text
+//! bindings ──inventories──▶ in_use ──kinds──▶ drift_watches (one per kind, only metadata, only objects with our label)
+//!                                                 │ object states
+//!                         inventory of the namespace ◀── compared ──▶ suspects ──▶ a reconcile that checks them
+//! ```
+//! Each reported state is compared with the inventory and then dropped, so unchanged objects need no memory. An object
+//! that differs becomes a suspect of its namespace, until a reconcile finds it correct or repairs it. Our own writes
+//! are not drift: states that are reported during a reconcile are compared after it, with the inventory that it wrote.
+
+mod conflict;
+mod coverage;
+mod in_use;
+mod object_state;
+mod suspects;
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Mutex,
+};
+
+use nsclass_shared::{
+    api::{BindingStatus, InventoryEntry},
+    identity::{GroupKind, Gvk, ObjectIdentity},
+    mutex::lock,
+    plan::{Coverage, Report, Suspect},
+};
+use tokio::{
+    sync::watch::{Receiver, Sender},
+    time::Instant,
+};
+
+use crate::state::queue::WorkQueue;
+use coverage::WatchStates;
+use in_use::InUse;
+use suspects::Suspects;
+
+pub use object_state::ObjectState;
+
+/// When to reconcile a namespace because of possible drift.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wake {
+    /// Immediately.
+    Now,
+    /// At this time.
+    At(Instant),
+}
+
+impl Wake {
+    /// Enqueues the namespace for that time.
+    pub fn enqueue(self, queue: &WorkQueue, namespace: &str) {
+        match self {
+            Self::Now => queue.add(namespace),
+            Self::At(at) => queue.add_at(namespace, at),
+        }
+    }
+}
+
+/// The possible drift that a reconcile must handle.
+#[derive(Clone, Debug, Default)]
+pub struct PossibleDrift {
+    /// The objects to check.
+    pub suspects: BTreeMap<ObjectIdentity, Suspect>,
+    /// Objects that another client changed again after a repair, with a description of the change.
+    pub contested: BTreeMap<ObjectIdentity, String>,
+}
+
+/// The state of drift detection. It is rebuilt from a list of each kind after a restart.
+#[derive(Debug, Default)]
+pub struct Drift {
+    in_use: Mutex<InUse>,
+    suspects: Mutex<Suspects>,
+    watch_states: Mutex<WatchStates>,
+    /// Increases when the kinds in use change.
+    kinds_changed: Sender<u64>,
+    /// By API group: increases when a CRD of the group is created, changed or deleted.
+    groups_changed: Sender<HashMap<String, u64>>,
+}
+
+impl Drift {
+    /// Records the inventory of a namespace. It is empty if the namespace has no managed objects.
+    pub fn set_inventory(&self, namespace: &str, inventory: &[InventoryEntry]) {
+        if lock(&self.in_use).set(namespace, inventory) {
+            self.kinds_changed.send_modify(|count| *count += 1);
+        }
+    }
+
+    /// The kinds of all objects in inventories, each with a version that an inventory names.
+    pub fn kinds(&self) -> BTreeMap<GroupKind, Gvk> {
+        lock(&self.in_use).kinds()
+    }
+
+    /// Notifies when [`Self::kinds`] changes.
+    pub fn kind_changes(&self) -> Receiver<u64> {
+        self.kinds_changed.subscribe()
+    }
+
+    /// Notifies when [`Self::group_changed`] is called. The number of that group increases.
+    pub fn group_changes(&self) -> Receiver<HashMap<String, u64>> {
+        self.groups_changed.subscribe()
+    }
+
+    /// Records that a CRD of this group changed, so its kinds may be served differently.
+    pub fn group_changed(&self, group: &str) {
+        self.groups_changed.send_modify(|groups| *groups.entry(group.to_owned()).or_default() += 1);
+    }
+
+    /// Must be called when a reconcile of this namespace begins.
+    pub fn pass_begins(&self, namespace: &str) -> PossibleDrift {
+        lock(&self.suspects).begin(namespace, Instant::now())
+    }
+
+    /// Must be called when the reconcile ends. `report` is `None` if it did nothing. Returns when the next one is due.
+    pub fn pass_ended(&self, namespace: &str, report: Option<&Report>, status: Option<&BindingStatus>) -> Option<Wake> {
+        let inventory = status.map_or(&[][..], |status| &status.inventory);
+        lock(&self.suspects).end(namespace, report, inventory, Instant::now())
+    }
+
+    /// Which kinds of an inventory are being watched, and which are unreachable.
+    pub fn coverage(&self, inventory: &[InventoryEntry]) -> Coverage {
+        lock(&self.watch_states).coverage(inventory, Instant::now())
+    }
+
+    /// Records that a watch has a complete list of the kind. Returns whether it had none before.
+    pub fn listed(&self, kind: &GroupKind) -> bool {
+        lock(&self.watch_states).listed(kind)
+    }
+
+    /// Records that the API server of the kind is unavailable. Returns `true` once, when this has lasted so long that
+    /// its objects count as unreachable.
+    pub fn became_unreachable(&self, kind: &GroupKind) -> bool {
+        lock(&self.watch_states).unavailable(kind, Instant::now())
+    }
+
+    /// Records that the kind is no longer watched.
+    pub fn unwatched(&self, kind: &GroupKind) {
+        lock(&self.watch_states).forget(kind);
+    }
+
+    /// Drops the state of a namespace without managed objects.
+    pub fn forget(&self, namespace: &str) {
+        lock(&self.suspects).forget(namespace);
+    }
+
+    /// Handles a state that a watch reported. Returns when the namespace must be reconciled, if it must.
+    pub fn observed(
+        &self,
+        namespace: &str,
+        object: &ObjectIdentity,
+        state: ObjectState,
+        inventory: impl FnOnce() -> Option<InventoryEntry>,
+    ) -> Option<Wake> {
+        let state = lock(&self.suspects).defer_during_pass(namespace, object, state)?;
+        // Read the inventory only now, so that it includes the writes of a reconcile that just ended.
+        let entry = inventory()?;
+        lock(&self.suspects).note(namespace, object, state, &entry, Instant::now())
+    }
+
+    /// The namespace that a cluster-scoped object was created for.
+    pub fn owner_of(&self, object: &ObjectIdentity) -> Option<String> {
+        lock(&self.in_use).owner_of(object)
+    }
+}

@@ -1,0 +1,131 @@
+//! The state of an object that a watch reported, and whether it differs from the inventory entry.
+
+use kube::{Resource, ResourceExt};
+use nsclass_shared::{api::InventoryEntry, class::rank::Rank, names};
+
+use crate::api::seen::Seen;
+
+/// The state of an object that a watch reported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ObjectState {
+    /// The object exists with this metadata.
+    There(Metadata),
+    /// The object with this UID was deleted, or lost the label that the watch selects.
+    Gone(String),
+    /// The object was in the inventory when a list began, but not in the list.
+    Missing,
+}
+
+/// The parts of an object's metadata that show whether others changed it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Metadata {
+    pub(super) uid: String,
+    /// The hash of the rendered manifest, from the object's annotation.
+    pub(super) rendered: Option<String>,
+    /// The hash of our managedFields entry.
+    pub(super) fields: Option<String>,
+    /// Its annotation says that others may not add fields.
+    pub(super) is_exact: bool,
+    /// Other managers own fields beside ours.
+    pub(super) is_extended: bool,
+    /// Changes with each change of the object's content.
+    pub(super) revision: String,
+}
+
+impl ObjectState {
+    /// The state of an existing object.
+    pub fn of(seen: &Seen) -> Self {
+        let live = &seen.live;
+        let annotation = |key: &str| live.annotations.get(key).cloned();
+        Self::There(Metadata {
+            uid: live.uid.clone(),
+            rendered: annotation(names::RENDERED_ANNOTATION),
+            fields: live.fields.clone(),
+            is_exact: annotation(names::EXACT_ANNOTATION).is_some_and(|exact| exact == "true"),
+            is_extended: !live.beside().is_empty(),
+            // Prefer the generation, because a status update does not change it. Some kinds have none.
+            revision: seen
+                .meta()
+                .generation
+                .map_or_else(|| seen.resource_version(), |it| Some(it.to_string()))
+                .unwrap_or_default(),
+        })
+    }
+
+    /// The same state without its revision.
+    pub(super) fn in_any_revision(mut self) -> Self {
+        if let Self::There(look) = &mut self {
+            look.revision.clear();
+        }
+        self
+    }
+
+    /// Whether the state differs from the inventory entry, so that a reconcile must check the object. A client can
+    /// forge the metadata to hide a change, but only after the change, which is reported as well.
+    pub(super) fn differs_from(&self, entry: &InventoryEntry) -> bool {
+        // A create or delete is in progress. The reconcile that does it checks the result.
+        if entry.uid.is_empty() || entry.applied.is_empty() {
+            return false;
+        }
+        match self {
+            Self::Missing => true,
+            // The deletion of an earlier object with this name does not matter.
+            Self::Gone(uid) => *uid == entry.uid,
+            Self::There(look) => {
+                // If a client removes the annotation, the hash of our fields differs.
+                let is_exact = look.is_exact || Rank::of(&entry.group, &entry.kind).is_exact();
+                look.uid != entry.uid
+                    || look.rendered.as_deref() != entry.rendered_hash()
+                    || look.fields.as_deref() != entry.fields_hash()
+                    || (look.is_extended && is_exact)
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(kind: &str) -> InventoryEntry {
+        let group = if kind == "NetworkPolicy" { "networking.k8s.io" } else { "" };
+        let mut entry =
+            InventoryEntry { group: group.into(), kind: kind.into(), name: "x".into(), ..InventoryEntry::default() };
+        entry.record_applied("v1", "u".into(), "rendered", "fields");
+        entry
+    }
+
+    fn look() -> Metadata {
+        let (rendered, fields) = (Some("rendered".into()), Some("fields".into()));
+        Metadata { uid: "u".into(), rendered, fields, ..Metadata::default() }
+    }
+
+    fn differs(look: Metadata, kind: &str) -> bool {
+        ObjectState::There(look).differs_from(&entry(kind))
+    }
+
+    #[test]
+    fn c31_an_object_as_we_applied_it_is_not_drift_whatever_its_revision() {
+        assert!(!differs(look(), "NetworkPolicy"));
+        assert!(!differs(Metadata { revision: "7".into(), ..look() }, "NetworkPolicy"));
+    }
+
+    #[test]
+    fn c34_lost_fields_lost_annotations_another_uid_and_additions_to_exact_objects_are_drift() {
+        assert!(differs(Metadata { fields: Some("fewer".into()), ..look() }, "ConfigMap"));
+        assert!(differs(Metadata { fields: None, ..look() }, "ConfigMap"));
+        assert!(differs(Metadata { rendered: None, ..look() }, "ConfigMap"));
+        assert!(differs(Metadata { uid: "v".into(), ..look() }, "ConfigMap"));
+        let more = Metadata { is_extended: true, ..look() };
+        assert!(differs(more.clone(), "NetworkPolicy") && !differs(more.clone(), "ConfigMap"));
+        assert!(differs(Metadata { is_exact: true, ..more }, "ConfigMap"));
+    }
+
+    #[test]
+    fn c34_only_the_deletion_of_the_recorded_object_is_drift() {
+        assert!(ObjectState::Gone("u".into()).differs_from(&entry("ConfigMap")));
+        assert!(!ObjectState::Gone("former".into()).differs_from(&entry("ConfigMap")));
+        let on_its_way = InventoryEntry { uid: String::new(), ..entry("ConfigMap") };
+        assert!(!ObjectState::Missing.differs_from(&on_its_way));
+    }
+}

@@ -1,0 +1,5 @@
+//! Watches fill the state, and enqueue the namespaces and classes that a change concerns.
+
+pub(crate) mod drift_watches;
+pub(crate) mod source_watches;
+pub(crate) mod watches;

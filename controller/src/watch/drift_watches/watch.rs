@@ -1,0 +1,224 @@
+//! Watches one kind, and reports the state of its objects for comparison with the inventories.
+
+use std::time::Duration;
+
+use futures::{StreamExt, pin_mut};
+use kube::{
+    Api, Client, ResourceExt,
+    core::ApiResource,
+    runtime::watcher::{self, Event},
+};
+use nsclass_shared::{
+    api::NamespaceClassBinding,
+    backoff::Backoff,
+    identity::{GroupKind, Gvk, ObjectIdentity},
+    names,
+    plan::is_doubtful,
+    runtime::{WATCH_SECONDS, watch_cluster},
+    scope::Verdict,
+};
+use tokio_util::sync::CancellationToken;
+
+use super::listing::Listing;
+use crate::{api::seen::Seen, state::context::Context, state::drift::ObjectState};
+
+/// The pauses between checks whether the kind is served. They start again when a CRD of its group changes.
+const PAUSES: Backoff = Backoff { first: Duration::from_millis(500), longest: Duration::from_secs(30) };
+
+/// How a watch ended.
+enum End {
+    Stopped,
+    /// The API server no longer serves the kind, or serves another version.
+    Unserved,
+}
+
+/// Watches a kind until `stop`. While it is not served, this waits for a change of its group's CRDs, or for the next
+/// check.
+pub(super) async fn watch(context: &Context, client: &Client, kind: &GroupKind, gvk: &Gvk, stop: CancellationToken) {
+    let mut attempts = 1;
+    let mut groups = context.drift.group_changes();
+    let mut seen = 0;
+    loop {
+        let changes = groups.borrow_and_update().get(&kind.group).copied().unwrap_or_default();
+        if changes != seen {
+            (seen, attempts) = (changes, 1);
+        }
+        match context.kinds.resource_in_any_version(gvk).await {
+            Ok(Some(resource)) => {
+                let one = Watch { context, kind, resource };
+                if matches!(one.run(client, &stop).await, End::Stopped) {
+                    return;
+                }
+                context.kinds.forget_group(&kind.group);
+                enqueue_namespaces(context, kind, |_| true);
+            }
+            Ok(None) => {}
+            Err(error) => failed(context, kind, &error),
+        }
+        let comes_or_goes = async {
+            // invariant: the context holds the sender.
+            while groups.changed().await.is_ok() {
+                if groups.borrow().get(&kind.group).copied().unwrap_or_default() != seen {
+                    return;
+                }
+            }
+        };
+        tokio::select! {
+            () = stop.cancelled() => return,
+            () = comes_or_goes => {}
+            () = tokio::time::sleep(PAUSES.after(attempts)) => attempts += 1,
+        }
+    }
+}
+
+struct Watch<'a> {
+    context: &'a Context,
+    kind: &'a GroupKind,
+    resource: ApiResource,
+}
+
+impl Watch<'_> {
+    async fn run(&self, client: &Client, stop: &CancellationToken) -> End {
+        let api: Api<Seen> = Api::all_with(client.clone(), &self.resource);
+        let ours = format!("{}=true", names::MANAGED_LABEL);
+        let config = watcher::Config::default().labels(&ours).timeout(WATCH_SECONDS);
+        // This includes namespaces out of scope. Their drift is recorded, and checked when they are in scope again.
+        let stream = watch_cluster(api, config);
+        pin_mut!(stream);
+        let (mut listing, mut broken) = (Listing::default(), false);
+        loop {
+            let event = tokio::select! {
+                () = stop.cancelled() => return End::Stopped,
+                event = stream.next() => event,
+            };
+            match event {
+                Some(Ok(event)) => {
+                    broken = false;
+                    self.on(event, &mut listing);
+                }
+                Some(Err(error)) => {
+                    self.context.metrics.watch_errors.with_label_values(&["drift"]).inc();
+                    // Log only the first failure, not each attempt to restart.
+                    if !std::mem::replace(&mut broken, true) {
+                        tracing::warn!(group = self.kind.group, kind = self.kind.kind, %error, "drift watch failed; restarting it");
+                    }
+                    if let Some(error) = answer(&error) {
+                        failed(self.context, self.kind, error);
+                    }
+                    if is_unserved(&error) {
+                        return End::Unserved;
+                    }
+                }
+                None => return End::Unserved,
+            }
+        }
+    }
+
+    fn on(&self, event: Event<Seen>, listing: &mut Listing) {
+        match event {
+            Event::Init => {
+                listing.begins();
+                self.context.bindings.visit(|binding| listing.expect(self.kind, binding));
+            }
+            Event::InitApply(seen) => {
+                listing.shows(&self.identity(&seen), &seen.uid().unwrap_or_default());
+                self.observed(&seen);
+            }
+            Event::InitDone => {
+                let mut missing = vec![];
+                self.context.bindings.visit(|binding| {
+                    let namespace = binding.name_any();
+                    let objects = listing.missing(self.kind, binding).into_iter();
+                    missing.extend(objects.map(|object| (namespace.clone(), object)));
+                });
+                for (namespace, object) in missing {
+                    self.report(&namespace, &object, ObjectState::Missing);
+                }
+                listing.begins();
+                if self.context.drift.listed(self.kind) {
+                    let concerned = |binding: &NamespaceClassBinding| binding.status.as_ref().is_some_and(is_doubtful);
+                    enqueue_namespaces(self.context, self.kind, concerned);
+                }
+            }
+            Event::Apply(seen) => self.observed(&seen),
+            Event::Delete(seen) => {
+                let object = self.identity(&seen);
+                if let Some(namespace) = self.namespace(&object) {
+                    self.report(&namespace, &object, ObjectState::Gone(seen.uid().unwrap_or_default()));
+                }
+            }
+        }
+    }
+
+    fn observed(&self, seen: &Seen) {
+        let object = self.identity(seen);
+        if let Some(namespace) = self.namespace(&object) {
+            self.report(&namespace, &object, ObjectState::of(seen));
+        }
+    }
+
+    fn report(&self, namespace: &str, object: &ObjectIdentity, state: ObjectState) {
+        let entry = || {
+            let find = |binding: &nsclass_shared::api::NamespaceClassBinding| {
+                binding.status.as_ref()?.inventory.iter().find(|entry| entry.is(object)).cloned()
+            };
+            self.context.bindings.read(namespace, find).flatten()
+        };
+        let wake = self.context.drift.observed(namespace, object, state, entry);
+        let is_out = self.context.scope.handle().verdict(namespace) == Verdict::OutOfScope;
+        if let Some(wake) = wake.filter(|_| !is_out) {
+            tracing::debug!(namespace, %object, "an object may have drifted; enqueued its namespace");
+            wake.enqueue(&self.context.namespace_queue, namespace);
+        }
+    }
+
+    fn identity(&self, seen: &Seen) -> ObjectIdentity {
+        ObjectIdentity {
+            group: self.kind.group.clone(),
+            kind: self.kind.kind.clone(),
+            namespace: seen.namespace(),
+            name: seen.name_any(),
+        }
+    }
+
+    /// The namespace whose inventory may contain the object.
+    fn namespace(&self, object: &ObjectIdentity) -> Option<String> {
+        object.namespace.clone().or_else(|| self.context.drift.owner_of(object))
+    }
+}
+
+/// Handles a failed request. If the API server of the kind stays unavailable, enqueues the namespaces with objects of
+/// it, so that their bindings report that.
+fn failed(context: &Context, kind: &GroupKind, error: &kube::Error) {
+    let is_away = matches!(error, kube::Error::Api(status) if status.code == 503);
+    if is_away && context.drift.became_unreachable(kind) {
+        tracing::warn!(%kind, "the API server of this kind does not respond; the state of its objects is unknown");
+        enqueue_namespaces(context, kind, |_| true);
+    }
+}
+
+/// Enqueues the namespaces that have objects of the kind and whose binding is `concerned`.
+fn enqueue_namespaces(context: &Context, kind: &GroupKind, concerned: impl Fn(&NamespaceClassBinding) -> bool) {
+    context.bindings.visit(|binding| {
+        let mut inventory = binding.status.iter().flat_map(|status| &status.inventory);
+        if inventory.any(|entry| kind.is(&entry.group, &entry.kind)) && concerned(binding) {
+            context.namespace_queue.add_to(&kind.kind, &binding.name_any());
+        }
+    });
+}
+
+/// The request error inside a watch error, if there is one.
+fn answer(error: &watcher::Error) -> Option<&kube::Error> {
+    match error {
+        watcher::Error::InitialListFailed(error)
+        | watcher::Error::WatchStartFailed(error)
+        | watcher::Error::WatchFailed(error) => Some(error),
+        watcher::Error::WatchError(_) | watcher::Error::NoResourceVersion => None,
+    }
+}
+
+/// Whether the API server says that it does not serve the kind.
+fn is_unserved(error: &watcher::Error) -> bool {
+    let is_404 = |error: &kube::Error| matches!(error, kube::Error::Api(status) if status.code == 404);
+    answer(error).is_some_and(is_404) || matches!(error, watcher::Error::WatchError(status) if status.code == 404)
+}

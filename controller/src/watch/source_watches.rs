@@ -1,0 +1,116 @@
+//! Watches the `Secret`s and `ConfigMap`s that classes copy (class.md C64).
+//!
+//! Each source has its own watch, by name, so that the controller needs no permission for other objects there.
+
+use std::{collections::HashMap, sync::Arc, time::Duration};
+
+use futures::{StreamExt, pin_mut};
+use kube::{
+    Api,
+    api::DynamicObject,
+    runtime::watcher::{self, Event},
+};
+use nsclass_shared::{
+    class::copy::{Content, Source},
+    reason::Reason,
+    runtime::{WATCH_SECONDS, watch_cluster},
+};
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+use crate::{state::context::Context, watch::watches::enqueue_users};
+
+/// How often to stop the watches of sources that no class copies any more.
+const TIDY_EVERY: Duration = Duration::from_secs(60);
+
+/// Watches every source until shutdown.
+///
+/// # Errors
+/// A watch panicked.
+pub async fn run(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let sources = &context.classes.sources;
+    let (mut running, mut tasks) = (HashMap::<Source, CancellationToken>::new(), JoinSet::new());
+    loop {
+        let known = sources.known().into_iter();
+        for source in known.filter(|source| !running.contains_key(source)).collect::<Vec<_>>() {
+            let stop = shutdown.child_token();
+            running.insert(source.clone(), stop.clone());
+            let context = context.clone();
+            tasks.spawn(async move { follow(&context, &source, stop).await });
+        }
+        tokio::select! {
+            () = shutdown.cancelled() => break,
+            () = sources.added.notified() => {}
+            Some(ended) = tasks.join_next() => ended?,
+            () = tokio::time::sleep(TIDY_EVERY), if !running.is_empty() => running.retain(|source, stop| {
+                let is_used = !context.classes.that_copy(source).is_empty();
+                if !is_used {
+                    stop.cancel();
+                    sources.forget(source);
+                }
+                is_used
+            }),
+        }
+    }
+    while let Some(ended) = tasks.join_next().await {
+        ended?;
+    }
+    Ok(())
+}
+
+/// Watches one source, and enqueues the namespaces with copies of it when its content changes.
+async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
+    let resource = Source::resource_of(&source.kind);
+    let api: Api<DynamicObject> = Api::namespaced_with(context.client.clone(), &source.namespace, &resource);
+    let config = watcher::Config::default().fields(&format!("metadata.name={}", source.name)).timeout(WATCH_SECONDS);
+    let stream = watch_cluster(api, config);
+    pin_mut!(stream);
+    let mut is_listed = false;
+    loop {
+        let event = tokio::select! {
+            () = stop.cancelled() => return,
+            event = stream.next() => event,
+        };
+        let found = match event {
+            Some(Ok(Event::Apply(object) | Event::InitApply(object))) => {
+                is_listed = true;
+                let (uid, version) = (object.metadata.uid.as_deref(), object.metadata.resource_version.as_deref());
+                Ok(Arc::new(Content::of(uid.unwrap_or_default(), version.unwrap_or_default(), &object.data)))
+            }
+            Some(Ok(Event::Init)) => {
+                is_listed = false;
+                continue;
+            }
+            Some(Ok(Event::InitDone)) if is_listed => continue,
+            Some(Ok(Event::InitDone | Event::Delete(_))) => {
+                Err((Reason::SourceNotFound, format!("{source} does not exist")))
+            }
+            Some(Err(error)) => {
+                context.metrics.watch_errors.with_label_values(&[&*source.kind]).inc();
+                tracing::warn!(%source, %error, "watch of a copied object failed; restarting it");
+                Err(unreadable(source, &error))
+            }
+            None => return,
+        };
+        if context.classes.sources.record(source, found) {
+            for class in context.classes.that_copy(source) {
+                enqueue_users(context, &class);
+            }
+        }
+    }
+}
+
+fn unreadable(source: &Source, error: &watcher::Error) -> (Reason, String) {
+    let answer = match error {
+        watcher::Error::InitialListFailed(error)
+        | watcher::Error::WatchStartFailed(error)
+        | watcher::Error::WatchFailed(error) => Some(error),
+        watcher::Error::WatchError(_) | watcher::Error::NoResourceVersion => None,
+    };
+    match answer {
+        Some(kube::Error::Api(status)) if status.code == 403 => {
+            (Reason::Forbidden, format!("the controller cannot read {source}"))
+        }
+        _ => (Reason::ApplyFailed, format!("{source} could not be read: {error}")),
+    }
+}

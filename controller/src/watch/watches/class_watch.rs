@@ -1,0 +1,105 @@
+//! Handles events of classes: enqueues the class, and its namespaces if the change affects them.
+
+use std::collections::{HashMap, HashSet};
+
+use kube::{ResourceExt, api::DynamicObject, runtime::watcher::Event};
+use nsclass_shared::{
+    api::{ClassStatus, RolloutProgress},
+    names,
+    plan::{is_suspended, rollout::RolloutState},
+};
+
+use super::{enqueue_bound, enqueue_labelled, enqueue_namespaces};
+use crate::{namespace::selection, state::classes, state::context::Context};
+
+/// The parts of a class that affect its namespaces. The status does not.
+#[derive(Clone, Debug, PartialEq)]
+struct Version {
+    uid: String,
+    generation: i64,
+    deleting: bool,
+    protected: bool,
+    suspended: bool,
+    /// Until when objects may be deleted without waiting.
+    removals_allowed: Option<String>,
+    /// Which namespaces get which revision, if the class says how edits reach them.
+    rollout: Option<RolloutState>,
+}
+
+/// The last known version of each class.
+#[derive(Debug, Default)]
+pub struct ClassWatch {
+    versions: HashMap<String, Version>,
+    relist: HashSet<String>,
+}
+
+impl ClassWatch {
+    /// Handles an event.
+    pub fn on_class(&mut self, context: &Context, event: Event<DynamicObject>) {
+        match event {
+            Event::Apply(class) => {
+                context.class_queue.add(&class.name_any());
+                selection::follow(context, &class.name_any(), Some(&class));
+                if self.record(&class) {
+                    enqueue_users(context, &class.name_any());
+                }
+            }
+            Event::InitApply(class) => {
+                self.record(&class);
+                selection::follow(context, &class.name_any(), Some(&class));
+                self.relist.insert(class.name_any());
+            }
+            Event::Delete(class) => self.deleted(context, &class.name_any()),
+            Event::Init => self.relist.clear(),
+            Event::InitDone => {
+                let vanished: Vec<String> =
+                    self.versions.keys().filter(|name| !self.relist.contains(*name)).cloned().collect();
+                for name in vanished {
+                    self.deleted(context, &name);
+                }
+                // The store was outdated until now, so enqueue everything. One scan for all classes is cheaper than one
+                // for each.
+                self.relist.iter().for_each(|class| context.class_queue.add(class));
+                enqueue_labelled(context);
+                enqueue_bound(context);
+            }
+        }
+    }
+
+    /// Records the version of a class. Returns whether the change affects its namespaces.
+    fn record(&mut self, class: &DynamicObject) -> bool {
+        let name = class.name_any();
+        let version = Version {
+            uid: class.metadata.uid.clone().unwrap_or_default(),
+            generation: class.metadata.generation.unwrap_or_default(),
+            deleting: class.metadata.deletion_timestamp.is_some(),
+            protected: classes::is_protected(class),
+            suspended: is_suspended(class.annotations()),
+            rollout: class.data.pointer("/spec/rollout").and_then(|_| ClassStatus::of(class)).map(|status| {
+                let progress = status.rollout.clone().map(|progress| RolloutProgress { ready_since: None, ..progress });
+                RolloutState { progress, ..RolloutState::of(&status) }
+            }),
+            removals_allowed: class.annotations().get(names::ALLOW_REMOVALS_ANNOTATION).cloned(),
+        };
+        self.versions.insert(name, version.clone()) != Some(version)
+    }
+
+    fn deleted(&mut self, context: &Context, name: &str) {
+        self.versions.remove(name);
+        context.class_queue.add(name);
+        selection::follow(context, name, None);
+        enqueue_users(context, name);
+    }
+}
+
+/// Enqueues the namespaces of a class, and all classes that include it with their namespaces.
+pub fn enqueue_users(context: &Context, name: &str) {
+    enqueue_namespaces(context, name);
+    for class in context.classes.watched().state() {
+        let other = class.name_any();
+        if other != name && context.classes.included_in(&other).contains(name) {
+            context.class_queue.add(&other);
+            enqueue_namespaces(context, &other);
+        }
+    }
+}
