@@ -187,6 +187,9 @@ policies:
   enabled: true
   # The namespaces of other instances of the operator.
   operatorNamespaces: []
+  # The labels that scope.namespaceSelector of other instances reads. In a namespace that has a class, only users with
+  # the verb `manage` can change them. The labels of this instance are added automatically.
+  scopeLabels: []
   # Selects namespaces that must have a class, as a metav1.LabelSelector. Without it, users can leave a class by
   # deleting and recreating the namespace.
   requireClass: null

@@ -52,6 +52,12 @@ pub fn policy(name: &str) -> Result<String> {
     fs::read_to_string(&path).with_context(|| format!("{path} cannot be read"))
 }
 
+/// The text of a policy with these keys in a variable that is an empty list, as the chart fills it in.
+pub fn with_keys(policy: &str, variable: &str, keys: &[&str]) -> String {
+    let declared = |list: &str| format!("- name: {variable}\n    expression: {}", json!(list));
+    policy.replace(&declared("[]"), &declared(&json!(keys).to_string()))
+}
+
 /// A binding called `nsclass-NAME` that applies a policy to what these `matchResources` match.
 pub fn binding_of(policy: &str, name: &str, match_resources: &Value) -> Value {
     json!({
@@ -68,8 +74,17 @@ impl ControlPlane {
     /// # Errors
     /// When the server refuses one, or one does not take effect.
     pub async fn install_policies(&self) -> Result<()> {
+        self.install_policies_for_scope(&[]).await
+    }
+
+    /// [`Self::install_policies`] for an operator whose scope reads these labels.
+    ///
+    /// # Errors
+    /// As [`Self::install_policies`].
+    pub async fn install_policies_for_scope(&self, labels: &[&str]) -> Result<()> {
         for name in POLICIES {
-            self.apply_yaml(&policy(name)?).await.with_context(|| format!("the policy {name}"))?;
+            let text = with_keys(&policy(name)?, "scopeLabels", labels);
+            self.apply_yaml(&text).await.with_context(|| format!("the policy {name}"))?;
         }
         self.apply_yaml(OUTSIDERS_RIGHTS).await?;
         let outsider = self.impersonate(OUTSIDER, &[]);

@@ -11,7 +11,7 @@ use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE};
 use crate::admission::Admission;
 use crate::demo::Demo;
 use crate::pair::{Pair, ensure_leads};
-use crate::settings::config;
+use crate::settings::{UNMANAGED, config};
 use crate::stage::Stage;
 
 pub async fn start(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
@@ -46,7 +46,8 @@ pub async fn start(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
 /// The webhooks and policies start first, so that every request of the demo is validated.
 async fn start_all(demo: &Demo<'_>, stage: &Stage, plane: &ControlPlane) -> Result<()> {
     demo.screen.command("kubectl apply -f deploy/policies");
-    demo.screen.while_waiting("waiting for the policies", String::new, plane.install_policies()).await?;
+    let policies = plane.install_policies_for_scope(&[UNMANAGED]);
+    demo.screen.while_waiting("waiting for the policies", String::new, policies).await?;
     demo.screen.tick(&format!("{} ValidatingAdmissionPolicies deny requests", POLICIES.len()));
     demo.screen.command("nsclass-webhook   # twice, behind one port as behind a Service");
     let admission = Admission::start(plane, &config(&[], stage.repositories.path())).await?;

@@ -2,13 +2,13 @@
 
 use anyhow::{Result, ensure};
 use kube::ResourceExt;
-use nsclass_shared::names::{FINALIZER, LOCKED_KEYS_ANNOTATION};
-use nsclass_testkit::{eventually, policies};
+use nsclass_shared::names::{CLASS_LABEL, FINALIZER, LOCKED_KEYS_ANNOTATION};
+use nsclass_testkit::{OPERATOR_NAMESPACE, eventually, policies};
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;
 use crate::policies::controller;
-use crate::policies::stage::{Stage, at};
+use crate::policies::stage::{SCOPE_LABEL, Stage, at};
 use crate::policies::ways::Change;
 
 const POLICY: &str = "namespace-keys";
@@ -110,7 +110,8 @@ async fn c19_keys_listed_in_the_policy_are_guarded() -> Result<()> {
     let name = stage.namespace_with("pay", json!({})).await?;
     // A key that no other test uses.
     let owner = format!("{}.example.com/owner", stage.name("keys"));
-    let listed = policies::policy(POLICY)?.replace("expression: \"[]\"", &format!("expression: \"['{owner}']\""));
+    let installed = policies::with_keys(&policies::policy(POLICY)?, "scopeLabels", &[SCOPE_LABEL]);
+    let listed = policies::with_keys(&installed, "guardedKeys", &[&owner]);
     ensure!(listed.contains(&owner), "the policy no longer has an empty list of guarded keys");
     stage.cp.apply_yaml(&listed).await?;
     let set = Ask::merge(at(&name, ""), json!({ "metadata": { "labels": { &*owner: "blue" } } }));
@@ -187,5 +188,66 @@ async fn s50_a_namespace_has_at_most_100_labels() -> Result<()> {
     most.done(&tess.client).await?;
     let more = Ask::merge(at(&name, ""), json!({ "metadata": { "labels": labels(100) } }));
     more.denied(&tess.client, "namespace-keys", &["at most 100 labels", "would have 101"]).await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn c57_a_namespace_with_100_labels_gets_the_labels_of_its_class() -> Result<()> {
+    let stage = controller::open("c57-full").await?;
+    let enforce = "pod-security.kubernetes.io/enforce";
+    let mut labels: Value = (0..98).map(|i| (format!("tenant/{i}"), json!("x"))).collect();
+    labels[CLASS_LABEL] = json!(stage.name("std"));
+    let name = stage.namespace_with("pay", json!({ "labels": labels })).await?;
+    stage.class("std", json!({ "namespaceMetadata": { "labels": { enforce: "restricted" } } })).await?;
+    stage.ready("pay", "std").await?;
+    let live = stage.namespaces().get(&name).await?;
+    ensure!(live.labels().len() > 100 && live.labels()[enforce] == "restricted", "{:?}", live.labels());
+
+    // A tenant can still change labels, and cannot add any, even with the verb on this binding.
+    let tenant = stage.editor("tenant").await?;
+    tenant.may_manage(&[&name]).await?;
+    let set = |key: &str| Ask::merge(at(&name, ""), json!({ "metadata": { "labels": { key: "y" } } }));
+    set("tenant/0").done(&tenant.client).await?;
+    set("tenant/new").denied(&tenant.client, POLICY, &["at most 100 labels"]).await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn s11_a_tenant_cannot_change_a_scope_label_of_a_namespace_that_has_a_class() -> Result<()> {
+    let stage = Stage::open("s11").await?;
+    let (tenant, class) = (stage.editor("tenant").await?, stage.name("std"));
+    let place = format!("metadata.labels[{SCOPE_LABEL}]");
+    for (short, before, after) in
+        [("set", None, Some("a")), ("change", Some("a"), Some("b")), ("remove", Some("a"), None)]
+    {
+        let labels = before.map_or(json!({}), |value| json!({ SCOPE_LABEL: value }));
+        let name = stage.namespace_with(short, json!({ "labels": labels })).await?;
+        let change = Ask::merge(at(&name, ""), json!({ "metadata": { "labels": { SCOPE_LABEL: after } } }));
+        change.clone().dry().done(&tenant.client).await?;
+        stage.label(short, CLASS_LABEL, Some(&class)).await?;
+        for way in key("labels", SCOPE_LABEL, after).ways(&stage.live(&at(&name, "")).await?) {
+            way.denied(&tenant.client, POLICY, &[&place, "verb manage"]).await?;
+        }
+        tenant.may_manage(&[&name]).await?;
+        change.done(&tenant.client).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a09_the_controller_cannot_give_a_namespace_an_owner() -> Result<()> {
+    let stage = controller::open("a09").await?;
+    let name = stage.namespace_with("pay", json!({})).await?;
+    let owner = json!({ "apiVersion": "v1", "kind": "Namespace", "name": stage.name("gone"), "uid": "0" });
+    let own = Ask::merge(at(&name, ""), json!({ "metadata": { "ownerReferences": [owner] } })).dry();
+    let controller =
+        stage.cp.impersonate(&format!("system:serviceaccount:{OPERATOR_NAMESPACE}:nsclass-controller"), &[]);
+    own.denied(&controller, POLICY, &["metadata.ownerReferences", "verb delete"]).await?;
+
+    // Admins and other operators are not affected.
+    own.done(&stage.admin).await?;
+    let other = stage.new_user("other")?;
+    other.may(&["patch"], "", "namespaces", &[]).await?;
+    own.done(&other.client).await?;
     Ok(())
 }

@@ -11,6 +11,9 @@ use tokio::sync::OnceCell;
 
 use crate::policies::ask::Ask;
 
+/// The label that the policies treat as one that the scope reads.
+pub(crate) const SCOPE_LABEL: &str = "example.com/unmanaged";
+
 /// A test's world on the shared control plane.
 pub(crate) struct Stage {
     pub(crate) cp: &'static ControlPlane,
@@ -33,7 +36,7 @@ impl Stage {
         IN_FORCE
             .get_or_try_init(async || {
                 cp.install_crds(&crds()).await?;
-                cp.install_policies().await
+                cp.install_policies_for_scope(&[SCOPE_LABEL]).await
             })
             .await?;
         Ok(Self { cp, admin: cp.admin(), world: World::new(cp, prefix) })

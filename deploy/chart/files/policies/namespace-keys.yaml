@@ -8,7 +8,11 @@
 # pod-security.kubernetes.io/enforce. The operator lists them in the annotation nsclass.io/locked-keys.
 #
 # A namespace can have at most 100 labels, because the operator keeps the labels of all namespaces in memory, and the
-# API server does not limit their number.
+# API server does not limit their number. Users with the verb on all bindings can add more, so that a tenant cannot keep
+# out the labels of the class by filling the namespace with others.
+#
+# Users with the verb can change the owners of a namespace only if they can also delete it, because the garbage
+# collector deletes a namespace whose owners do not exist. This keeps the operator's token from deleting namespaces.
 #
 # To let a user set them in the namespace payments, bind this role with a ClusterRoleBinding, because bindings are
 # cluster-scoped:
@@ -26,6 +30,10 @@
 # these keys in grants, so tenants could choose the value of a key that is missing here. The list is not a parameter of
 # the policy, because its ConfigMap could be missing. Then either all writes of namespaces would be denied, even their
 # deletion, or no key would be guarded.
+#
+# SCOPE LABELS: list the labels that `scope.namespaceSelector` reads, for all instances of the operator. In a namespace
+# that has a class, only users with the verb can change them. Otherwise a tenant could leave the scope, and the class
+# would no longer be applied.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -46,10 +54,14 @@ spec:
       object.metadata.?labels != oldObject.metadata.?labels ||
       object.metadata.?annotations != oldObject.metadata.?annotations ||
       object.metadata.?finalizers != oldObject.metadata.?finalizers ||
+      object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences ||
       object.?spec.?finalizers != oldObject.?spec.?finalizers
   variables:
   # For example ['example.com/owner', 'cost-centre'].
   - name: guardedKeys
+    expression: "[]"
+  # For example ['example.com/unmanaged'].
+  - name: scopeLabels
     expression: "[]"
   # The keys that the class sets. A new namespace has none.
   - name: lockedKeys
@@ -58,6 +70,8 @@ spec:
     expression: object.metadata.?labels.orValue({})
   - name: oldLabels
     expression: "oldObject == null ? {} : oldObject.metadata.?labels.orValue({})"
+  - name: hasClass
+    expression: "oldObject != null && oldObject.metadata.?labels[?'nsclass.io/name'].orValue('') != ''"
   - name: annotations
     expression: object.metadata.?annotations.orValue({})
   - name: oldAnnotations
@@ -72,7 +86,8 @@ spec:
       (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k] != variables.labels[k]) +
       variables.oldLabels.filter(k, !(k in variables.labels)))
       .filter(k, k != 'nsclass.io/name' &&
-      (k.startsWith('nsclass.io/') || k.contains('.nsclass.io/') || k in variables.guardedKeys || k in variables.lockedKeys))
+      (k.startsWith('nsclass.io/') || k.contains('.nsclass.io/') || k in variables.guardedKeys || k in variables.lockedKeys ||
+      (variables.hasClass && k in variables.scopeLabels)))
   - name: changedAnnotations
     expression: >-
       (variables.annotations.filter(k, !(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k]) +
@@ -88,7 +103,9 @@ spec:
       variables.changedAnnotations.map(k, 'metadata.annotations[' + k + ']') +
       variables.changedFinalizers.map(k, 'metadata.finalizers[' + k + ']')
   validations:
-  - expression: size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels)
+  - expression: >-
+      size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels) ||
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     reason: Forbidden
     messageExpression: "'metadata.labels: a namespace has at most 100 labels, and this one would have ' + string(size(variables.labels)) + '; remove some'"
   - expression: >-
@@ -98,8 +115,17 @@ spec:
     messageExpression: >-
       variables.changed[0] + (size(variables.changed) > 1 ? ' and ' + string(size(variables.changed) - 1) + ' more' : '') +
       ': user "' + request.userInfo.username + '" needs the verb manage on the NamespaceClassBinding "' + object.metadata.name +
-      '" to set, change or remove guarded keys of the namespace, and keys that its class sets; a cluster admin grants it by a ClusterRole and a ClusterRoleBinding
+      '" to set, change or remove guarded keys of the namespace, keys that its class sets, and labels that the scope of the operator reads;
+      a cluster admin grants it by a ClusterRole and a ClusterRoleBinding
       (apiGroups nsclass.io, resources namespaceclassbindings, resourceNames ' + object.metadata.name + ', verbs manage)'
+  - expression: >-
+      oldObject == null || object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences ||
+      !authorizer.group('nsclass.io').resource('namespaceclassbindings').name(object.metadata.name).check('manage').allowed() ||
+      authorizer.group('').resource('namespaces').name(object.metadata.name).check('delete').allowed()
+    reason: Forbidden
+    messageExpression: >-
+      'metadata.ownerReferences: user "' + request.userInfo.username + '" needs the verb delete on the namespace "' + object.metadata.name +
+      '" to change its owners, because a namespace is deleted with its owners; a cluster admin grants it by a ClusterRole and a ClusterRoleBinding'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

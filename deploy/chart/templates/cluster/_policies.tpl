@@ -18,10 +18,14 @@
 {{- $_ := set $constraints.namespaceSelector "matchExpressions" (concat $constraints.namespaceSelector.matchExpressions .) -}}
 {{- end -}}
 {{- with $more.matchLabels }}{{ $_ := set $constraints.namespaceSelector "matchLabels" . }}{{ end -}}
-{{- range $policy.spec.variables -}}
-{{- if and (eq .name "guardedKeys") $values.policy.guardedKeys -}}
+{{- $scope := $values.scope.namespaceSelector | default dict -}}
+{{- $scopeLabels := concat (keys ($scope.matchLabels | default dict)) ($values.policies.scopeLabels | default list) | default list -}}
+{{- range $scope.matchExpressions }}{{ $scopeLabels = append $scopeLabels .key }}{{ end -}}
+{{- $lists := dict "guardedKeys" $values.policy.guardedKeys "scopeLabels" ($scopeLabels | uniq | sortAlpha) -}}
+{{- range $variable := $policy.spec.variables -}}
+{{- with get $lists $variable.name -}}
 {{- /* Adds to a CEL list of strings. JSON strings are valid CEL strings. */ -}}
-{{- $_ := set . "expression" (printf "%s + %s" .expression ($values.policy.guardedKeys | toJson)) -}}
+{{- $_ := set $variable "expression" (printf "%s + %s" $variable.expression (toJson .)) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -139,6 +139,19 @@ fn guarded_keys_are_in_the_configuration_and_in_the_policy() -> Result<()> {
 }
 
 #[test]
+fn s11_the_labels_of_all_scopes_are_in_the_policy() -> Result<()> {
+    let scope =
+        json!({ "matchLabels": { "env": "prod" }, "matchExpressions": [{ "key": "off", "operator": "DoesNotExist" }] });
+    let rendered =
+        Rendered::with(&[&format!("scope.namespaceSelector={scope}"), r#"policies.scopeLabels=["blue","env"]"#])?;
+    let policy = rendered.get("ValidatingAdmissionPolicy", "nsclass-namespace-keys")?;
+    let variables = policy["spec"]["variables"].as_array().context("no variables")?;
+    let labels = variables.iter().find(|variable| variable["name"] == "scopeLabels").context("no scopeLabels")?;
+    ensure!(labels["expression"] == r#"[] + ["blue","env","off"]"#, "{labels}");
+    Ok(())
+}
+
+#[test]
 fn a15_policies_exclude_the_operators_namespaces() -> Result<()> {
     let rendered = Rendered::of(["x", "ops"], &["policies.operatorNamespaces=[\"blue\"]"])?;
     let policy = rendered.get("ValidatingAdmissionPolicy", "nsclass-marks")?;
