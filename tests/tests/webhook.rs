@@ -2,6 +2,7 @@
 
 mod classes;
 mod deletion;
+mod includes;
 mod process;
 mod raw;
 mod replicas;

@@ -1,22 +1,29 @@
 //! Validates a `NamespaceClass`, and checks whether its author has the permissions that the change requires.
 
 mod deletion;
+mod includes;
 mod state;
+mod stored;
 
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use futures::{FutureExt, future::BoxFuture};
+use futures::{
+    FutureExt,
+    future::{BoxFuture, try_join},
+};
 use nsclass_shared::{
     class::{
         ReadClass,
         finding::Finding,
-        rights::{State, needed},
+        rights::{State, all_of, needed},
     },
     config::Settings,
     kinds::Kinds,
-    names::GROUP,
+    names::{GROUP, SUSPEND_ANNOTATION},
+    text::first_few,
 };
+pub(crate) use stored::StoredClasses;
 
 use crate::{
     answer::Answer,
@@ -35,13 +42,19 @@ pub struct Classes<K> {
     settings: Arc<ArcSwap<Settings>>,
     kinds: K,
     authors: Option<Arc<Authors>>,
+    stored: Option<StoredClasses>,
 }
 
 impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     /// `settings` are the current ones at each review, and `kinds` are those that the API server serves. Without
     /// `authors`, permissions are not checked.
     pub fn new(settings: Arc<ArcSwap<Settings>>, kinds: K, authors: Option<Arc<Authors>>) -> Self {
-        Self { settings, kinds, authors }
+        Self { settings, kinds, authors, stored: None }
+    }
+
+    /// Also checks each change against the other classes.
+    pub(crate) fn among(self, stored: StoredClasses) -> Self {
+        Self { stored: Some(stored), ..self }
     }
 
     async fn decide(&self, request: &Request<'_>) -> Result<Answer, Failure> {
@@ -75,9 +88,15 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
                 // It is refused without checking permissions.
                 Err(unreadable) => return Ok(Answer::of_findings(vec![state::unreadable(unreadable)])),
             }
+            match includes::new_self_include(&request.name, old.as_ref(), &new) {
+                Some(error) => findings.push(error),
+                None => findings.extend(self.warnings(&request.name, &new).unwrap_or_default()),
+            }
         }
         findings.extend(state::bad_time(&new));
-        findings.extend(self.lacking(request, old.as_ref(), Some(&new)).await?);
+        let own = self.lacking(request, old.as_ref(), Some(&new));
+        let (own, others) = try_join(own, self.lacking_to_suspend(request, old.as_ref(), &new)).await?;
+        findings.extend(own.into_iter().chain(others));
         Ok(Answer::of_findings(findings))
     }
 
@@ -109,6 +128,41 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     ) -> Result<Vec<Finding>, Failure> {
         let Some(authors) = &self.authors else { return Ok(Vec::new()) };
         authors.check(request.user_info, needed(old, new)).await
+    }
+
+    /// The permissions that the author lacks for classes that the change suspends or resumes through an include.
+    async fn lacking_to_suspend(
+        &self,
+        request: &Request<'_>,
+        old: Option<&State<'_>>,
+        new: &State<'_>,
+    ) -> Result<Vec<Finding>, Failure> {
+        let (Some(authors), Some(stored)) = (&self.authors, &self.stored) else { return Ok(Vec::new()) };
+        let affected = stored.read(|graph| {
+            let classes = graph.suspended_by(&request.name, old, new);
+            let needed = all_of(classes.iter().flat_map(|(_, class)| class.to_suspend.iter().cloned()));
+            (first_few(classes.iter().map(|(name, _)| name), ", "), needed)
+        });
+        let (classes, needed) =
+            affected.ok_or_else(|| Failure::ApiServer("the list of classes is not complete yet".to_owned()))?;
+        if needed.is_empty() {
+            return Ok(Vec::new());
+        }
+        let path = if old.is_some_and(|old| old.suspended) == new.suspended {
+            "spec.includes".to_owned()
+        } else {
+            format!("metadata.annotations[{SUSPEND_ANNOTATION}]")
+        };
+        let explained = |finding: Finding| {
+            let message = format!("this suspends or resumes NamespaceClass {classes}: {}", finding.message);
+            Finding { path: path.clone(), message, ..finding }
+        };
+        Ok(authors.check(request.user_info, needed).await?.into_iter().map(explained).collect())
+    }
+
+    /// Warnings about the includes of a class, if the other classes are known.
+    fn warnings(&self, name: &str, class: &State<'_>) -> Option<Vec<Finding>> {
+        self.stored.as_ref()?.read(|graph| graph.warnings(name, class))
     }
 }
 

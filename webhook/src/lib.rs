@@ -5,6 +5,7 @@
 //! accept ─▶ handshake ─▶ header ─▶ body ─▶ place ─▶ decode ─▶ scope ─▶ validator ─▶ answer      each with a deadline
 //! namespace watch ─▶ snapshot ────────────────────────────────┘            ▲
 //! discovery ─▶ kinds ──────────────────────────────────────────────────────┤
+//! class watch ─▶ includes ─────────────────────────────────────────────────┤
 //! SubjectAccessReviews about the author of a class ◀───────────────────────┘
 //! ```
 //! [`run`] connects the parts.

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use nsclass_shared::runtime::{Readiness, ReloadMetrics, ScopeHandle, ServedKinds, ServingPair};
 use tokio_util::sync::CancellationToken;
 
-use crate::{self_check::SelfCheck, tls::Tls};
+use crate::{classes::StoredClasses, self_check::SelfCheck, tls::Tls};
 
 /// The state that `/readyz` reports.
 pub struct Ready {
@@ -14,6 +14,8 @@ pub struct Ready {
     pub scope: ScopeHandle,
     /// The kinds that the API server serves.
     pub kinds: ServedKinds,
+    /// The stored classes.
+    pub classes: StoredClasses,
     /// The serving certificate.
     pub pair: Arc<ServingPair>,
     /// Whether the admission port responds.
@@ -33,6 +35,7 @@ impl Readiness for Ready {
             ("running", unless(self.stopping.is_cancelled(), "stopping")),
             ("namespaces", unless(!self.scope.load().is_seeded(), "the list of namespaces is not complete yet")),
             ("kinds", unless(!self.kinds.is_complete(), "API discovery is not complete yet")),
+            ("classes", unless(!self.classes.is_listed(), "the list of classes is not complete yet")),
             ("serving certificate", self.pair.is_valid(Timestamp::now())),
             ("admission port", self.self_check.is_reachable()),
             ("client certificate", self.tls.is_verified()),

@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     args::Args,
     author::Authors,
-    classes::{self, Classes},
+    classes::{self, Classes, StoredClasses},
     http::App,
     metrics::Metrics,
     ready::Ready,
@@ -66,9 +66,10 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         let kinds = kinds.clone();
         move |gvk: &Gvk| kinds.resource(gvk).map(|(resource, _)| resource.plural)
     }));
+    let stored = StoredClasses::default();
     let of_classes = webhook.author_checks.then(|| authors.clone());
     let validators = Validators::new(Arc::new(LiveScope::new(scope.clone(), client.clone())), metrics.clone())
-        .register(classes::PATH, Classes::new(settings.clone(), kinds.clone(), of_classes))
+        .register(classes::PATH, Classes::new(settings.clone(), kinds.clone(), of_classes).among(stored.clone()))
         .register(writeback::PROVIDERS, writeback::providers(settings.clone()))
         .register(writeback::TARGETS, writeback::targets(settings.clone()))
         .register(writeback::RULES, writeback::Rules::<WatchRuleSpec>::new(authors.clone(), kinds.clone()))
@@ -78,6 +79,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     let ready = Ready {
         scope: scope.clone(),
         kinds: kinds.clone(),
+        classes: stored.clone(),
         pair: pair.clone(),
         self_check: self_check.clone(),
         tls: tls.clone(),
@@ -91,6 +93,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         serve_admin(admin, Arc::new(ready), metrics.registry.clone(), managed.routes(), shutdown.clone()),
     );
     tasks.spawn("serving pair", pair.clone().follow(webhook.certificate_directory, shutdown.clone()));
+    tasks.spawn("watch classes", stored.follow(client.clone(), shutdown.clone()));
     tasks.spawn("watch namespaces", scope_task.run(client, shutdown.clone()));
     tasks.spawn("kinds", {
         let failures = metrics.discovery_failures.clone();

@@ -35,7 +35,7 @@ mod setup;
 mod stream;
 mod streams;
 mod target_state;
-mod text_object;
+pub mod text_object;
 mod trial;
 mod verdict;
 mod worker;

@@ -13,7 +13,7 @@ mod refer;
 
 use std::collections::BTreeMap;
 
-pub use change::{MAX_RIGHTS, State, needed};
+pub use change::{MAX_RIGHTS, State, all_of, needed, to_suspend};
 pub use missing::{Missing, missing};
 
 use crate::class::finding::ItemRef;

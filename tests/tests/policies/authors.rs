@@ -149,3 +149,25 @@ subjects: [{{ kind: ServiceAccount, namespace: {room}, name: robot }}]
     eventually("the service account may write the class", async || class.done(&robot).await).await?;
     Ok(())
 }
+
+#[tokio::test]
+async fn c66_the_author_of_a_selector_needs_to_patch_namespaces() -> Result<()> {
+    let stage = webhook::open("c66-author").await?;
+    let (author, team) = (stage.new_user("author")?, stage.name("team"));
+    author.may(&["create", "patch", "use"], "nsclass.io", "namespaceclasses", &[]).await?;
+    in_force(&stage, &author.client).await?;
+    Ask::post(CLASSES, class(&team, &[grant("admin")])).done(&stage.admin).await?;
+    let selector = json!({ "matchLabels": { "kubernetes.io/metadata.name": stage.name("other") } });
+    let mut including = class(&stage.name("mine"), &[]);
+    including["spec"] = json!({ "includes": [team], "namespaceSelector": selector });
+    let edit = Ask::merge(format!("{CLASSES}/{team}"), json!({ "spec": { "namespaceSelector": selector } }));
+    let changes = [edit, Ask::post(CLASSES, including)];
+    for change in &changes {
+        refused(&author.client, change, &["spec.namespaceSelector", "cannot patch namespaces"]).await?;
+    }
+    author.may(&["patch"], "", "namespaces", &[]).await?;
+    for change in changes {
+        change.dry().done(&author.client).await?;
+    }
+    Ok(())
+}

@@ -1,7 +1,8 @@
-//! Including a class takes the right to use it (class.md C62).
+//! Including a class takes the right to use it (class.md C62), and suspending it takes the rights for the classes that include it.
 
 use anyhow::Result;
 use nsclass_shared::names::SUSPEND_ANNOTATION;
+use nsclass_testkit::eventually;
 use serde_json::json;
 
 use crate::policies::ask::Ask;
@@ -40,5 +41,37 @@ async fn c62_the_author_of_a_class_needs_use_on_the_classes_that_it_includes() -
         refused(&other.client, &change, &says).await?;
         change.done(&author.client).await?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a01_suspending_a_class_needs_the_rights_for_the_classes_that_include_it() -> Result<()> {
+    let stage = webhook::open("a01-suspend").await?;
+    let author = stage.new_user("author")?;
+    author.may(&["create", "patch", "delete", "use"], "nsclass.io", "namespaceclasses", &[]).await?;
+    author.may(&["create", "patch", "delete"], "", "configmaps", &[]).await?;
+    in_force(&stage, &author.client).await?;
+    let [logging, stopped, prod] = ["logging", "stopped", "prod"].map(|short| stage.name(short));
+    let create_suspended = |name: &str| {
+        let mut class = class(name, &[map("1")]);
+        class["metadata"]["annotations"] = json!({ SUSPEND_ANNOTATION: "true" });
+        Ask::post(CLASSES, class)
+    };
+    create_suspended(&stopped).done(&author.client).await?;
+    stage.class("team", json!({ "includes": [logging] })).await?;
+    let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "q" } });
+    stage.class("prod", json!({ "includes": [stage.name("team")], "resources": [quota] })).await?;
+
+    let says = [&*prod, "cannot create, patch, delete resourcequotas"];
+    let create = create_suspended(&logging).dry();
+    eventually("the webhook knows the classes", async || refused(&author.client, &create, &says).await).await?;
+    Ask::post(CLASSES, class(&logging, &[map("1")])).done(&author.client).await?;
+    let change = |patch| Ask::merge(format!("{CLASSES}/{logging}"), patch);
+    change(json!({ "spec": { "resources": [map("2")] } })).done(&author.client).await?;
+    let suspend = change(json!({ "metadata": { "annotations": { SUSPEND_ANNOTATION: "true" } } }));
+    refused(&author.client, &suspend, &says).await?;
+    refused(&author.client, &change(json!({ "spec": { "includes": [stopped] } })), &says).await?;
+    author.may(&["create", "patch", "delete"], "", "resourcequotas", &[]).await?;
+    suspend.done(&author.client).await?;
     Ok(())
 }

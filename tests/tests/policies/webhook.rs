@@ -21,7 +21,7 @@ kind: ClusterRole
 metadata: { name: nsclass-webhook }
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
-- { apiGroups: [nsclass.io], resources: [namespaceclasses, namespaceclassbindings], verbs: [get, list, watch] }
+- { apiGroups: [nsclass.io], resources: [namespaceclasses], verbs: [list, watch] }
 - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1

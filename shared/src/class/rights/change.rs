@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | adds or edits an item | `create`, `patch` and `delete` on its kind; also `escalate` and `bind` for grants, and `get`
 //! on the object that it copies |
+//! | changes which items for the same object come before an item | the same as an edit of that item |
 //! | changes how objects are managed: a setting of the class, suspension, our finalizer | `create`, `patch` and
 //! `delete` on the kinds of all items |
 //! | removes objects faster | `delete` on the kinds of all items |
@@ -11,7 +12,7 @@
 //! | changes `namespaceMetadata`, or how it is managed | `patch` on namespaces |
 //! | removes an item, or deletes the class with all items | `delete` on its kind |
 //! | includes a class, or no longer includes it | `use` on that class |
-//! | changes `namespaceSelector` | `use` on the class itself |
+//! | adds, changes or removes `namespaceSelector` | `patch` on namespaces, and `use` on the class itself |
 //! | any of the above that concerns all items | `use` on all included classes |
 //!
 //! Several small changes therefore never require less than one change with the same result.
@@ -25,6 +26,7 @@ use crate::api::ClassSpec;
 use crate::class::{CompiledItem, ReadClass, Unreadable};
 use crate::identity::{GroupKind, Gvk};
 use crate::names::{GROUP, VERSION};
+use crate::scope::Selector;
 
 /// The most permissions that are checked one by one. A change that requires more is allowed only for users with all
 /// permissions.
@@ -70,7 +72,6 @@ impl<'t> State<'t> {
 /// Items whose kind cannot be read require nothing, because they never had objects. If the whole class cannot be read,
 /// its objects are unknown, so the change requires all permissions.
 pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
-    let everything = || vec![Needed::new(Right { object: Object::Everything, verb: Verb::Any })];
     if [old, new].into_iter().flatten().any(|state| state.class.is_err()) {
         return everything();
     }
@@ -85,7 +86,7 @@ pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
 
     let mut rights = Rights::default();
     for item in after {
-        let taken = if !is_in(before, item) {
+        let taken = if is_edited(item, before, after) {
             rights_of(item)
         } else if is_kept_otherwise {
             on_kind(item, &WRITES).collect()
@@ -115,17 +116,57 @@ pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
         class.map(|class| class.compiled.namespace_metadata().clone()).unwrap_or_default()
     };
     if metadata(old) != metadata(new) || (is_kept_otherwise && !metadata(new).is_empty()) {
-        let gvk = Gvk { group: String::new(), version: "v1".to_owned(), kind: "Namespace".to_owned() };
-        rights.entry(Right { object: Object::of_kind(&gvk), verb: Verb::Patch }).field = "namespaceMetadata";
+        rights.entry(to_patch_namespaces()).field = "namespaceMetadata";
     }
     let selector = |state: Option<&State<'_>>| {
         let class = state.and_then(|state| state.class.as_ref().ok())?;
         class.compiled.selector().cloned()
     };
-    if let Some(class) = new.and_then(|new| new.class.as_ref().ok()).filter(|_| selector(old) != selector(new)) {
-        rights.entry(to_use(class.compiled.name())).field = "namespaceSelector";
+    if selector(old) != selector(new) {
+        // The controller sets and removes the class label for the author.
+        rights.entry(to_patch_namespaces()).field = "namespaceSelector";
+        if let Some(class) = new.and_then(|new| new.class.as_ref().ok()) {
+            rights.entry(to_use(class.compiled.name())).field = "namespaceSelector";
+        }
     }
-    if rights.needed.len() > MAX_RIGHTS { everything() } else { rights.needed.into_values().collect() }
+    rights.into_needed()
+}
+
+/// The permissions to suspend or resume a class.
+pub fn to_suspend(class: &State<'_>) -> Vec<Right> {
+    let changed = State { suspended: !class.suspended, ..class.clone() };
+    needed(Some(class), Some(&changed)).into_iter().map(|needed| needed.right).collect()
+}
+
+/// These permissions, each once, at most [`MAX_RIGHTS`].
+pub fn all_of(rights: impl IntoIterator<Item = Right>) -> Vec<Needed> {
+    let mut all = Rights::default();
+    for right in rights {
+        all.entry(right);
+    }
+    all.into_needed()
+}
+
+/// Whether an item of `after` is new, or can apply to other namespaces than before.
+fn is_edited(item: &CompiledItem<'_>, before: &[CompiledItem<'_>], after: &[CompiledItem<'_>]) -> bool {
+    let Some(was) = before.iter().find(|other| other.manifest() == item.manifest()) else { return true };
+    let (old, new) = (conditions_before(was, before), conditions_before(item, after));
+    old.iter().any(|when| !new.contains(when)) || new.iter().any(|when| !old.contains(when))
+}
+
+/// The conditions of the earlier items for the same object. Where one of them matches, this item does not count.
+fn conditions_before<'i, 't>(item: &'i CompiledItem<'t>, items: &'i [CompiledItem<'t>]) -> Vec<&'i Selector> {
+    let alternatives = items.iter().filter(|other| other.static_key() == item.static_key());
+    alternatives.map(CompiledItem::when).take_while(|when| *when != item.when()).collect()
+}
+
+fn everything() -> Vec<Needed> {
+    vec![Needed::new(Right { object: Object::Everything, verb: Verb::Any })]
+}
+
+fn to_patch_namespaces() -> Right {
+    let gvk = Gvk { group: String::new(), version: "v1".to_owned(), kind: "Namespace".to_owned() };
+    Right { object: Object::of_kind(&gvk), verb: Verb::Patch }
 }
 
 /// The permission to put namespaces into a class, and to take them out.
@@ -147,5 +188,9 @@ impl Rights {
             *gvk = self.versions.entry(gvk.group_kind()).or_insert_with(|| gvk.clone()).clone();
         }
         self.needed.entry(right.clone()).or_insert_with(|| Needed::new(right))
+    }
+
+    fn into_needed(self) -> Vec<Needed> {
+        if self.needed.len() > MAX_RIGHTS { everything() } else { self.needed.into_values().collect() }
     }
 }

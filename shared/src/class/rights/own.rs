@@ -204,6 +204,8 @@ impl Grant {
             Self::Webhook => vec![
                 // `get` is for new namespaces that are not in the snapshot yet.
                 rule("", &["namespaces"], &["get", "list", "watch"]),
+                // To know which classes include which (admission.md A01, class.md C61).
+                rule(GROUP, &["namespaceclasses"], &["list", "watch"]),
                 // To check the permissions of the authors of classes and rules (admission.md A01, folders.md F58).
                 rule(REVIEW_GROUP, &["subjectaccessreviews"], &["create"]),
             ],

@@ -274,3 +274,39 @@ fn c65_a_copy_requires_permission_to_read_its_source() {
     get Secret "regcred" in platform <- 0
     "#);
 }
+
+#[test]
+fn c66_every_change_of_a_selector_requires_permission_to_patch_namespaces() {
+    let selecting =
+        |env: &str| with(&[], &json!({ "namespaceSelector": { "matchLabels": { "var.nsclass.io/env": env } } }));
+    let (none, test, prod) = (class(&[]), selecting("test"), selecting("prod"));
+    for (old, new) in [(None, &test), (Some(&none), &test), (Some(&test), &prod), (Some(&test), &none)] {
+        assert_eq!(
+            lines(&needed(old, Some(new))),
+            "patch Namespace <- \nuse nsclass.io/NamespaceClass \"standard\" <- "
+        );
+    }
+    assert_eq!(lines(&needed(Some(&test), None)), "patch Namespace <- ");
+    assert_eq!(needed(Some(&test), Some(&test)), []);
+}
+
+/// The `RoleBinding` `team` for namespaces that have this guarded key.
+fn grant_when(key: &str, role: &str) -> Value {
+    let mut grant = binding("RoleBinding", json!({ "kind": "ClusterRole", "name": role }));
+    grant["metadata"]["annotations"] = json!({ "nsclass.io/when": format!("var.nsclass.io/{key}") });
+    grant
+}
+
+#[test]
+fn a01_an_item_is_edited_when_other_items_for_its_object_come_before_it() {
+    let (view, admin, map) = (|| grant_when("a", "view"), || grant_when("b", "admin"), || config_map("a", json!({})));
+    let bound = |new: &[Value]| -> Vec<&str> {
+        let all = rights(Some(&[view(), admin(), map()]), new);
+        ["admin", "edit", "view"].into_iter().filter(|role| all.contains(&format!("ClusterRole {role:?}"))).collect()
+    };
+    assert_eq!(bound(&[admin(), view(), map()]), ["admin", "view"]);
+    assert_eq!(bound(&[admin(), map()]), ["admin"], "namespaces with both keys get it now");
+    assert_eq!(bound(&[grant_when("c", "view"), admin(), map()]), ["admin", "view"]);
+    assert_eq!(bound(&[grant_when("a", "edit"), admin(), map()]), ["edit"]);
+    assert_eq!(rights(Some(&[view(), admin(), map()]), &[view(), map(), admin()]), "");
+}

@@ -45,7 +45,8 @@ fn state() -> impl Strategy<Value = Option<State<'static>>> {
     let until = proptest::option::of((1..3_i64).prop_map(|second| Timestamp::from_second(second).unwrap()));
     let owners = proptest::option::of(prop_oneof![Just("[1]"), Just("[2]")]);
     let handling = (any::<bool>(), any::<bool>(), owners, until);
-    proptest::option::of((vec(item(), 0..5), settings, handling).prop_map(
+    let alternative = ("[ab]", "edit|view").prop_map(|(key, role)| grant_when(&key, &role));
+    proptest::option::of((vec(prop_oneof![item(), alternative], 0..5), settings, handling).prop_map(
         |(items, settings, (suspended, protected, owners, until))| State {
             suspended,
             protected,
@@ -115,7 +116,7 @@ proptest! {
         prop_assert!(set(&at_once).is_subset(&set(&steps)), "{}\nis more than\n{}", lines(&at_once), lines(&steps));
     }
 
-    /// Reordering the items requires nothing.
+    /// Reordering items without conditions requires nothing.
     #[test]
     fn a01_reordering_items_requires_nothing(items in vec(item(), 1..12), turn in any::<Index>()) {
         let mut turned = items.clone();

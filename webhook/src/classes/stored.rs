@@ -1,0 +1,88 @@
+//! Watches the classes and keeps an outline of each. A review does not see a change that the watch has not reported yet.
+
+use std::{
+    pin::pin,
+    sync::{Arc, Mutex},
+};
+
+use futures::StreamExt;
+use kube::{
+    Api, Client, Resource, ResourceExt,
+    core::ApiResource,
+    runtime::watcher::{self, Event},
+};
+use nsclass_shared::{
+    api::NamespaceClass,
+    class::rights::to_suspend,
+    mutex::lock,
+    runtime::{WATCH_SECONDS, watch_in_pages},
+};
+use nsclass_writeback::text_object::TextObject;
+use tokio_util::sync::CancellationToken;
+
+use super::{
+    includes::{Graph, Outline, includes},
+    state,
+};
+use crate::written::Written;
+
+/// Classes on one page of a list. Each can have a megabyte, and most of the pod's memory is for reviews.
+const PAGE: u32 = 5;
+
+/// The stored classes, or nothing before their first complete list. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct StoredClasses(Arc<Mutex<Option<Graph>>>);
+
+impl StoredClasses {
+    pub(crate) fn is_listed(&self) -> bool {
+        lock(&self.0).is_some()
+    }
+
+    pub(super) fn read<T>(&self, inspect: impl FnOnce(&Graph) -> T) -> Option<T> {
+        lock(&self.0).as_ref().map(inspect)
+    }
+
+    /// Follows the classes until shutdown.
+    pub(crate) async fn follow(self, client: Client, shutdown: CancellationToken) -> anyhow::Result<()> {
+        let api: Api<TextObject> = Api::all_with(client, &ApiResource::erase::<NamespaceClass>(&()));
+        let events = watch_in_pages(api, watcher::Config::default().timeout(WATCH_SECONDS).page_size(PAGE));
+        let (mut events, mut relist) = (pin!(events.take_until(shutdown.cancelled())), Graph::default());
+        while let Some(event) = events.next().await {
+            match event {
+                Ok(event) => self.on_event(event, &mut relist),
+                // Without their CRD, there are no classes.
+                Err(watcher::Error::InitialListFailed(kube::Error::Api(status))) if status.code == 404 => {
+                    lock(&self.0).get_or_insert_default();
+                }
+                Err(error) => tracing::warn!(kind = "NamespaceClass", %error, "watch failed; restarting it"),
+            }
+        }
+        Ok(())
+    }
+
+    fn on_event(&self, event: Event<TextObject>, relist: &mut Graph) {
+        match event {
+            Event::Init => relist.0.clear(),
+            Event::InitApply(class) => drop(relist.0.insert(class.name_any(), outline(&class))),
+            Event::InitDone => *lock(&self.0) = Some(std::mem::take(relist)),
+            Event::Apply(class) => {
+                let outline = outline(&class);
+                lock(&self.0).get_or_insert_default().0.insert(class.name_any(), outline);
+            }
+            Event::Delete(class) => drop(lock(&self.0).get_or_insert_default().0.remove(&class.name_any())),
+        }
+    }
+}
+
+/// A class that cannot be read includes nothing.
+fn outline(object: &TextObject) -> Outline {
+    let fields = object.fields().unwrap_or_default();
+    let metadata = fields.get("metadata").and_then(|text| serde_json::from_str(text.get()).ok()).unwrap_or_default();
+    let class = state::of(Written { metadata, spec: fields.get("spec").copied() }, &object.name_any());
+    Outline {
+        includes: includes(&class).to_vec(),
+        suspended: class.suspended,
+        deleting: object.meta().deletion_timestamp.is_some(),
+        to_suspend: to_suspend(&class),
+    }
+}
