@@ -2,19 +2,20 @@
 
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::Args as ClapArgs;
 use jiff::{SignedDuration, Timestamp, Unit};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Patch, PatchParams};
 use kube::{Api, Client};
-use nsclass_shared::api::{NamespaceClass, OptOutDelay};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, OptOutDelay};
 use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
 use nsclass_shared::runtime::connect;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::cluster::block_on;
 use crate::output::Output;
+use crate::pages::{self, ignore_not_found};
 
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
@@ -27,7 +28,9 @@ If many namespaces are about to lose the objects of a class, the operator remove
 namespaces at once, and then from one namespace after the other. This command lifts that limit for a
 while. It sets the annotation nsclass.io/allow-removals-until, which you can also commit together
 with the change. On a class, this requires the permission to delete the kinds of its items, and on a
-namespace, the verb manage on its NamespaceClassBinding.")]
+namespace, the verb manage on its NamespaceClassBinding.
+
+If the class was deleted, the annotation is set on each namespace that still has objects of it.")]
 pub(crate) struct AllowRemovals {
     /// The name of the class
     #[arg(required_unless_present = "namespace", conflicts_with = "namespace")]
@@ -55,14 +58,34 @@ async fn annotate(client: Client, command: &AllowRemovals, until: Timestamp) -> 
     let patch =
         Patch::Merge(json!({ "metadata": { "annotations": { ALLOW_REMOVALS_ANNOTATION: until.to_string() } } }));
     let params = PatchParams::default();
-    let (what, patched) = if let Some(name) = &command.namespace {
-        let patched = Api::<Namespace>::all(client).patch_metadata(name, &params, &patch).await.map(drop);
-        (format!("namespace {name}"), patched)
-    } else {
-        let name = command.class.as_deref().unwrap_or_default();
-        let patched = Api::<NamespaceClass>::all(client).patch_metadata(name, &params, &patch).await.map(drop);
-        (format!("NamespaceClass {name}"), patched)
-    };
-    patched.with_context(|| what.clone())?;
-    Ok(what)
+    if let Some(name) = &command.namespace {
+        let what = format!("namespace {name}");
+        Api::<Namespace>::all(client).patch_metadata(name, &params, &patch).await.with_context(|| what.clone())?;
+        return Ok(what);
+    }
+    let name = command.class.as_deref().unwrap_or_default();
+    let what = format!("NamespaceClass {name}");
+    let patched = Api::<NamespaceClass>::all(client.clone()).patch_metadata(name, &params, &patch).await;
+    let class = ignore_not_found(patched).with_context(|| what.clone())?;
+    if class.as_ref().is_some_and(|class| class.metadata.deletion_timestamp.is_none()) {
+        return Ok(what);
+    }
+    // The annotation of a deleted class is gone before its objects are.
+    let count = annotate_namespaces(client, name, &patch).await.with_context(|| what.clone())?;
+    ensure!(class.is_some() || count > 0, "{what}: not found, and no namespace has objects of it");
+    Ok(format!("{count} namespace{} of the deleted {what}", if count == 1 { "" } else { "s" }))
+}
+
+/// Patches the namespaces that have objects of a class. Returns their number.
+async fn annotate_namespaces(client: Client, class: &str, patch: &Patch<Value>) -> Result<usize> {
+    let (bindings, namespaces) = (Api::<NamespaceClassBinding>::all(client.clone()), Api::<Namespace>::all(client));
+    let bindings =
+        pages::all(async |page| bindings.list(&page).await).await.context("the bindings cannot be listed")?;
+    let mut count = 0;
+    for binding in bindings.iter().filter(|binding| binding.has_objects_of(class)) {
+        let name = &binding.spec.namespace_name;
+        let patched = ignore_not_found(namespaces.patch_metadata(name, &PatchParams::default(), patch).await);
+        count += usize::from(patched.with_context(|| format!("namespace {name}"))?.is_some());
+    }
+    Ok(count)
 }

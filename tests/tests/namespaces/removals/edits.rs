@@ -1,6 +1,8 @@
 //! An edit or the deletion of a class that would delete most objects of its namespaces (class.md C47).
 
 use anyhow::{Result, ensure};
+use kube::ResourceExt;
+use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
 use nsclass_testkit::{Operator, World, eventually};
 
 use crate::namespaces::removals::{allow_removals, class, fill, having, no_namespace_waits, settles_at, waiting};
@@ -76,5 +78,24 @@ async fn c47_removals_after_the_deletion_of_a_class_are_limited() -> Result<()> 
     for name in &names {
         world.ready(name, "std").await?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c47_allow_removals_lifts_the_limit_for_a_deleted_class() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let world = World::new(cp, "c47-hurry");
+    world.class("std", class(&["a"])).await?;
+    world.class("other", class(&["a"])).await?;
+    world.namespace("other").of_class("other").create().await?;
+    world.ready("other", "other").await?;
+    let names = fill(&world, 5).await?;
+    world.delete_class("std").await?;
+    settles_at(&world, &names, "a", 2).await?;
+    allow_removals(cp, &world, "std").await?;
+    settles_at(&world, &names, "a", 0).await?;
+    let other = world.namespaces().get(&world.name("other")).await?;
+    ensure!(!other.annotations().contains_key(ALLOW_REMOVALS_ANNOTATION), "{other:?}");
+    ensure!(allow_removals(cp, &world, "typo").await.is_err(), "an unknown class is accepted");
     Ok(())
 }
