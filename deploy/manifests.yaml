@@ -531,6 +531,8 @@ spec:
             - targetRef
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: The state of the rule. Only the controller writes it.
             properties:
               conditions:
@@ -763,6 +765,8 @@ spec:
             - url
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: The state of the repository. Only the controller writes it.
             properties:
               conditions:
@@ -1038,6 +1042,8 @@ spec:
             - providerRef
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: The state of the folder. Only the controller writes it.
             properties:
               commit:
@@ -1353,7 +1359,8 @@ spec:
       jsonPath: .status.namespaces.total
       name: Namespaces
       type: integer
-    - description: Namespaces that have everything that the class defines
+    - description: Namespaces that have everything that their revision of the class
+        defines
       jsonPath: .status.namespaces.ready
       name: Ready
       type: integer
@@ -1450,7 +1457,7 @@ spec:
                 description: |-
                   Namespaces that get this class by their labels. Each managed namespace that matches and has no label `nsclass.io/name` gets that label, as long as it matches. To keep a namespace out, set its label to another class or to an empty value. `{}` selects all managed namespaces, without reserved ones. If several classes match, the oldest is used.
 
-                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart).
+                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able to patch namespaces. You also need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart).
                 properties:
                   matchExpressions:
                     description: matchExpressions is a list of label selector requirements.
@@ -1668,17 +1675,21 @@ spec:
                 type: object
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: The state of the namespaces of this class. Only the controller
               writes it.
             properties:
               conditions:
                 description: '`Accepted` tells whether every item of the class is
                   valid; invalid items are not applied. `Ready` tells whether every
-                  namespace of the class has what the class defines; if not, the message
-                  names the first few that do not. `NamespacesSelected` tells what
-                  `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces
-                  wait for their objects to be removed, and how to stop the removal
-                  or speed it up.'
+                  namespace of the class has its last revision: it is `Unknown` while
+                  an edit is on its way, and `False` if something fails. `Reconciling`
+                  is true while an edit is on its way, and `Stalled` if the class
+                  is not accepted or its rollout is halted. `NamespacesSelected` tells
+                  what `namespaceSelector` does. `RemovalsWaiting` tells how many
+                  namespaces wait for their objects to be removed, and how to stop
+                  the removal or speed it up.'
                 items:
                   description: One aspect of the current state.
                   properties:
@@ -1748,8 +1759,8 @@ spec:
                     minimum: 0
                     type: integer
                   ready:
-                    description: Of these, namespaces that have everything that the
-                      class defines.
+                    description: Of these, namespaces that have everything that their
+                      revision of the class defines.
                     format: int32
                     minimum: 0
                     type: integer
@@ -1993,6 +2004,8 @@ spec:
             - targetRef
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: The state of the rule. Only the controller writes it.
             properties:
               conditions:
@@ -2129,6 +2142,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
+- { apiGroups: [nsclass.io], resources: [namespaceclasses], verbs: [list, watch] }
 - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
 
 ---
@@ -2811,7 +2825,8 @@ spec:
   matchConditions:
   - expression: oldObject == null || object.metadata.?labels != oldObject.metadata.?labels
       || object.metadata.?annotations != oldObject.metadata.?annotations || object.metadata.?finalizers
-      != oldObject.metadata.?finalizers || object.?spec.?finalizers != oldObject.?spec.?finalizers
+      != oldObject.metadata.?finalizers || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
+      || object.?spec.?finalizers != oldObject.?spec.?finalizers
     name: metadata-changes
   matchConstraints:
     resourceRules:
@@ -2828,6 +2843,7 @@ spec:
       - namespaces/finalize
   validations:
   - expression: size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels)
+      || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     messageExpression: '''metadata.labels: a namespace has at most 100 labels, and
       this one would have '' + string(size(variables.labels)) + ''; remove some'''
     reason: Forbidden
@@ -2836,19 +2852,33 @@ spec:
       '' + string(size(variables.changed) - 1) + '' more'' : '''') + '': user "''
       + request.userInfo.username + ''" needs the verb manage on the NamespaceClassBinding
       "'' + object.metadata.name + ''" to set, change or remove guarded keys of the
-      namespace, and keys that its class sets; a cluster admin grants it by a ClusterRole
-      and a ClusterRoleBinding (apiGroups nsclass.io, resources namespaceclassbindings,
-      resourceNames '' + object.metadata.name + '', verbs manage)'''
+      namespace, keys that its class sets, and labels that the scope of the operator
+      reads; a cluster admin grants it by a ClusterRole and a ClusterRoleBinding (apiGroups
+      nsclass.io, resources namespaceclassbindings, resourceNames '' + object.metadata.name
+      + '', verbs manage)'''
+    reason: Forbidden
+  - expression: oldObject == null || object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
+      || !authorizer.group('nsclass.io').resource('namespaceclassbindings').name(object.metadata.name).check('manage').allowed()
+      || authorizer.group('').resource('namespaces').name(object.metadata.name).check('delete').allowed()
+    messageExpression: '''metadata.ownerReferences: user "'' + request.userInfo.username
+      + ''" needs the verb delete on the namespace "'' + object.metadata.name + ''"
+      to change its owners, because a namespace is deleted with its owners; a cluster
+      admin grants it by a ClusterRole and a ClusterRoleBinding'''
     reason: Forbidden
   variables:
   - expression: '[]'
     name: guardedKeys
+  - expression: '[]'
+    name: scopeLabels
   - expression: 'oldObject == null ? [] : oldObject.metadata.?annotations[?''nsclass.io/locked-keys''].orValue('''').split('','')'
     name: lockedKeys
   - expression: object.metadata.?labels.orValue({})
     name: labels
   - expression: 'oldObject == null ? {} : oldObject.metadata.?labels.orValue({})'
     name: oldLabels
+  - expression: oldObject != null && oldObject.metadata.?labels[?'nsclass.io/name'].orValue('')
+      != ''
+    name: hasClass
   - expression: object.metadata.?annotations.orValue({})
     name: annotations
   - expression: 'oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})'
@@ -2861,7 +2891,8 @@ spec:
   - expression: (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k]
       != variables.labels[k]) + variables.oldLabels.filter(k, !(k in variables.labels)))
       .filter(k, k != 'nsclass.io/name' && (k.startsWith('nsclass.io/') || k.contains('.nsclass.io/')
-      || k in variables.guardedKeys || k in variables.lockedKeys))
+      || k in variables.guardedKeys || k in variables.lockedKeys || (variables.hasClass
+      && k in variables.scopeLabels)))
     name: changedLabels
   - expression: (variables.annotations.filter(k, !(k in variables.oldAnnotations)
       || variables.oldAnnotations[k] != variables.annotations[k]) + variables.oldAnnotations.filter(k,

@@ -1,5 +1,7 @@
 //! `nsclass rollout`: shows, pauses and takes back edits of a class, like `kubectl rollout` (class.md C74).
 
+mod progress;
+
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -9,12 +11,13 @@ use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision};
 use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::runtime::connect;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
+use self::progress::Progress;
 use crate::cluster::{block_on, with_managers};
 use crate::output::{Output, Style};
 use crate::pages;
@@ -26,7 +29,9 @@ const GITOPS: [(&str, &str); 3] =
 #[derive(Debug, Subcommand)]
 pub(crate) enum Rollout {
     /// Show how far the last edit has come, and wait until all namespaces have it
-    #[command(after_help = "Exit code 0: all namespaces have it; 1: it is halted, or the time is over; 2: an error.")]
+    #[command(after_help = "\
+Exit code 0: all namespaces have it, or it is on its way and --watch is false; 1: namespaces fail, the
+class is suspended or not accepted, the rollout is halted, or the time is over; 2: an error.")]
     Status {
         #[command(flatten)]
         class: Class,
@@ -100,26 +105,17 @@ async fn status(client: &Client, name: &str, watch: bool, timeout: u64, out: &mu
     loop {
         let class = class(client, name).await?;
         let status = ClassStatus::of(&class).unwrap_or_default();
-        let is_seen = status.observed_generation == class.metadata.generation;
-        let said = get_condition(&status.conditions, "RolledOut");
-        let message = match said {
-            _ if !is_seen => format!("NamespaceClass {name}: the controller has not processed the last edit yet"),
-            Some(said) if status.rollout.is_some() => format!("NamespaceClass {name}: {}", said.message),
-            _ => format!("NamespaceClass {name}: all namespaces get the last revision"),
-        };
+        let (progress, message) = progress::of(&status, class.metadata.generation);
+        let message = format!("NamespaceClass {name}: {message}");
         if message != last {
             out.line(&message)?;
             out.flush_now()?;
             last = message;
         }
-        if is_seen && status.rollout.is_none() {
+        if progress == Progress::Complete || (progress == Progress::Underway && !watch) {
             return Ok(ExitCode::SUCCESS);
         }
-        if !watch {
-            return Ok(ExitCode::SUCCESS);
-        }
-        let is_halted = is_seen && said.is_some_and(|said| said.reason == "RolloutHalted");
-        if is_halted || (timeout > 0 && start.elapsed() > Duration::from_secs(timeout)) {
+        if progress == Progress::Failed || (timeout > 0 && start.elapsed() > Duration::from_secs(timeout)) {
             return Ok(ExitCode::from(1));
         }
         sleep(Duration::from_secs(1)).await;

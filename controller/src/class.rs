@@ -1,3 +1,4 @@
 //! The reconcile of a class: its finalizer, its revisions and its status.
 
 pub(crate) mod class_reconcile;
+mod usage;

@@ -206,6 +206,8 @@ spec:
           status:
             description: The state of the folder. Only the controller writes it.
             type: object
+            default:
+              observedGeneration: -1
             properties:
               commit:
                 description: The last commit that was pushed to the branch or found there.

@@ -67,7 +67,10 @@ pub(super) struct Notice<'c> {
 
 /// The conditions of a class that need attention.
 pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Item = Notice<'c>> {
-    class.status.conditions.iter().filter_map(move |condition| {
+    // These two repeat the reasons of other conditions.
+    let conditions =
+        class.status.conditions.iter().filter(|it| !["Reconciling", "Stalled"].contains(&it.type_.as_str()));
+    conditions.filter_map(move |condition| {
         let (state, advice) = advice::of_class(&condition.reason, name)?;
         Some(Notice { state, class: name, reason: None, advice, message: &condition.message, namespaces: Vec::new() })
     })

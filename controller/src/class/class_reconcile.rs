@@ -1,7 +1,7 @@
 //! Reconciles classes: the finalizer and the status of each. Their objects are applied by the reconcile of namespaces.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
+    collections::{BTreeSet, HashMap},
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -18,29 +18,32 @@ use nsclass_shared::{
     names,
     plan::{
         class_status::{ClassNow, FinalizerChange, NamespaceSummary, Protection, class_status},
-        is_suspended,
         rollout::{RolloutState, Wait},
     },
     reason::{Reason, Remark},
-    scope::Verdict,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::usage::{ClassUsage, is_class_suspended, unlabelled};
 use crate::{
-    api::api_errors, namespace::observe::now, namespace::scope, namespace::selection, state::classes,
-    state::context::Context, state::retry_state, state::worker,
+    api::api_errors, namespace::observe::now, namespace::selection, state::classes, state::context::Context,
+    state::retry_state, state::worker,
 };
 
 /// The minimum time between two writes of a class's status, and between two counts of its bindings.
 const STATUS_EVERY: Duration = Duration::from_secs(5);
+
+/// The UID and the generation of each class that a class includes.
+type Versions = Vec<(Option<String>, Option<i64>)>;
 
 /// When the status of each class was last written and its bindings counted, and its failures in a row.
 #[derive(Debug, Default)]
 struct Written {
     at: Mutex<HashMap<String, Instant>>,
     counted: Mutex<HashMap<String, Instant>>,
+    included: Mutex<HashMap<String, Versions>>,
     failures: Mutex<HashMap<String, u32>>,
 }
 
@@ -80,6 +83,7 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         return Ok(());
     };
     let deleting = class.metadata.deletion_timestamp.is_some();
+    written.note_included(name, included_versions(context, name));
     let next = written.next_count(name).filter(|_| !deleting && classes::is_protected(&class));
     if let Some(next) = next {
         // After an edit of the class, each of its bindings enqueues it again. Counting all bindings each time would
@@ -104,76 +108,9 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
     Ok(())
 }
 
-/// The namespaces that use a class, and what their bindings report.
-#[derive(Default)]
-struct ClassUsage {
-    /// The namespaces that request the class, whether they have its objects or not.
-    namespaces: Vec<NamespaceSummary>,
-    elsewhere: Vec<(String, String)>,
-    /// A managed namespace requests it.
-    requested: bool,
-    /// A namespace that is not managed requests it.
-    requested_elsewhere: bool,
-    /// A namespace has objects of the class. If the class is being deleted, only namespaces count that have not
-    /// recorded yet when their objects will be deleted.
-    bound: bool,
-}
-
-impl ClassUsage {
-    fn of(context: &Context, class: &str, deleting: bool) -> Self {
-        let (settings, scope) = (context.settings(), context.scope.handle().load_full());
-        let (mut usage, mut asking) = (Self::default(), BTreeMap::new());
-        for namespace in scope.namespaces() {
-            let name = namespace.name_any();
-            let asks = namespace.labels().get(names::CLASS_LABEL).is_some_and(|label| label == class);
-            if !asks || settings.is_reserved(&name) {
-                continue;
-            }
-            if scope.verdict(&name) == Verdict::InScope {
-                asking.insert(name.clone(), NamespaceSummary { namespace: name, ..NamespaceSummary::default() });
-                usage.requested = true;
-            } else {
-                usage.requested_elsewhere = true;
-            }
-        }
-        let others = scope::OtherInstances::of(context);
-        context.bindings.visit(|binding| {
-            let name = &binding.spec.namespace_name;
-            let asked_for = binding.status.as_ref().map_or("", |status| status.requested_class.as_str());
-            let asks = asked_for == class || (asked_for.is_empty() && binding.spec.class_name == class);
-            // If a binding names no instance, the namespace is not managed.
-            if asks && !binding.spec.instance.is_empty() {
-                asking.insert(name.clone(), NamespaceSummary::of(binding));
-            }
-            if binding.spec.class_name == class {
-                usage.bound |= !deleting || is_awaited(context, &settings, binding);
-                usage.elsewhere.extend(others.manager_of(binding).map(|other| (name.clone(), other.to_owned())));
-            }
-        });
-        let canary = context.classes.get(class).and_then(|class| context.classes.canary(&class));
-        for summary in asking.values_mut() {
-            let labels = scope.namespace(&summary.namespace).map(|namespace| namespace.labels());
-            summary.is_canary = labels.zip(canary.as_ref()).is_some_and(|(labels, canary)| canary.matches(labels));
-        }
-        usage.namespaces = asking.into_values().collect();
-        usage
-    }
-}
-
-/// Whether the finalizer of a deleted class waits for this binding to record when its objects will be deleted. It does
-/// not wait for namespaces that are suspended, not managed or being deleted.
-fn is_awaited(context: &Context, settings: &Settings, binding: &NamespaceClassBinding) -> bool {
-    let Some(status) = &binding.status else { return false };
-    let is_recorded = status.objects_go.as_ref().is_some_and(|gone| gone.class_deleted);
-    let namespace = context.namespace(&binding.spec.namespace_name);
-    let acts = namespace.is_some_and(|namespace| {
-        namespace.metadata.deletion_timestamp.is_none()
-            && !is_suspended(namespace.annotations())
-            && !settings.is_reserved(&binding.spec.namespace_name)
-    });
-    let class = context.classes.get(&binding.spec.class_name);
-    let is_suspended = class.is_some_and(|class| is_suspended(class.annotations()));
-    acts && !is_suspended && !binding.spec.instance.is_empty() && !status.inventory.is_empty() && !is_recorded
+fn included_versions(context: &Context, name: &str) -> Versions {
+    let included = context.classes.included_in(name).into_iter().filter(|part| part != name);
+    included.filter_map(|part| context.classes.get(&part)).map(|part| (part.uid(), part.metadata.generation)).collect()
 }
 
 /// Adds or removes our finalizer. Returns whether the class still exists.
@@ -216,14 +153,15 @@ async fn write_status(
         name: &name,
         generation: class.metadata.generation.unwrap_or_default(),
         accepted,
-        suspended: is_suspended(class.annotations()),
+        suspended: is_class_suspended(context, &name),
         removals: context.removals.waits(&name),
         selection: selection::state(context, &name),
         rollout,
         instance: &settings.config.instance,
         elsewhere: &usage.elsewhere,
     };
-    let status = class_status(before.as_ref(), &class_now, &usage.namespaces, now());
+    let namespaces = [usage.namespaces.clone(), selected(context, class, &class_now)].concat();
+    let status = class_status(before.as_ref(), &class_now, &namespaces, now());
     // The counts of an earlier release can be equal and still lack `total` or `bound`.
     if before.as_ref() == Some(&status) && class.data["status"]["namespaces"] == json!(status.namespaces) {
         return Ok(());
@@ -237,6 +175,20 @@ async fn write_status(
     Ok(())
 }
 
+/// The namespaces that wait for the label of a class. The class is not ready before they have it.
+fn selected(context: &Context, class: &DynamicObject, state: &ClassNow<'_>) -> Vec<NamespaceSummary> {
+    let waiting = if state.accepted.status == Some(true) { unlabelled(context, class) } else { Vec::new() };
+    if !waiting.is_empty() {
+        // No event enqueues the class if one of them stops matching.
+        context.class_queue.add_at(state.name, Instant::now() + STATUS_EVERY);
+    }
+    let mut summary = NamespaceSummary::default();
+    if state.selection.as_ref().is_some_and(|selection| selection.refused.is_some()) {
+        (summary.ready, summary.reason) = (Some(false), Remark::SelectionRefused.to_string());
+    }
+    waiting.into_iter().map(|namespace| NamespaceSummary { namespace, ..summary.clone() }).collect()
+}
+
 /// Records a new revision of a class, and decides which namespaces get it.
 async fn roll_out(
     context: &Context,
@@ -247,10 +199,10 @@ async fn roll_out(
     settings: &Settings,
 ) -> Result<(RolloutState, Wait), kube::Error> {
     let (name, state) = (class.name_any(), before.map(RolloutState::of).unwrap_or_default());
-    if accepted.status != Some(true) {
-        return Ok((state, Wait::Applying));
-    }
     let last = context.classes.composed(class, &settings.guarded);
+    if accepted.status != Some(true) || (last.rollout.is_some() && is_class_suspended(context, &name)) {
+        return Ok(state.frozen(last.revision));
+    }
     if state.revision != Some(last.revision) {
         let mut used: BTreeSet<Revision> = usage.namespaces.iter().filter_map(|it| it.revision).collect();
         used.extend(state.revision.into_iter().chain(state.progress.as_ref().map(|progress| progress.previous)));
@@ -322,6 +274,17 @@ fn reason_word(binding: &NamespaceClassBinding) -> &'static str {
 }
 
 impl Written {
+    /// Allows a write at once after an edit of an included class. The generation of this class stays the same then, so
+    /// clients cannot tell that its status is outdated.
+    fn note_included(&self, name: &str, versions: Versions) {
+        let mut included = lock(&self.included);
+        if included.get(name) != Some(&versions) {
+            included.insert(name.to_owned(), versions);
+            lock(&self.at).remove(name);
+            lock(&self.counted).remove(name);
+        }
+    }
+
     fn record_write(&self, name: &str) {
         lock(&self.at).insert(name.to_owned(), Instant::now());
     }
@@ -354,6 +317,7 @@ impl Written {
     fn forget(&self, name: &str) {
         lock(&self.at).remove(name);
         lock(&self.counted).remove(name);
+        lock(&self.included).remove(name);
         self.succeeded(name);
     }
 }

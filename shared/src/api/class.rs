@@ -44,7 +44,7 @@ use super::{Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProg
         name = "Ready",
         type_ = "integer",
         json_path = ".status.namespaces.ready",
-        description = "Namespaces that have everything that the class defines"
+        description = "Namespaces that have everything that their revision of the class defines"
     ),
     printcolumn(
         name = "Failing",
@@ -91,8 +91,9 @@ pub struct ClassSpec {
     /// to an empty value. `{}` selects all managed namespaces, without reserved ones. If several classes match, the oldest
     /// is used.
     ///
-    /// Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need the verb
-    /// `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart).
+    /// Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able
+    /// to patch namespaces. You also need the verb `use` on this class, and so does the controller (value
+    /// `rbac.namespaceSelectors` of the chart).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace_selector: Option<LabelSelector>,
     /// What to do if an object with the name of an item already exists and is not from this class. `Refuse` leaves it
@@ -189,7 +190,9 @@ pub struct ClassStatus {
     #[serde(default)]
     pub rollout: Option<RolloutProgress>,
     /// `Accepted` tells whether every item of the class is valid; invalid items are not applied. `Ready` tells whether
-    /// every namespace of the class has what the class defines; if not, the message names the first few that do not.
+    /// every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if
+    /// something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or
+    /// its rollout is halted.
     /// `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for
     /// their objects to be removed, and how to stop the removal or speed it up.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

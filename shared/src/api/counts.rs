@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct NamespaceCounts {
     /// Namespaces that request this class.
     pub total: u32,
-    /// Of these, namespaces that have everything that the class defines.
+    /// Of these, namespaces that have everything that their revision of the class defines.
     pub ready: u32,
     /// Of these, namespaces where something is missing.
     pub failing: u32,
@@ -26,7 +26,7 @@ struct StoredCounts {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "i32", range(min = 0))]
     bound: Option<u32>,
-    /// Of these, namespaces that have everything that the class defines.
+    /// Of these, namespaces that have everything that their revision of the class defines.
     #[schemars(with = "i32", range(min = 0))]
     ready: u32,
     /// Of these, namespaces where something is missing.

@@ -1,9 +1,10 @@
 //! The custom resource definitions, as they are installed.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
-    CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
+    CustomResourceDefinition, JSON, JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
 };
 use kube::CustomResourceExt;
+use serde_json::json;
 
 use super::{ClusterWatchRule, GitProvider, GitTarget, NamespaceClass, NamespaceClassBinding, WatchRule};
 
@@ -32,14 +33,24 @@ pub fn namespace_class_binding_crd() -> CustomResourceDefinition {
     crd
 }
 
-/// Removes parts of the derived schema that no user needs.
+/// Removes parts of the derived schema that no user needs, and adds the default status.
 fn polished(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
     let schemas = crd.spec.versions.iter_mut().filter_map(|version| version.schema.as_mut());
     for schema in schemas.filter_map(|schema| schema.open_api_v3_schema.as_mut()) {
         schema.title = None;
         polish(schema);
+        default_status(schema);
     }
     crd
+}
+
+/// Gives a new object the status `observedGeneration: -1`. Tools that follow kstatus, such as Flux, take an object without
+/// a status for healthy.
+fn default_status(schema: &mut JSONSchemaProps) {
+    let Some(status) = schema.properties.as_mut().and_then(|fields| fields.get_mut("status")) else { return };
+    if status.properties.as_ref().is_some_and(|fields| fields.contains_key("observedGeneration")) {
+        status.default = Some(JSON(json!({ "observedGeneration": -1 })));
+    }
 }
 
 /// Makes fields not nullable, so that a field is either set or absent. Joins the lines of each paragraph of a

@@ -1,5 +1,7 @@
 //! The status of a class, and whether it needs our finalizer.
 
+mod health;
+
 use jiff::Timestamp;
 
 use crate::api::{Assessment, ClassStatus, NamespaceCounts, RolloutProgress, get_condition, set_condition};
@@ -18,7 +20,7 @@ pub struct ClassNow<'a> {
     pub generation: i64,
     /// The condition `Accepted`, from [`crate::class::validate`].
     pub accepted: Assessment,
-    /// Whether it has the annotation `nsclass.io/suspend: "true"`.
+    /// Whether it, or a class that it includes, has the annotation `nsclass.io/suspend: "true"`.
     pub suspended: bool,
     /// Namespaces that wait for their objects to be removed.
     pub removals: Option<Waits>,
@@ -64,15 +66,17 @@ pub fn class_status(
     (status.revision, status.rollout) = (*revision, progress.clone());
     status.namespaces =
         NamespaceCounts { total: count(namespaces.len()), ready: count(ready_ones), failing: count(failing.len()) };
-    let ready =
-        if class.suspended { when_suspended() } else { ready(&class.accepted, namespaces.len(), ready_ones, &failing) };
+    let rolled_out = rolled_out(class, progress.as_ref(), wait);
+    let health::Health { ready, reconciling, stalled } = health::of(class, namespaces, &failing, &rolled_out);
     // The other conditions are added only when they are first needed. The type can contain the name of the
     // instance, so that instances do not overwrite each other's conditions.
     let conditions = [
         ("Accepted".to_owned(), class.accepted.clone(), true),
         ("Ready".to_owned(), ready, true),
+        ("Reconciling".to_owned(), reconciling, true),
+        ("Stalled".to_owned(), stalled, true),
         ("NamespacesSelected".to_owned(), selected(class.selection.as_ref()), class.selection.is_some()),
-        ("RolledOut".to_owned(), rolled_out(class.name, progress.as_ref(), wait), progress.is_some()),
+        ("RolledOut".to_owned(), rolled_out, progress.is_some()),
         ("RemovalsWaiting".to_owned(), removals(class.name, class.removals), class.removals.is_some()),
         (
             format!("OtherInstance.{}", class.instance),
@@ -108,10 +112,14 @@ fn selected(selection: Option<&Selection>) -> Assessment {
     Assessment { status: Some(true), reason: Remark::SelectorsOverlap.to_string(), message }
 }
 
-fn rolled_out(class: &str, progress: Option<&RolloutProgress>, wait: &Wait) -> Assessment {
+fn rolled_out(class: &ClassNow<'_>, progress: Option<&RolloutProgress>, wait: &Wait) -> Assessment {
+    let (class, is_suspended) = (class.name, class.suspended);
     let step = progress.map_or(0, |progress| progress.step);
     let (status, reason, message) = match wait {
         Wait::Over => (true, Remark::RolledOut, "all namespaces get the last revision of the class".to_owned()),
+        _ if is_suspended => {
+            (false, Remark::RollingOut, format!("step {step}: no further step while the class is suspended"))
+        }
         Wait::Applying => (false, Remark::RollingOut, format!("step {step}: the last revision is being applied")),
         Wait::Holding(until) => {
             let until = until.strftime("%Y-%m-%dT%H:%M:%SZ");
@@ -170,32 +178,6 @@ fn other_instance(ours: &str, elsewhere: &[(String, String)]) -> Assessment {
         first_few(named, ", ")
     );
     Assessment { status: Some(true), reason: Remark::KeptByAnother.to_string(), message }
-}
-
-fn when_suspended() -> Assessment {
-    let message = "the class has the annotation nsclass.io/suspend, so nothing is written in its namespaces; remove \
-                   the annotation to resume";
-    Assessment { status: Some(false), reason: Remark::Suspended.to_string(), message: message.into() }
-}
-
-fn ready(accepted: &Assessment, total: usize, ready: usize, failing: &[&NamespaceSummary]) -> Assessment {
-    let (status, reason, message) = if accepted.status != Some(true) {
-        (Some(false), Remark::NotAccepted, "some items are not applied: see the condition Accepted".to_owned())
-    } else if failing.is_empty() && ready < total {
-        (None, Remark::Applying, format!("{ready} of {total} namespaces are ready; nothing failed so far"))
-    } else if failing.is_empty() {
-        let message = match total {
-            0 => "no namespace uses this class".to_owned(),
-            1 => "the one namespace with this class is ready".to_owned(),
-            n => format!("all {n} namespaces with this class are ready"),
-        };
-        (Some(true), Remark::NamespacesReady, message)
-    } else {
-        let named = first_few(failing.iter().map(|n| format!("{} ({})", n.namespace, n.reason)), ", ");
-        let message = format!("{} of {total} namespaces are not ready: {named}", failing.len());
-        (Some(false), Remark::NamespacesFailing, message)
-    };
-    Assessment { status, reason: reason.to_string(), message }
 }
 
 /// The facts that decide whether a class needs our finalizer.
@@ -277,6 +259,34 @@ mod tests {
         insta::assert_snapshot!(ready.message, @"5 of 6 namespaces are not ready: a (NotOwned), b (NotOwned), c (NotOwned) and 2 more");
         let again = class_status(Some(&status), &accepted(), &bindings, Timestamp::MAX);
         assert_eq!(again, status, "nothing new writes nothing");
+    }
+
+    #[test]
+    fn c75_ready_is_about_the_last_revision_and_follows_kstatus() {
+        let [old, new] = [1, 2].map(|number| Some(crate::api::Revision::of_spec(&number.into())));
+        let has = |revision, ready| NamespaceSummary { revision, ..summary("a", ready) };
+        let class = |wait| ClassNow { rollout: (RolloutState { revision: new, progress: None }, wait), ..accepted() };
+        let invalid = Assessment { status: Some(false), ..accepted().accepted };
+        for (class, namespace, expected) in [
+            (class(Wait::Over), has(new, true), ["True", "False", "False"]),
+            (class(Wait::Over), has(old, true), ["Unknown", "True", "False"]),
+            (class(Wait::Paused), has(old, true), ["Unknown", "True", "False"]),
+            (class(Wait::Over), has(old, false), ["False", "True", "False"]),
+            (class(Wait::Over), has(new, false), ["False", "False", "False"]),
+            (
+                class(Wait::Over),
+                NamespaceSummary { reason: "Suspended".into(), ..has(old, false) },
+                ["False", "False", "False"],
+            ),
+            (class(Wait::Halted(vec!["a".into()])), has(new, false), ["False", "False", "True"]),
+            (ClassNow { accepted: invalid, ..class(Wait::Applying) }, has(old, true), ["False", "False", "True"]),
+            (ClassNow { suspended: true, ..class(Wait::Applying) }, has(old, true), ["False", "False", "False"]),
+        ] {
+            let status = class_status(None, &class, &[has(new, true), namespace.clone()], Timestamp::UNIX_EPOCH);
+            let said = ["Ready", "Reconciling", "Stalled"]
+                .map(|kind| &get_condition(&status.conditions, kind).unwrap().status);
+            assert_eq!(said, expected, "{class:?} with {namespace:?}");
+        }
     }
 
     #[test]

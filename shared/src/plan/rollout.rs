@@ -3,6 +3,7 @@
 //! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and after
 //! every restart.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -11,6 +12,7 @@ use sha2::{Digest, Sha256};
 
 use super::summary::NamespaceSummary;
 use crate::api::{ClassStatus, Revision, Rollout, RolloutProgress};
+use crate::reason::Reason;
 
 /// The state of a rollout in the status of a class.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -77,6 +79,7 @@ impl RolloutState {
                 let previous = progress.map_or(current, |progress| progress.previous);
                 (previous != revision).then_some(RolloutProgress { previous, step: 0, below: 0, ready_since: None })
             }
+            (Some(rollout), None, _) => recovered(class, rollout, revision, namespaces),
             (_, _, progress) => progress,
         };
         let (Some(rollout), Some(mut progress)) = (rollout, progress) else { return (over, Wait::Over) };
@@ -86,8 +89,7 @@ impl RolloutState {
         let there = reached(&progress);
         let wait = hold(&mut progress, rollout, revision, &there, now);
         if wait.is_none() || (there.is_empty() && !rollout.paused) {
-            let others: Vec<u32> =
-                namespaces.iter().filter(|it| !it.is_canary).map(|it| place(class, &it.namespace)).collect();
+            let others = places(class, namespaces);
             while reached(&progress).len() == there.len() {
                 let Some(share) = rollout.steps.get(usize::try_from(progress.step).unwrap_or(usize::MAX)) else {
                     return (over, Wait::Over);
@@ -102,6 +104,50 @@ impl RolloutState {
         }
         (Self { progress: Some(progress), ..over }, wait.unwrap_or(Wait::Applying))
     }
+
+    /// The next state while the class is suspended or not accepted. There is no step, and the time does not count for
+    /// the pause of the current one. `revision` is the last one of the class.
+    pub fn frozen(self, revision: Revision) -> (Self, Wait) {
+        let progress = self.progress.map(|progress| RolloutProgress { ready_since: None, ..progress });
+        let wait = if progress.is_none() && self.revision == Some(revision) { Wait::Over } else { Wait::Applying };
+        (Self { revision: self.revision, progress }, wait)
+    }
+}
+
+/// The progress of a class that has no status, because it was created again or restored. The previous revision is the
+/// one that most other namespaces have, and the step is the last one whose namespaces all have the new revision.
+fn recovered(
+    class: &str,
+    rollout: &Rollout,
+    revision: Revision,
+    namespaces: &[NamespaceSummary],
+) -> Option<RolloutProgress> {
+    // While a switch is being applied, the binding still has the revision of another class.
+    let earlier = |it: &NamespaceSummary| it.revision.filter(|has| *has != revision && !it.says(&[Reason::Applying]));
+    let mut counts: BTreeMap<Revision, usize> = BTreeMap::new();
+    for has in namespaces.iter().filter_map(earlier) {
+        *counts.entry(has).or_default() += 1;
+    }
+    let (previous, _) = counts.into_iter().max_by_key(|(_, count)| *count)?;
+    let places = places(class, namespaces);
+    let mut progress = RolloutProgress { previous, step: 0, below: 0, ready_since: None };
+    for share in &rollout.steps {
+        let below = progress.below.max(end_of(share.of(places.len()), places.clone()));
+        let next = RolloutProgress { previous, step: progress.step + 1, below, ready_since: None };
+        if namespaces
+            .iter()
+            .any(|it| it.revision != Some(revision) && next.has_reached(class, &it.namespace, it.is_canary))
+        {
+            break;
+        }
+        progress = next;
+    }
+    Some(progress)
+}
+
+/// The places of the namespaces that are not canaries.
+fn places(class: &str, namespaces: &[NamespaceSummary]) -> Vec<u32> {
+    namespaces.iter().filter(|it| !it.is_canary).map(|it| place(class, &it.namespace)).collect()
 }
 
 impl RolloutProgress {

@@ -1,6 +1,7 @@
 //! What a class needs to know about each of its namespaces.
 
 use crate::api::{NamespaceClassBinding, Revision, get_condition};
+use crate::reason::{Reason, Remark};
 
 /// The state of one namespace that requests the class.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,8 +27,11 @@ impl NamespaceSummary {
     pub fn of(binding: &NamespaceClassBinding) -> Self {
         let status = binding.status.as_ref();
         let ready = status.and_then(|status| get_condition(&status.conditions, "Ready"));
+        // Until a switch is applied, the revision in the binding is one of the previous class.
+        let is_switching =
+            status.is_some_and(|it| !it.requested_class.is_empty() && it.requested_class != binding.spec.class_name);
         Self {
-            revision: status.and_then(|status| status.revision),
+            revision: status.and_then(|status| status.revision).filter(|_| !is_switching),
             failing_since: status.and_then(|status| status.failing_since),
             is_losing: binding.is_losing(),
             is_canary: false,
@@ -39,5 +43,18 @@ impl NamespaceSummary {
             }),
             reason: ready.map(|c| c.reason.clone()).unwrap_or_default(),
         }
+    }
+
+    /// Whether the condition has one of these reasons.
+    pub fn says(&self, reasons: &[Reason]) -> bool {
+        reasons.iter().any(|reason| self.reason == reason.as_str())
+    }
+
+    /// Whether the operator has yet to apply this revision here, and will try without anybody's help.
+    pub(super) fn awaits(&self, revision: Option<Revision>) -> bool {
+        let is_held =
+            self.says(&[Reason::Suspended, Reason::OptingOut, Reason::LicenceRequired, Reason::InventoryCorrupted])
+                || self.reason == Remark::SelectionRefused.as_str();
+        self.ready.is_none() || (self.revision != revision && !is_held)
     }
 }

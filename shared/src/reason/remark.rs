@@ -11,13 +11,13 @@ vocabulary! {
         Invalid,
         /// Some items are invalid and are not applied.
         NotAccepted,
-        /// Objects are being applied in some namespaces; nothing has failed.
+        /// The last revision of the class is on its way to some namespaces.
         Applying,
-        /// Every namespace with this class is ready.
+        /// Every namespace with this class is ready and has its last revision.
         NamespacesReady,
         /// Some namespaces with this class are not ready.
         NamespacesFailing,
-        /// The class has the annotation nsclass.io/suspend, so nothing is written in its namespaces.
+        /// The class, or one that it includes, has the annotation nsclass.io/suspend, so nothing is written in its namespaces.
         Suspended,
         /// Many namespaces would lose their objects, so the operator removes them slowly.
         RemovalsPaced,
@@ -60,10 +60,11 @@ impl Remark {
         match self {
             Self::Valid | Self::Invalid => "class: Accepted",
             Self::NotAccepted | Self::Applying | Self::NamespacesReady | Self::NamespacesFailing | Self::Suspended => {
-                "class: Ready"
+                "class: Ready, Reconciling, Stalled"
             }
             Self::RemovalsPaced | Self::NothingRemoved => "class: RemovalsWaiting",
-            Self::RolledOut | Self::RollingOut | Self::RolloutPaused | Self::RolloutHalted => "class: RolledOut",
+            Self::RolledOut | Self::RollingOut | Self::RolloutPaused => "class: RolledOut",
+            Self::RolloutHalted => "class: RolledOut, Stalled",
             Self::Selected | Self::SelectorsOverlap | Self::SelectionRefused | Self::NoSelector => {
                 "class: NamespacesSelected"
             }

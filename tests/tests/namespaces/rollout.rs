@@ -1,10 +1,13 @@
-//! An edit of a class reaches its namespaces in steps (class.md C70 to C74).
+//! An edit of a class reaches its namespaces in steps (class.md C70 to C75).
+
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
-use kube::api::{Patch, PatchParams, PostParams};
-use nsclass_shared::api::get_condition;
-use nsclass_testkit::{Identity, eventually};
+use kube::api::{ListParams, Patch, PatchParams, PostParams};
+use nsclass_shared::api::{ClassStatus, get_condition};
+use nsclass_shared::names::SUSPEND_ANNOTATION;
+use nsclass_testkit::{Identity, eventually, holds_for};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, maps, says};
@@ -54,6 +57,27 @@ async fn rollout(world: &Stage, command: &str) -> Result<(i32, String)> {
     nsclass(world.cp, &Identity::Admin, &["rollout", command, &world.name("std")]).await
 }
 
+/// Waits until the conditions `Ready`, `Reconciling` and `Stalled` of the class have these values.
+async fn health(world: &Stage, expected: [&str; 3]) -> Result<ClassStatus> {
+    class_says(world, "std", |status| {
+        let said = ["Ready", "Reconciling", "Stalled"]
+            .map(|kind| get_condition(&status.conditions, kind).map(|it| &*it.status));
+        ensure!(said == expected.map(Some), "{status:?}");
+        Ok(())
+    })
+    .await
+}
+
+/// Checks that exactly so many namespaces have the value now.
+async fn ensure_count(world: &Stage, value: &str, expected: usize) -> Result<()> {
+    let mut count = 0;
+    for short in SHORTS {
+        count += usize::from(maps(world, short).get("one").await?.data.context("no data")?["v"] == value);
+    }
+    ensure!(count == expected, "{count} namespaces have {value}");
+    Ok(())
+}
+
 #[tokio::test]
 async fn c70_c72_c74_a_failing_canary_halts_the_rollout_and_undo_takes_it_back() -> Result<()> {
     let canary = json!({ "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "pause": "0s" });
@@ -70,6 +94,7 @@ async fn c70_c72_c74_a_failing_canary_halts_the_rollout_and_undo_takes_it_back()
     .await?;
     let said = &get_condition(&status.conditions, "RolledOut").context("no condition")?.message;
     says(said, &[&world.name("canary"), "nsclass rollout undo"])?;
+    health(&world, ["False", "False", "True"]).await?;
     have(&world, &["canary"], "2").await?;
 
     // The others keep the previous revision, and are repaired to it.
@@ -171,4 +196,77 @@ async fn c74_undo_restores_included_classes_but_not_those_of_a_gitops_tool() -> 
     })
     .await?;
     have(&world, &["a"], "3").await
+}
+
+#[tokio::test]
+async fn c39_a_rollout_takes_no_step_while_an_included_class_is_suspended() -> Result<()> {
+    let world = open("c39-rollout", &json!({ "steps": [1], "pause": "1h" })).await?;
+    world.class("base", json!({ "resources": [config_map("base", &json!({}))] })).await?;
+    let edit = async |pause: &str| {
+        let mut spec = spec("2", &[], &json!({ "steps": [1], "pause": pause, "maxFailing": 4 }));
+        spec["includes"] = json!([world.name("base")]);
+        world.class("std", spec).await
+    };
+    let suspend = async |value: Value| {
+        let patch = Patch::Merge(json!({ "metadata": { "annotations": { SUSPEND_ANNOTATION: value } } }));
+        world.classes().patch(&world.name("base"), &PatchParams::default(), &patch).await
+    };
+    edit("1h").await?;
+    eventually("one namespace has the edit", async || ensure_count(&world, "2", 1).await).await?;
+    suspend(json!("true")).await?;
+    edit("0s").await?;
+    holds_for(Duration::from_secs(11), "the rollout stays at its step", async || {
+        let status = health(&world, ["False", "False", "False"]).await?;
+        ensure!(status.rollout.as_ref().is_some_and(|progress| progress.step == 1), "{status:?}");
+        Ok(())
+    })
+    .await?;
+    let (code, said) = rollout(&world, "status").await?;
+    ensure!(code == 1 && said.contains(SUSPEND_ANNOTATION), "{said}");
+    suspend(Value::Null).await?;
+    health(&world, ["True", "False", "False"]).await?;
+    ensure_count(&world, "2", 4).await
+}
+
+#[tokio::test]
+async fn c75_ready_and_rollout_status_wait_until_every_namespace_has_the_edit() -> Result<()> {
+    let world = Stage::open("c75").await?;
+    let class = |count: usize| {
+        let items: Vec<Value> = (0..count).map(|n| config_map(&format!("m{n}"), &json!({}))).collect();
+        json!({ "resources": items, "namespaceSelector": { "matchLabels": { "var.nsclass.io/test": "c75" } } })
+    };
+    let all_have = async |count: usize| {
+        for short in SHORTS {
+            let found =
+                maps(&world, short).list(&ListParams::default().labels("nsclass.io/managed")).await?.items.len();
+            ensure!(found == count, "{short} has {found} of {count} objects");
+        }
+        Ok(())
+    };
+    for short in SHORTS {
+        world.namespace(short).label("var.nsclass.io/test", "c75").create().await?;
+    }
+    for count in [10, 20] {
+        world.class("std", class(count)).await?;
+        let ready = async {
+            health(&world, ["True", "False", "False"]).await?;
+            all_have(count).await
+        };
+        let status = async {
+            let (code, said) = rollout(&world, "status").await?;
+            ensure!(code == 0, "{said}");
+            all_have(count).await
+        };
+        tokio::try_join!(ready, status)?;
+    }
+
+    let theirs = serde_json::from_value(config_map("m20", &json!({})))?;
+    maps(&world, "a").create(&PostParams::default(), &theirs).await?;
+    world.class("std", class(21)).await?;
+    let (code, said) = rollout(&world, "status").await?;
+    ensure!(code == 1 && said.contains("(NotOwned)"), "{said}");
+    world.class("std", json!({ "includes": [world.name("missing")] })).await?;
+    let (code, said) = rollout(&world, "status").await?;
+    ensure!(code == 1 && said.contains("does not exist"), "{said}");
+    health(&world, ["False", "False", "True"]).await.map(drop)
 }

@@ -21,8 +21,8 @@ pub(super) async fn restore(client: &Client, export: &Export) -> Result<()> {
     for stored in &export.objects {
         let (api, name) = (api(client, stored)?, stored.name_any());
         let DynamicObject { metadata, data, .. } = moved(stored, &uids, age)?;
-        // A kind with a status subresource is created without its status.
-        if data["status"].is_object() && api.get(&name).await?.data["status"].is_null() {
+        // A kind with a status subresource is created with the default status.
+        if data["status"].is_object() && api.get(&name).await?.data["status"]["observedGeneration"] == -1 {
             api.patch_status(&name, &params, &Patch::Merge(json!({ "status": data["status"] }))).await?;
         }
         // The field managers come last, because every other write changes them.

@@ -70,7 +70,10 @@ async fn upgrade(release: &Path) -> Result<()> {
         for field in KEPT.iter().filter(|field| old.pointer(field).is_some()) {
             ensure!(old.pointer(field) == new.pointer(field), "{field} of {name} has changed:\n{old}\n{new}");
         }
-        ensure!(condition(old, "Ready") == condition(new, "Ready"), "Ready of {name} has changed:\n{old}\n{new}");
+        // Earlier releases report a class as ready in the middle of a rollout.
+        let unknown = json!("Unknown");
+        let ready = if old["status"]["rollout"].is_object() { Some(&unknown) } else { condition(old, "Ready") };
+        ensure!(ready == condition(new, "Ready"), "Ready of {name} is wrong:\n{old}\n{new}");
     }
     for (name, object) in after.iter().filter(|(name, _)| !before.contains_key(*name)) {
         ensure!(object["metadata"]["namespace"] == "nsclass-system", "{name} was created");

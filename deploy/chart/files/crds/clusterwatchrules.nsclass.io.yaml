@@ -179,6 +179,8 @@ spec:
           status:
             description: The state of the rule. Only the controller writes it.
             type: object
+            default:
+              observedGeneration: -1
             properties:
               conditions:
                 description: "`Validated` tells whether the spec is valid and the GitTarget allows this rule. `Streaming` tells whether all selected kinds are watched. `Ready` tells whether both are true."

@@ -149,6 +149,8 @@ spec:
           status:
             description: The state of the repository. Only the controller writes it.
             type: object
+            default:
+              observedGeneration: -1
             properties:
               conditions:
                 description: "`Validated` tells whether the spec and its Secret are valid. `Ready` tells whether the repository can be read."

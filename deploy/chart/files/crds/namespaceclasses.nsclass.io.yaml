@@ -34,7 +34,7 @@ spec:
       type: integer
       jsonPath: .status.namespaces.total
     - name: Ready
-      description: Namespaces that have everything that the class defines
+      description: Namespaces that have everything that their revision of the class defines
       type: integer
       jsonPath: .status.namespaces.ready
     - name: Failing
@@ -134,7 +134,7 @@ spec:
                 description: |-
                   Namespaces that get this class by their labels. Each managed namespace that matches and has no label `nsclass.io/name` gets that label, as long as it matches. To keep a namespace out, set its label to another class or to an empty value. `{}` selects all managed namespaces, without reserved ones. If several classes match, the oldest is used.
 
-                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart).
+                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able to patch namespaces. You also need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart).
                 type: object
                 properties:
                   matchExpressions:
@@ -346,9 +346,11 @@ spec:
           status:
             description: The state of the namespaces of this class. Only the controller writes it.
             type: object
+            default:
+              observedGeneration: -1
             properties:
               conditions:
-                description: "`Accepted` tells whether every item of the class is valid; invalid items are not applied. `Ready` tells whether every namespace of the class has what the class defines; if not, the message names the first few that do not. `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for their objects to be removed, and how to stop the removal or speed it up."
+                description: "`Accepted` tells whether every item of the class is valid; invalid items are not applied. `Ready` tells whether every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or its rollout is halted. `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for their objects to be removed, and how to stop the removal or speed it up."
                 type: array
                 maxItems: 16
                 x-kubernetes-list-map-keys:
@@ -420,7 +422,9 @@ spec:
                     format: int32
                     minimum: 0
                   ready:
-                    description: Of these, namespaces that have everything that the class defines.
+                    description: >-
+                      Of these, namespaces that have everything that their revision of the class
+                      defines.
                     type: integer
                     format: int32
                     minimum: 0

@@ -114,7 +114,8 @@ fn c73_without_steps_or_a_first_revision_all_get_the_class_as_it_is() {
     let state = RolloutState { revision: Some(revision(1)), progress: Some(unfinished) };
     let (state, wait) = state.next(CLASS, None, revision(1), &fleet.namespaces, fleet.now);
     assert_eq!((state.progress, wait), (None, Wait::Over));
-    let first = RolloutState::default().next(CLASS, Some(&fleet.rollout), revision(1), &fleet.namespaces, fleet.now);
+    let new = [NamespaceSummary { namespace: "n0".into(), ..NamespaceSummary::default() }];
+    let first = RolloutState::default().next(CLASS, Some(&fleet.rollout), revision(1), &new, fleet.now);
     assert_eq!(first.0.wanted(CLASS, "n0", false, None), Some(revision(1)));
 }
 
@@ -130,6 +131,32 @@ fn c70_a_paused_rollout_takes_no_step() {
         assert_eq!(fleet.reconcile(revision(1), &[]), Wait::Paused);
         assert_eq!(fleet.count(revision(1)), canaries);
     }
+}
+
+#[test]
+fn c71_a_class_that_is_created_again_continues_at_its_step() {
+    let mut fleet = Fleet::new(22, 2, vec![Share::Count(1), Share::Percent(50)]);
+    // The first time, it is created with an edit that no namespace has.
+    fleet.state = RolloutState::default();
+    for count in [2, 3, 12, 22] {
+        fleet.reconcile(revision(1), &[]);
+        fleet.reconcile(revision(1), &[]);
+        let lost = std::mem::take(&mut fleet.state);
+        fleet.reconcile(revision(1), &[]);
+        assert_eq!((&fleet.state, fleet.count(revision(1))), (&lost, count));
+        fleet.later(60);
+    }
+}
+
+#[test]
+fn c39_the_time_of_a_suspension_does_not_count_for_a_step() {
+    let mut fleet = Fleet::new(10, 1, vec![]);
+    fleet.reconcile(revision(1), &[]);
+    fleet.reconcile(revision(1), &[]);
+    fleet.state = fleet.state.clone().frozen(revision(1)).0;
+    fleet.later(600);
+    assert_eq!(fleet.reconcile(revision(1), &[]), Wait::Holding(fleet.now + SignedDuration::from_secs(60)));
+    assert_eq!(fleet.count(revision(1)), 1);
 }
 
 proptest! {

@@ -64,7 +64,7 @@ async fn the_status_of_a_class_is_a_subresource() -> Result<()> {
     let mut object = class("status", &[config_map("a")]);
     object["status"] = json!({ "observedGeneration": 7 });
     let created = create_class(&client, &object).await?;
-    ensure!(created.get("status").is_none(), "{:#}", created["status"]);
+    ensure!(created["status"]["observedGeneration"] == -1, "{:#}", created["status"]);
 
     let classes: Api<NamespaceClass> = Api::all(client);
     let status = json!({ "status": {

@@ -164,3 +164,22 @@ async fn f20_a_target_shows_its_conditions() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn c75_a_new_object_says_that_it_has_not_been_processed() -> Result<()> {
+    let client = client().await?;
+    let url = json!({ "url": "https://git.example.com/team/apps.git" });
+    let rule = json!({
+        "targetRef": { "name": "new", "namespace": "default" }, "author": { "user": "author" },
+        "rules": [{ "apiGroups": [""], "resources": ["configmaps"] }],
+    });
+    for created in [
+        create_in::<GitProvider>(&client, &object("GitProvider", "new", &url)).await?,
+        create_in::<GitTarget>(&client, &object("GitTarget", "new", &target("new"))).await?,
+        create_in::<WatchRule>(&client, &object("WatchRule", "new", &rule)).await?,
+        create::<ClusterWatchRule>(&client, &object("ClusterWatchRule", "new", &rule)).await?,
+    ] {
+        ensure!(created["status"]["observedGeneration"] == -1, "{created:#}");
+    }
+    Ok(())
+}
