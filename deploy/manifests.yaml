@@ -1226,8 +1226,9 @@ spec:
                 description: '`Ready` tells whether the namespace has everything that
                   its class defines; if not, reason and message say what is missing
                   and what to do. `InScope` tells whether the operator manages this
-                  namespace; if not, existing objects are kept as they are. Each condition
-                  has `type`, `status`, `reason`, `message` and `lastTransitionTime`.'
+                  namespace; if not, existing objects are kept as they are. `RemovalsWaiting`
+                  says what waits to be removed, and until when. Each condition has
+                  `type`, `status`, `reason`, `message` and `lastTransitionTime`.'
                 maxItems: 16
                 x-kubernetes-preserve-unknown-fields: true
               failingSince:
@@ -1235,6 +1236,14 @@ spec:
                   as long as it fails.
                 maxLength: 8
                 type: string
+              fields:
+                description: Every field that the operator set on the namespace itself
+                  or on its service account `default`, or is about to set. Each entry
+                  has `kind`, `field`, `key` and `value`. It can also have `pending`,
+                  until the value is known to be set; `found`, if the value was there
+                  before and therefore stays; and `onDelete`, `from` and `class` as
+                  in the inventory.
+                x-kubernetes-preserve-unknown-fields: true
               inventory:
                 description: Every object that the operator created in the namespace
                   or is about to create. Only objects in this list are ever deleted.
@@ -1242,8 +1251,9 @@ spec:
                   `namespace` (absent for cluster-scoped objects) and `name`. It can
                   also have `uid`, absent until the object is known to exist; `applied`,
                   hashes of the last applied manifest and of the fields we then owned;
-                  `onDelete`, if the item sets it; and `class`, the previous class
-                  of an object that waits to be removed.
+                  `onDelete`, if the item sets it; `from`, the class that set it instead;
+                  `class`, the previous class of an object that waits to be removed;
+                  and `recreate`, if a guarded key gave a role binding another role.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:
@@ -1300,6 +1310,11 @@ spec:
                 description: The revision of the class that was last applied here.
                 maxLength: 8
                 type: string
+              switching:
+                description: Set while a namespace with the label `nsclass.io/protected`
+                  changes its class, until it has the new guardrails or loses the
+                  label.
+                type: boolean
               values:
                 additionalProperties:
                   type: string

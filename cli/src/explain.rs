@@ -53,7 +53,7 @@ async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
         let found = seen.objects.iter().find(|found| found.is_called(object));
         let found =
             found.with_context(|| format!("no object {object} of a class was found in namespace {}", seen.name))?;
-        fields(found, seen.namespace.as_ref(), &classes, out)?;
+        fields(found, seen.namespace.as_ref(), seen.binding.as_deref(), &classes, out)?;
         return Ok(ExitCode::SUCCESS);
     }
     let mut explanation = seen.explain(&classes);

@@ -30,9 +30,11 @@ use clap::{Args as ClapArgs, ValueEnum};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use nsclass_shared::api::NamespaceClassBinding;
+use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
 use nsclass_shared::runtime::connect;
 use nsclass_shared::scope::WatchedNamespace;
+use serde::Deserialize;
+use serde_json::Value;
 
 use crate::cluster::block_on;
 use crate::output::Output;
@@ -56,11 +58,12 @@ Examples:
   nsclass plan --namespace payments --class team-large
   nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
 
-The command only reads, with your own permissions: it lists namespaces, bindings and classes, and
-says what it could not see. It assumes that nobody changed the objects by hand, and that the API
-server accepts every change. With --check, it sends the changes as dry runs. This requires the
-permission to write the objects, and the verb manage on namespaceclassbindings. With --adopt, it
-also reads the objects that the classes would create, and sends dry runs for those that differ.
+The command only reads, with your own permissions: it lists namespaces, bindings and classes, during
+a rollout also the revisions in the operator's namespace, and says what it could not see.
+It assumes that nobody changed the objects by hand, and that the API server accepts every change.
+With --check, it sends the changes as dry runs. This requires the permission to write the objects,
+and the verb manage on namespaceclassbindings. With --adopt, it also reads the objects that the
+classes would create, and sends dry runs for those that differ.
 
 Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.")]
 pub(crate) struct Plan {
@@ -183,7 +186,13 @@ impl Edit {
             let old = classes.get(name).map(|class| &class.metadata);
             metadata.creation_timestamp = old.map_or(Some(now.clone()), |old| old.creation_timestamp.clone());
             metadata.generation = old.and_then(|old| old.generation).map(|generation| generation + 1);
-            next.insert(name.clone(), DynamicObject { metadata, ..class.clone() });
+            // An apply keeps the status. A spec that differs only by the defaults of the API server is no new revision.
+            let mut data = classes.get(name).map(|old| old.data.clone()).unwrap_or_default();
+            let spec = |data: &Value| ClassSpec::deserialize(&data["spec"]).ok();
+            if spec(&data).is_none_or(|old| Some(old) != spec(&class.data)) {
+                data["spec"] = class.data["spec"].clone();
+            }
+            next.insert(name.clone(), DynamicObject { metadata, data, types: class.types.clone() });
         }
         for name in &self.deleted {
             let class = next.get_mut(name).with_context(|| format!("NamespaceClass {name} does not exist"))?;
@@ -211,18 +220,19 @@ fn compare<'a>(
     environment: &'a Environment,
     existing: &ExistingObjects,
 ) -> Result<(Report, Classes<'a>)> {
-    let next = Classes::new(&edit.apply(&cluster.classes, environment)?, environment);
+    let now = Classes::new(&cluster.classes, environment);
+    let next = now.changed_to(&edit.apply(&cluster.classes, environment)?);
     let errors: Vec<String> = edit
         .changed
         .keys()
-        .flat_map(|name| next.errors(name).into_iter().map(move |error| format!("NamespaceClass {name}: {error}")))
+        .flat_map(|name| next.catalog.errors(name).iter().map(move |error| format!("NamespaceClass {name}: {error}")))
         .collect();
     ensure!(errors.is_empty(), "{}", errors.join("\nerror: "));
     if let Some((name, _)) = &edit.labelled {
         let exists = cluster.namespaces.iter().any(|namespace| namespace.name_any() == *name);
         ensure!(exists, "namespace {name} does not exist");
     }
-    let (edited, now) = (edit.classes(), Classes::new(&cluster.classes, environment));
+    let edited = edit.classes();
     let part = |namespaces: &[WatchedNamespace]| {
         let mut comparison = Comparison { now: &now, next: &next, existing, diffs: HashMap::new() };
         let mut groups = Groups::default();
@@ -255,5 +265,7 @@ fn compare<'a>(
     Ok((groups.report(bound, environment.settings.config.removals.pace_percent), next))
 }
 
+#[cfg(test)]
+mod histories;
 #[cfg(test)]
 mod tests;

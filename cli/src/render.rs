@@ -3,20 +3,24 @@
 mod input;
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use clap::Args as ClapArgs;
+use kube::api::{ApiResource, DynamicObject};
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope as Place};
+use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::class::ReadClass;
 use nsclass_shared::class::finding::{Finding, Reason};
 use nsclass_shared::class::render::Rendered;
-use nsclass_shared::class::variables::Variables;
-use nsclass_shared::class::{ReadClass, compose};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
+use nsclass_shared::wanted::{Catalog, ClassSnapshot, Lookups, Target, Version};
+use serde_json::json;
 
 use crate::input::text;
 use crate::output::{Output, Style};
@@ -64,27 +68,30 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
         );
         out.complain(Style::Warning, "warning", &text);
     }
-    let read = |name: &str| ReadClass::of_value(name, classes[name].clone());
-    let find = |name: &str| {
-        if !classes.contains_key(name) {
-            return Err("is not in the file".to_owned());
-        }
-        read(name).map(|class| Arc::new(class.compiled)).map_err(|why| format!("is invalid: {why}"))
-    };
-    let class = match read(&class_name) {
-        Ok(ReadClass { spec, compiled }) => {
-            ReadClass { spec, compiled: Arc::unwrap_or_clone(compose(&Arc::new(compiled), &settings.guarded, &find)) }
-        }
+    let scope = |gvk: &Gvk| scope(&kinds, gvk);
+    let resource = ApiResource::erase::<NamespaceClass>(&());
+    let object = |name: &String| DynamicObject::new(name, &resource).data(json!({ "spec": classes[name] }));
+    let catalog = ClassSnapshot::new(classes.keys().map(object), &settings, &scope, "is not in the file");
+    let composed = catalog.composed(&object(&class_name), &settings.guarded).compiled;
+    let own = ReadClass::of_value(&class_name, classes[&class_name].clone()).map_err(|error| error.to_string());
+    let class = match own.and_then(|own| Ok(ReadClass { compiled: Arc::unwrap_or_clone(composed?), ..own })) {
+        Ok(class) => class,
         Err(error) => {
-            out.complain(Style::Bad, "error", &error.to_string());
+            out.complain(Style::Bad, "error", &error);
             return Ok(ExitCode::from(1));
         }
     };
-    let scope = |gvk: &Gvk| scope(&kinds, gvk);
     let mut findings = class.validate(&settings.policy, &scope, &settings.guarded);
     let uid = namespace.uid.as_deref().unwrap_or(NO_UID);
-    let variables = Variables::live(&namespace.name, uid, &namespace.labels, &namespace.annotations, &class_name);
-    let rendered = class.compiled.render(&variables, None, &scope, &settings.guarded);
+    let target = Target { name: &namespace.name, uid, labels: &namespace.labels, binding: None };
+    let lookups = Lookups {
+        kinds: &scope,
+        sources: &BTreeMap::new(),
+        annotations: &namespace.annotations,
+        definition_is_going: false,
+    };
+    let Ok(version) = Version::of::<Infallible>(&catalog, &|_, _| Ok(None), &settings, &class_name, target);
+    let rendered = version.rendered(target, &lookups, &settings);
     add_missing(&mut findings, &rendered, &settings);
     for finding in &findings {
         say(out, finding, kinds.is_ready());

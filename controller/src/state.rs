@@ -7,7 +7,6 @@ pub(crate) mod drift;
 pub(crate) mod events;
 pub(crate) mod licence_gate;
 pub mod queue;
-pub(crate) mod read_class;
 pub mod removals;
 pub mod retry_state;
 pub(crate) mod revisions;

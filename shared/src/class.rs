@@ -39,9 +39,9 @@ pub use compose::{Find, compose};
 pub use item::{CompiledItem, Leaf};
 pub(crate) use item::{bad_name, too_large};
 pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
-pub use settings::ItemSettings;
+pub use settings::{IncludedKeys, ItemSettings};
 
-use crate::api::{NamespaceMetadata, OnDelete};
+use crate::api::{Adoption, NamespaceMetadata, OnDelete};
 use crate::class::budget::{
     MAX_CLASS_BYTES, MAX_CLIENT_SIDE_BYTES, MAX_ITEMS, MAX_LEVELS, MAX_OBJECT_BYTES, MAX_TEMPLATE_PATHS,
 };
@@ -61,9 +61,11 @@ pub const MAX_CLASS_NAME: usize = 63;
 pub struct CompiledClass<'t> {
     name: String,
     includes: Vec<String>,
+    adoption: Adoption,
     on_delete: OnDelete,
     items: Vec<CompiledItem<'t>>,
     namespace_metadata: NamespaceMetadata,
+    included_keys: IncludedKeys,
     selector: Option<Selector>,
     canary: Option<Selector>,
     findings: Vec<Finding>,
@@ -86,7 +88,9 @@ impl<'t> CompiledClass<'t> {
         Self {
             name: name.to_owned(),
             includes: Vec::new(),
+            adoption: Adoption::default(),
             on_delete: OnDelete::default(),
+            included_keys: IncludedKeys::new(),
             items,
             namespace_metadata: NamespaceMetadata::default(),
             selector: None,
@@ -114,8 +118,7 @@ impl<'t> CompiledClass<'t> {
         } else if bytes > MAX_CLIENT_SIDE_BYTES && findings.is_empty() {
             findings.push(too_many_bytes_for_client_side_apply(bytes));
         }
-        let names = items.iter().filter_map(|item: &CompiledItem<'_>| Some((item.static_key()?, item.item_ref())));
-        findings.extend(duplicates::find(names));
+        findings.extend(duplicates::resolve(&mut items, |_, _| false));
         findings.sort_by_key(|finding| finding.item.as_ref().map(|item| item.index));
         Self::of_parts(name, items, findings)
     }
@@ -138,6 +141,11 @@ impl<'t> CompiledClass<'t> {
     /// The labels and annotations for the namespace itself.
     pub fn namespace_metadata(&self) -> &NamespaceMetadata {
         &self.namespace_metadata
+    }
+
+    /// Those of them that come from included classes.
+    pub fn included_keys(&self) -> &IncludedKeys {
+        &self.included_keys
     }
 
     /// The namespaces that get this class without asking for it.

@@ -25,3 +25,4 @@ mod testing;
 pub mod text;
 pub mod usage;
 pub mod validity;
+pub mod wanted;

@@ -22,25 +22,31 @@ pub mod content;
 mod drift;
 mod emptying;
 pub mod fields;
+mod host;
+mod host_fields;
 mod intent;
 mod live;
+mod look;
 pub mod marks;
-mod namespace_metadata;
 mod observed;
 pub mod pace;
 mod pass;
+mod protected;
 mod prune;
 mod rebuild;
 mod rendering;
 mod report;
 pub mod rollout;
+mod situation;
 mod step;
 mod summary;
 mod tasks;
 
 pub use binding_status::is_doubtful;
+pub use host::with_fields;
 pub use intent::{Convergence, Departure, Intent, intent};
 pub use live::{Held, LiveObject, Ownership};
+pub use look::is_read_whole;
 pub use observed::{
     AppliedMetadata, ClassFacts, ClassState, Coverage, Desired, NamespaceFacts, NamespaceState, Observed, Refused,
     Rendering, Suspect, Suspended, Waiting, allows_removals, is_suspended,
@@ -49,4 +55,5 @@ pub use pass::Pass;
 pub use rebuild::{Search, damage};
 pub use rendering::{protection, rendering, short_hash};
 pub use report::{Failure, Repair, Report, Requeue, UNREACHABLE};
+pub use situation::Situation;
 pub use step::{Inspected, ObjectRef, Outcome, Precondition, Refusal, Step};

@@ -35,6 +35,8 @@ vocabulary! {
         SourceNotFound,
         /// An object with that name exists and does not belong to the class.
         NotOwned,
+        /// An object has the operator's marks, but is neither in the class nor in the binding. It is never deleted.
+        Unrecorded,
         /// An object differs from the class: it was changed again after a repair, or the class does not repair changes.
         Drifted,
         /// Another field manager owns a field, and the class does not take it over.
@@ -98,9 +100,12 @@ impl Reason {
             Self::SourceNotFound => "create that object; it is copied as soon as it exists",
             Self::Drifted => "stop the other client, undo its change, or set drift: Ignore on the class",
             Self::NotOwned => "rename the item, delete the existing object, or set adoption: Adopt on the class",
+            Self::Unrecorded => {
+                "delete the object, add it to the class, or keep it by removing its labels and annotations under nsclass.io/"
+            }
             Self::ApplyConflict => {
                 "remove the field from the other manager's configuration, or let the class take it over: with drift: Repair, \
-                 or with adoption: Adopt for namespaceMetadata"
+                 or with adoption: Adopt for namespaceMetadata and the ServiceAccount default"
             }
             Self::InvalidManifest => "correct the item; it is not retried until the class changes",
             Self::ImmutableField => {

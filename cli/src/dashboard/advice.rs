@@ -31,6 +31,7 @@ pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option
         Reason::RenderFailed
         | Reason::SourceNotFound
         | Reason::NotOwned
+        | Reason::Unrecorded
         | Reason::Drifted
         | Reason::ApplyConflict
         | Reason::ImmutableField

@@ -13,7 +13,6 @@ use nsclass_shared::scope::WatchedNamespace;
 use super::look::Seen;
 use crate::plan::classes::{Classes, class_of};
 use crate::plan::existing::ExistingObjects;
-use crate::plan::simulation::Simulation;
 
 /// Why a namespace has its objects, and what is wrong with them.
 pub(crate) struct Explanation {
@@ -57,14 +56,20 @@ impl Seen {
     /// Compares what there is with what the operator would do now, if it ran.
     pub(crate) fn explain(self, classes: &Classes<'_>) -> Explanation {
         let Self { name, namespace, binding, objects: found, events, is_earlier, missing } = self;
-        let simulation = namespace.as_ref().filter(|_| missing.is_empty() && !is_earlier).map(|namespace| {
-            let namespace = classes.labelled(namespace);
-            Simulation::run(classes.observe(&namespace, binding.as_ref()), &ExistingObjects::new())
-        });
+        let labelled = namespace.as_ref().map(|namespace| classes.labelled(namespace));
+        let is_known = |it: &&WatchedNamespace| {
+            missing.is_empty() && (!is_earlier || class_of(it).is_some_and(|it| classes.has_history(it)))
+        };
+        let simulation = labelled
+            .as_deref()
+            .filter(is_known)
+            .map(|it| classes.simulation(it, binding.as_ref()).run(&ExistingObjects::new()));
         let (changes, failures) =
             simulation.map(|simulation| (simulation.changes, simulation.failures)).unwrap_or_default();
         let requested = namespace.as_ref().and_then(|it| Some((class_of(it)?, it)));
-        let parts = requested.map(|(class, namespace)| classes.parts(class, namespace)).unwrap_or_default();
+        let parts = requested
+            .map(|(class, namespace)| classes.parts(&classes.version(class, namespace, binding.as_deref()), namespace))
+            .unwrap_or_default();
         let from = |object: &ObjectIdentity, class: Option<&str>| {
             let is_requested = class.is_none() || class == requested.map(|(class, _)| class);
             let part = parts.get(object).filter(|_| is_requested);

@@ -163,6 +163,7 @@ impl Found {
 pub(super) fn fields(
     found: &Found,
     namespace: Option<&WatchedNamespace>,
+    binding: Option<&NamespaceClassBinding>,
     classes: &Classes<'_>,
     out: &mut Output,
 ) -> Result<()> {
@@ -170,7 +171,8 @@ pub(super) fn fields(
     out.line(out.paint(Style::Strong, &identity.readable()))?;
     let live = found.live.as_ref().map_err(|why| anyhow::anyhow!("{}: {why}", identity.readable()))?;
     let class = live.labels.get(OBJECT_CLASS_LABEL).map_or("", String::as_str);
-    let origin = namespace.and_then(|namespace| classes.origin(class, namespace, identity));
+    let origin = namespace
+        .and_then(|namespace| classes.origin(&classes.version(class, namespace, binding), namespace, identity));
     match &origin {
         Some(origin) => {
             out.line(format!("From NamespaceClass {class}: {} ({})\n", origin.item.root(), origin.item.label))?;

@@ -42,13 +42,13 @@ pub(super) async fn find(
     edit: &Edit,
     environment: &Environment,
 ) -> Result<ExistingObjects> {
-    let next = Classes::new(&edit.apply(&cluster.classes, environment)?, environment);
+    let next = Classes::new(&cluster.classes, environment).changed_to(&edit.apply(&cluster.classes, environment)?);
     let edited = edit.classes();
     let observed = cluster.namespaces.iter().filter_map(|namespace| {
         let relabelled = edit.relabel(namespace);
         let labelled = next.labelled(relabelled.as_ref().unwrap_or(namespace));
         let is_concerned = relabelled.is_some() || class_of(&labelled).is_some_and(|it| next.has_part(it, &edited));
-        is_concerned.then(|| next.observe(&labelled, cluster.bindings.get(&namespace.name_any())))
+        is_concerned.then(|| next.situation(&labelled, cluster.bindings.get(&namespace.name_any())).observed)
     });
     let found = stream::iter(observed).map(|observed| server.existing(observed)).buffer_unordered(CHECKED_AT_ONCE);
     let found: Vec<_> = found.try_collect().await?;

@@ -8,10 +8,11 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::api::{DynamicObject, Patch, PatchParams, ValidationDirective};
 use kube::core::{ApiResource, ObjectMeta};
 use kube::{Api, Client, ResourceExt};
+use nsclass_shared::api::Host;
 use nsclass_shared::api_error::{Action, ApiError, Asked};
 use nsclass_shared::names::{FIELD_MANAGER, SOURCE_VERSION_ANNOTATION};
 use nsclass_shared::plan::fields::Tree;
-use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Observed, Outcome, Precondition, Refusal, Step};
+use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
 use nsclass_shared::scope::WatchedNamespace;
@@ -46,7 +47,7 @@ pub(super) async fn groups(
         let namespace = namespaces[&name];
         let relabelled = edit.relabel(namespace);
         let labelled = next.labelled(relabelled.as_ref().unwrap_or(namespace));
-        let problems = server.problems(next.observe(&labelled, cluster.bindings.get(&name))).await;
+        let problems = server.problems(next.simulation(&labelled, cluster.bindings.get(&name))).await;
         (problems, name)
     };
     let mut all = Vec::new();
@@ -69,15 +70,17 @@ pub(super) async fn groups(
 
 impl Server {
     /// What the API server refuses in a namespace.
-    pub(super) async fn problems(&self, observed: Observed) -> Vec<String> {
-        let mut simulation = Simulation::new(observed);
+    pub(super) async fn problems(&self, mut simulation: Simulation<'_>) -> Vec<String> {
         while let Some(step) = simulation.next_step() {
             let answer = match &step {
                 Step::Apply { object, manifest, precondition, force } => {
                     self.apply(object, manifest, precondition, *force).await
                 }
                 Step::Read(object) => Some(self.read(object).await),
-                _ => None,
+                other => match other.as_patch() {
+                    Some((object, patch)) => Some(self.patch(object, patch).await),
+                    None => None,
+                },
             };
             let outcome = answer.unwrap_or_else(|| simulation.assume(&step, &ExistingObjects::new()));
             simulation.record(&step, outcome);
@@ -125,13 +128,27 @@ impl Server {
         })
     }
 
+    async fn patch(&self, object: &ObjectRef, patch: &Value) -> Outcome {
+        let (api, resource) = match self.api(object).await {
+            Ok(found) => found,
+            Err(outcome) => return outcome,
+        };
+        let patched = api.patch(&object.identity.name, &PatchParams::default().dry_run(), &Patch::Merge(patch)).await;
+        patched.map_or_else(|error| outcome(&error, Action::Update, object, &resource), |_| Outcome::Done)
+    }
+
     async fn read(&self, object: &ObjectRef) -> Outcome {
         let (api, resource) = match self.api(object).await {
             Ok(found) => found,
             Err(outcome) => return outcome,
         };
-        match with_managers(&self.client, &api, &object.identity.name).await {
-            Ok(found) => Outcome::Read(Some(Box::new(live(&found.metadata)))),
+        let read = async {
+            let name = &object.identity.name;
+            let whole = if Host::of(&object.identity).is_some() { json!(api.get(name).await?) } else { Value::Null };
+            Ok(LiveObject { whole, ..live(&with_managers(&self.client, &api, name).await?.metadata) })
+        };
+        match read.await {
+            Ok(live) => Outcome::Read(Some(Box::new(live))),
             Err(error) => outcome(&error, Action::Read, object, &resource),
         }
     }
@@ -183,6 +200,7 @@ pub(crate) fn live(metadata: &ObjectMeta) -> LiveObject {
         managers: entries().map(name).collect(),
         owners: owners.collect(),
         fields: None,
+        whole: Value::Null,
         own: own.first().map(|entry| fields(entry)).unwrap_or_default(),
         others: others.into_iter().map(|entry| Held { manager: name(entry), fields: fields(entry) }).collect(),
     }

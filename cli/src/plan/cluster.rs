@@ -7,20 +7,22 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
 use jiff::Timestamp;
+use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
-use nsclass_shared::names::FROM_ANNOTATION;
+use nsclass_shared::names::{FROM_ANNOTATION, REVISION_LABEL};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
 use nsclass_shared::scope::WatchedNamespace;
-use serde_json::Value;
+use nsclass_shared::wanted::{ParsedClass, parse_revision};
+use serde_json::{Map, Value};
 
-use super::classes::Environment;
+use super::classes::{Environment, Revisions};
 use crate::input;
 use crate::pages;
 
@@ -101,8 +103,19 @@ impl Reader {
         operator: &Operator,
         classes: impl Iterator<Item = &'c DynamicObject>,
     ) -> Result<Environment> {
+        let classes: Vec<&DynamicObject> = classes.collect();
         let settings = self.settings(operator).await?;
-        let items = classes.filter_map(|class| class.data.pointer("/spec/resources")?.as_array()).flatten();
+        let mut specs: Vec<&Value> = classes.iter().map(|class| &class.data["spec"]).collect();
+        let stored = self.revisions(&settings.config.operator_namespace, &classes).await;
+        let mut revisions = Revisions::new();
+        for (class, stored) in &stored {
+            specs.extend(stored.values().flat_map(Map::values));
+            let parse = |(id, specs): (&Revision, _)| {
+                Some((*id, ParsedClass::of_revision(class, *id, &parse_revision(specs), &settings.guarded)?))
+            };
+            revisions.insert(class.clone(), stored.iter().filter_map(parse).collect());
+        }
+        let items: Vec<&Value> = specs.into_iter().filter_map(|spec| spec["resources"].as_array()).flatten().collect();
         let (mut kinds, mut sources) = (BTreeSet::new(), Sources::new());
         for item in items {
             kinds.extend(Gvk::of_manifest(item).ok());
@@ -117,7 +130,41 @@ impl Reader {
             }
         }
         self.kinds.learn(kinds).await.context("cannot discover the kinds of the API server")?;
-        Ok(Environment { settings, kinds: Box::new(self.kinds.clone()), sources, now: Timestamp::now() })
+        Ok(Environment { settings, kinds: Box::new(self.kinds.clone()), sources, revisions, now: Timestamp::now() })
+    }
+
+    /// The specs in the stored revisions of each class whose namespaces may have an earlier one.
+    async fn revisions(
+        &mut self,
+        home: &str,
+        classes: &[&DynamicObject],
+    ) -> BTreeMap<String, BTreeMap<Revision, Map<String, Value>>> {
+        let api: Api<ControllerRevision> = Api::namespaced(self.client.clone(), home);
+        let is_behind = |status: ClassStatus| {
+            let is_refused = get_condition(&status.conditions, "Accepted").is_some_and(|it| it.status == "False");
+            status.rollout.is_some() || (is_refused && status.revision.is_some())
+        };
+        let behind = classes.iter().filter(|class| ClassStatus::of(class).is_some_and(is_behind));
+        let behind: BTreeSet<String> = behind.map(|class| class.name_any()).collect();
+        let specs = |stored: ControllerRevision| {
+            let Value::Object(specs) = stored.data?.0 else { return None };
+            Some((
+                Revision::of_classes(specs.iter().map(|(name, spec)| (name.as_str(), Revision::of_spec(spec)))),
+                specs,
+            ))
+        };
+        let mut all = BTreeMap::new();
+        for class in behind {
+            match api.list(&ListParams::default().labels(&format!("{REVISION_LABEL}={class}"))).await {
+                Ok(list) => drop(all.insert(class, list.into_iter().filter_map(specs).collect())),
+                Err(error) => {
+                    let why =
+                        if let kube::Error::Api(status) = &error { status.message.clone() } else { error.to_string() };
+                    self.notes.push(format!("all namespaces of NamespaceClass {class} are assumed to have its last revision, because the earlier ones cannot be read: {why}"));
+                }
+            }
+        }
+        all
     }
 
     /// Whether a source exists, and its data if that is needed.

@@ -13,7 +13,7 @@ use similar::TextDiff;
 
 use super::classes::{Classes, General, class_of, with_variables};
 use super::existing::ExistingObjects;
-use super::simulation::{self, Simulation};
+use super::simulation;
 
 /// The effect of a change on a namespace. Namespaces with the same effect are shown together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -79,11 +79,11 @@ impl Comparison<'_> {
         after: &WatchedNamespace,
         binding: Option<&Arc<NamespaceClassBinding>>,
     ) -> (Option<Effect>, Option<Pending>) {
-        let then = Simulation::run(self.next.observe(after, binding), self.existing);
+        let then = self.next.simulation(after, binding).run(self.existing);
         if then.changes.is_empty() && then.failures.is_empty() {
             return (None, None);
         }
-        let anyway = Simulation::run(self.now.observe(before, binding), self.existing);
+        let anyway = self.now.simulation(before, binding).run(self.existing);
         let (mut is_pending, mut differing) = (false, Vec::new());
         for (object, change) in &then.changes {
             let earlier = anyway.changes.get(object);
@@ -102,8 +102,11 @@ impl Comparison<'_> {
         }
         let bound = binding.map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let (had, has) = (bound.or(class_of(before)), class_of(after));
-        let old = had.map(|class| self.now.manifests(class, before)).unwrap_or_default();
-        let new = has.map(|class| self.next.manifests(class, after)).unwrap_or_default();
+        let stored = binding.map(Arc::as_ref);
+        let old =
+            had.map(|class| self.now.manifests(&self.now.version(class, before, stored), before)).unwrap_or_default();
+        let new =
+            has.map(|class| self.next.manifests(&self.next.version(class, after, stored), after)).unwrap_or_default();
         let changes = differing.into_iter().map(|(object, change)| self.describe(object, change, &old, &new)).collect();
         let effect = Effect {
             class: has.or(had).unwrap_or_default().to_owned(),

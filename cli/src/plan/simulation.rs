@@ -4,12 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use jiff::SignedDuration;
+use nsclass_shared::api::Host;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{
-    OBJECT_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
+    LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION, OBJECT_NAMESPACE_LABEL,
+    OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
 };
-use nsclass_shared::plan::{Failure, LiveObject, ObjectRef, Observed, Outcome, Pass, Precondition, Requeue, Step};
-use serde_json::Value;
+use nsclass_shared::plan::{
+    Failure, LiveObject, ObjectRef, Outcome, Pass, Precondition, Requeue, Situation, Step, with_fields,
+};
+use nsclass_shared::scope::WatchedNamespace;
+use serde_json::{Value, json};
 
 use super::existing::ExistingObjects;
 
@@ -38,8 +43,9 @@ impl Change {
 }
 
 /// The passes until the namespace has what it should have.
-pub(crate) struct Simulation {
-    observed: Observed,
+pub(crate) struct Simulation<'a> {
+    situation: Situation,
+    namespace: &'a WatchedNamespace,
     pass: Pass,
     passes: u8,
     /// What happened so far.
@@ -51,11 +57,12 @@ pub(crate) struct Simulation {
     pub(crate) delay: Option<SignedDuration>,
 }
 
-impl Simulation {
-    pub(crate) fn new(observed: Observed) -> Self {
+impl<'a> Simulation<'a> {
+    pub(crate) fn new(situation: Situation, namespace: &'a WatchedNamespace) -> Self {
         Self {
-            pass: Pass::begin(observed.clone()),
-            observed,
+            pass: Pass::begin(situation.clone()),
+            situation,
+            namespace,
             passes: 1,
             changes: BTreeMap::new(),
             failures: Vec::new(),
@@ -65,13 +72,12 @@ impl Simulation {
     }
 
     /// Runs to the end.
-    pub(crate) fn run(observed: Observed, existing: &ExistingObjects) -> Self {
-        let mut simulation = Self::new(observed);
-        while let Some(step) = simulation.next_step() {
-            let outcome = simulation.assume(&step, existing);
-            simulation.record(&step, outcome);
+    pub(crate) fn run(mut self, existing: &ExistingObjects) -> Self {
+        while let Some(step) = self.next_step() {
+            let outcome = self.assume(&step, existing);
+            self.record(&step, outcome);
         }
-        simulation
+        self
     }
 
     /// The binding at the end.
@@ -89,20 +95,20 @@ impl Simulation {
             let report = self.pass.report();
             self.failures = report.failures;
             let next = match report.requeue {
-                Requeue::Now => self.observed.now,
+                Requeue::Now => self.situation.observed.now,
                 Requeue::At(time) => time,
                 Requeue::Rest | Requeue::Backoff => return None,
             };
             if self.passes == MOST_PASSES {
                 return None;
             }
-            if next > self.observed.now {
-                self.delay = Some(next.duration_since(self.observed.now));
+            if next > self.situation.observed.now {
+                self.delay = Some(next.duration_since(self.situation.observed.now));
             }
             self.passes += 1;
-            self.observed.now = next;
-            self.observed.binding = self.pass.binding().cloned();
-            self.pass = Pass::begin(self.observed.clone());
+            self.situation.observed.now = next;
+            self.situation.observed.binding = self.pass.binding().cloned();
+            self.pass = Pass::begin(self.situation.clone());
         }
     }
 
@@ -113,7 +119,12 @@ impl Simulation {
         match step {
             Step::WriteBinding(binding) | Step::RecordSuccess(binding) => Outcome::BindingWritten(binding.clone()),
             Step::Read(object) => {
-                let live = self.recorded(&object.identity).or_else(|| Some(foreign(object)?.live.clone()));
+                let mut live = self.recorded(&object.identity).or_else(|| Some(foreign(object)?.live.clone()));
+                if let Some(host) = Host::of(&object.identity) {
+                    let fields = self.situation.observed.status().map_or(&[][..], |status| &status.fields);
+                    let whole = if host == Host::Namespace { json!(self.namespace) } else { with_fields(host, fields) };
+                    live = Some(LiveObject { whole, ..live.unwrap_or_default() });
+                }
                 Outcome::Read(live.map(Box::new))
             }
             Step::Apply { object, precondition: Precondition::Absent, .. } if foreign(object).is_some() => {
@@ -141,7 +152,7 @@ impl Simulation {
         ];
         Some(LiveObject {
             uid: entry.uid.clone(),
-            labels: [(OBJECT_NAMESPACE_LABEL.to_owned(), self.observed.name.clone())].into(),
+            labels: [(OBJECT_NAMESPACE_LABEL.to_owned(), self.situation.observed.name.clone())].into(),
             annotations: annotations.into(),
             ..LiveObject::default()
         })
@@ -157,10 +168,17 @@ impl Simulation {
                 Some((object, Change::Created(manifest.clone())))
             }
             (Step::Apply { object, manifest, .. }, Outcome::Applied { .. }) => {
-                let is_ours =
-                    self.recorded(&object.identity).is_some() || object.identity.group_kind().is("", "Namespace");
+                let is_ours = self.recorded(&object.identity).is_some();
                 let change = if is_ours { Change::Updated } else { Change::Adopted };
                 Some((object, change(manifest.clone())))
+            }
+            (Step::Replace { object, manifest, .. }, Outcome::Applied { .. })
+                if Host::of(&object.identity).is_some() =>
+            {
+                Some((
+                    object,
+                    if only_unlocks(manifest) { Change::Released } else { Change::Updated(manifest.clone()) },
+                ))
             }
             (Step::Delete { object, .. }, Outcome::Read(None)) => Some((object, Change::Deleted)),
             (Step::Disown { object, .. }, Outcome::Done) => Some((object, Change::Released)),
@@ -178,4 +196,10 @@ impl Simulation {
         };
         self.failures.iter().map(phrase).collect()
     }
+}
+
+/// Whether a patch removes only our own annotations from a namespace.
+fn only_unlocks(patch: &Value) -> bool {
+    let unlocked = json!({ LOCKED_KEYS_ANNOTATION: null, NAMESPACE_METADATA_ANNOTATION: null });
+    patch["metadata"]["labels"].is_null() && patch["metadata"]["annotations"] == unlocked
 }

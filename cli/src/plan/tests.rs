@@ -12,14 +12,14 @@ use crate::output::Color;
 use effect::Action;
 use existing::Existing;
 use report::Group;
-use simulation::Simulation;
 
-fn environment() -> Environment {
+pub(super) fn environment() -> Environment {
     let kinds = |gvk: &Gvk| if gvk.kind == "ClusterRole" { Scope::ClusterScoped } else { Scope::Namespaced };
     Environment {
         settings: Config::default().settings().unwrap(),
         kinds: Box::new(kinds),
         sources: Sources::new(),
+        revisions: BTreeMap::new(),
         now: "2027-01-01T00:00:00Z".parse().unwrap(),
     }
 }
@@ -62,8 +62,7 @@ impl Cluster {
         let classes = Classes::new(&self.classes, &environment);
         for namespace in &mut self.namespaces {
             let (name, labelled) = (namespace.name_any(), classes.labelled(namespace).into_owned());
-            let simulation =
-                Simulation::run(classes.observe(&labelled, self.bindings.get(&name)), &ExistingObjects::new());
+            let simulation = classes.simulation(&labelled, self.bindings.get(&name)).run(&ExistingObjects::new());
             match simulation.binding().cloned() {
                 Some(binding) => drop(self.bindings.insert(name, binding)),
                 None => drop(self.bindings.remove(&name)),

@@ -7,10 +7,10 @@ use kube::{
 };
 use nsclass_shared::{
     identity::ObjectIdentity,
-    plan::{LiveObject, ObjectRef},
+    plan::{LiveObject, ObjectRef, is_read_whole},
     runtime::{KeepManagedFields, ServedKinds},
 };
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, de::DeserializeOwned};
 use thiserror::Error;
 
 use crate::api::seen::Seen;
@@ -30,7 +30,7 @@ impl ReadError {
     }
 }
 
-/// Reads an object's metadata. Returns `None` only if the API server says that the object does not exist, or does not
+/// Reads an object, most kinds without their content. Returns `None` only if the API server says that the object does not exist, or does not
 /// serve its kind.
 ///
 /// # Errors
@@ -38,7 +38,13 @@ impl ReadError {
 pub async fn read(client: &Client, kinds: &ServedKinds, object: &ObjectRef) -> Result<Option<LiveObject>, ReadError> {
     let error = |source| ReadError { object: object.identity.clone(), source };
     let Some(resource) = kinds.resource_in_any_version(&object.gvk()).await.map_err(error)? else { return Ok(None) };
-    match read_metadata(client, &api(client, &object.identity, &resource), &object.identity.name).await {
+    let (api, name) = (api(client, &object.identity, &resource), &object.identity.name);
+    let found = if is_read_whole(&object.identity) {
+        read_whole(client, &api, name).await
+    } else {
+        read_metadata(client, &api, name).await
+    };
+    match found {
         Ok(found) => Ok(Some(*found.live)),
         Err(kube::Error::Api(status)) if is_definitely_absent(&status, &object.identity.name) => Ok(None),
         Err(kube::Error::Api(status)) if status.code == 404 => {
@@ -73,6 +79,14 @@ pub fn is_definitely_absent(status: &Status, name: &str) -> bool {
 /// The request failed.
 pub async fn read_metadata(client: &Client, api: &Api<DynamicObject>, name: &str) -> Result<Seen, kube::Error> {
     send(client, Request::new(api.resource_url()).get_metadata(name, &GetParams::default())).await
+}
+
+async fn read_whole(client: &Client, api: &Api<DynamicObject>, name: &str) -> Result<Seen, kube::Error> {
+    let whole: serde_json::Value =
+        send(client, Request::new(api.resource_url()).get(name, &GetParams::default())).await?;
+    let mut seen = Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?;
+    seen.live.whole = whole;
+    Ok(seen)
 }
 
 /// Sends a request, and keeps the `managedFields` in its response.

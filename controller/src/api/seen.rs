@@ -26,7 +26,7 @@ const MOST_TEXT: usize = 1 << 10;
 /// The maximum number of names in a list, for messages.
 const MOST_NAMES: usize = 10;
 /// The labels and annotations that show who owns an object and how it was applied.
-const KEPT: [&str; 7] = [
+const KEPT: [&str; 8] = [
     names::MANAGED_LABEL,
     names::OBJECT_CLASS_LABEL,
     names::OBJECT_NAMESPACE_LABEL,
@@ -34,6 +34,7 @@ const KEPT: [&str; 7] = [
     names::OWNER_UID_ANNOTATION,
     names::RENDERED_ANNOTATION,
     names::EXACT_ANNOTATION,
+    names::SOURCE_VERSION_ANNOTATION,
 ];
 
 /// The decoded metadata of an object.
@@ -127,6 +128,7 @@ impl Metadata {
             fields,
             own,
             others,
+            whole: Value::Null,
         }
     }
 }

@@ -10,6 +10,7 @@ use nsclass_shared::{
     plan::{class_status::NamespaceSummary, is_suspended},
     reason::Reason,
     scope::Verdict,
+    wanted::Catalog,
 };
 
 use crate::{
@@ -94,13 +95,16 @@ fn is_awaited(context: &Context, settings: &Settings, binding: &NamespaceClassBi
     });
     let class = context.classes.get(&binding.spec.class_name);
     let is_suspended = class.is_some_and(|class| is_suspended(class.annotations()));
-    acts && !is_suspended && !binding.spec.instance.is_empty() && !status.inventory.is_empty() && !is_recorded
+    acts && !is_suspended && !binding.spec.instance.is_empty() && !status.is_empty() && !is_recorded
 }
 
 /// Whether a class, or one that it includes, is suspended.
 pub(super) fn is_class_suspended(context: &Context, class: &str) -> bool {
-    let parts = context.classes.included_in(class);
-    parts.iter().filter_map(|part| context.classes.get(part)).any(|part| is_suspended(part.annotations()))
+    context.classes.suspended_part(class).is_some()
+}
+
+fn has_suspended_class(context: &Context, binding: &NamespaceClassBinding) -> bool {
+    binding.waiting_classes().chain([&*binding.spec.class_name]).any(|class| is_class_suspended(context, class))
 }
 
 /// Whether a binding reports a state that is over, so that it is not a failure of the class. Each class
@@ -111,10 +115,9 @@ fn is_outdated(context: &Context, class: &str, summary: &NamespaceSummary) -> bo
     if !summary.says(&[Reason::Suspended]) {
         return summary.says(&[Reason::ClassNotFound, Reason::OptingOut]);
     }
-    let bound = context.bindings.read(&summary.namespace, |binding| binding.spec.class_name.clone());
     !(is_suspended(namespace.annotations())
         || is_class_suspended(context, class)
-        || bound.is_some_and(|bound| is_class_suspended(context, &bound)))
+        || context.bindings.get(&summary.namespace).ok().flatten().is_some_and(|it| has_suspended_class(context, &it)))
 }
 
 /// The managed namespaces that a class selects and that have no class label yet.

@@ -32,6 +32,9 @@ pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
 }
 
 async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
+    if let Some((object, patch)) = step.as_patch() {
+        return merge(context, object, Value::clone(patch), Action::Update).await;
+    }
     match step {
         Step::AskPace { class } => ask_pace(context, name, class),
         Step::WriteBinding(binding) => record::write(context, binding).await,
@@ -45,7 +48,13 @@ async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
             patch_namespace(context, name, patch).await
         }
         Step::Read(object) => match requests::read(&context.client, &context.kinds, object).await {
-            Ok(found) => Outcome::Read(found.map(Box::new)),
+            Ok(found) => {
+                if found.is_none() {
+                    // The watch misses a deletion while it is down.
+                    context.drift.unrecorded.remove(name, &object.identity);
+                }
+                Outcome::Read(found.map(Box::new))
+            }
             Err(error) => match context.kinds.resource(&object.gvk()) {
                 Some((resource, _)) => api_errors::outcome(error.source(), Action::Read, &object.identity, &resource),
                 None => api_errors::unknown_kind(error.source(), Action::Read),
@@ -59,10 +68,16 @@ async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
         }
         Step::Replace { object, uid, manifest } => content::replace(context, object, uid, manifest).await,
         Step::Revoke { object, uid } => {
-            merge(context, object, json!({ "metadata": { "uid": uid }, "subjects": null, "rules": null })).await
+            merge(
+                context,
+                object,
+                json!({ "metadata": { "uid": uid }, "subjects": null, "rules": null }),
+                Action::Delete,
+            )
+            .await
         }
         Step::Delete { object, uid } => delete(context, object, uid).await,
-        Step::Disown { object, uid } => merge(context, object, without_marks(uid)).await,
+        Step::Disown { object, uid } => merge(context, object, without_marks(uid), Action::Delete).await,
     }
 }
 
@@ -88,11 +103,7 @@ async fn apply(
     precondition: &Precondition,
     force: bool,
 ) -> Outcome {
-    let resource = context.kinds.resource(&object.gvk()).map(|(resource, _)| resource);
-    // The kinds of the core group are unknown as long as no class has an item of that group.
-    let is_namespace = object.identity.group_kind().is("", "Namespace");
-    let namespaces = || is_namespace.then(|| ApiResource::erase::<Namespace>(&()));
-    let Some(resource) = resource.or_else(namespaces) else {
+    let Some((resource, _)) = context.kinds.resource(&object.gvk()) else {
         let message = format!("the API server does not serve {}", object.gvk());
         return Outcome::Refused(Refusal { reason: Reason::KindNotFound, message });
     };
@@ -178,24 +189,22 @@ fn without_marks(uid: &str) -> Value {
             names::DRIFT_ANNOTATION,
             names::RENDERED_ANNOTATION,
             names::SOURCE_VERSION_ANNOTATION,
-            names::LOCKED_KEYS_ANNOTATION,
-            names::NAMESPACE_METADATA_ANNOTATION,
         ]),
     }})
 }
 
-/// Sends a merge patch for an object that is being removed from the inventory.
-async fn merge(context: &Context, object: &ObjectRef, patch: Value) -> Outcome {
+/// Sends a merge patch for an object.
+async fn merge(context: &Context, object: &ObjectRef, patch: Value, action: Action) -> Outcome {
     let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
         Ok(Some(resource)) => resource,
         Ok(None) => return Outcome::Read(None),
-        Err(error) => return api_errors::unknown_kind(&error, Action::Delete),
+        Err(error) => return api_errors::unknown_kind(&error, action),
     };
     let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
     let api = requests::api(&context.client, &object.identity, &resource);
     match api.patch_metadata(&object.identity.name, &params, &Patch::Merge(patch)).await {
         Ok(_) => Outcome::Done,
-        Err(error) => api_errors::outcome(&error, Action::Delete, &object.identity, &resource),
+        Err(error) => api_errors::outcome(&error, action, &object.identity, &resource),
     }
 }
 

@@ -5,20 +5,20 @@ use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
 use nsclass_shared::{
-    api::NamespaceClassBinding,
-    names,
-    plan::{ClassState, NamespaceFacts, NamespaceState, Observed, Suspended, allows_removals, damage, is_suspended},
+    plan::{Situation, damage},
     scope::Verdict,
+    wanted::{Subject, Wanted},
 };
 use thiserror::Error;
 
+use super::recover;
 use crate::{
     api::requests,
-    namespace::recover,
-    state::bindings::Damaged,
-    state::classes::Target,
-    state::context::{Context, WatchedNamespace},
-    state::drift::PossibleDrift,
+    state::{
+        bindings::Damaged,
+        context::{Context, WatchedNamespace},
+        drift::PossibleDrift,
+    },
 };
 
 /// Why the facts are incomplete. The reconcile is skipped then.
@@ -42,7 +42,7 @@ pub async fn observe(
     name: &str,
     check_all: bool,
     mut drift: PossibleDrift,
-) -> Result<Observed, ObserveError> {
+) -> Result<Situation, ObserveError> {
     let settings = context.settings();
     let binding = context.bindings.get(name)?;
     // Take labels and verdict from the same snapshot. A namespace that leaves its class and the scope at the same time
@@ -55,106 +55,31 @@ pub async fn observe(
         None if binding.is_some() => live_namespace(context, name).await?,
         None => None,
     };
-    let label = namespace.as_ref().and_then(|n| n.labels().get(names::CLASS_LABEL)).filter(|l| !l.is_empty()).cloned();
-    let reserved = settings.is_reserved(name);
-    let (mut requested, mut bound) = (None, None);
-    if let Some(namespace) = &namespace
-        && !reserved
-        && scope == Verdict::InScope
-    {
-        let uid = namespace.uid().unwrap_or_default();
-        let target = Target { name, uid: &uid, labels: namespace.labels(), binding: binding.as_deref() };
-        let bound_name = binding.as_deref().map(|b| b.spec.class_name.clone()).filter(|b| !b.is_empty());
-        if let Some(label) = label {
-            let state = context.classes.state(&label, target, &context.kinds, &settings).await?;
-            requested = Some((label, state));
-        }
-        if let Some(other) = bound_name.filter(|b| requested.as_ref().is_none_or(|(label, _)| label != b)) {
-            bound = Some(context.classes.state(&other, target, &context.kinds, &settings).await?);
-        }
-    }
-    // A namespace out of scope needs no licence.
-    let unlicensed = namespace.as_ref().filter(|_| scope == Verdict::InScope && !reserved).and_then(|namespace| {
-        let has_class = binding.as_deref().is_some_and(|binding| !binding.spec.class_name.is_empty());
-        context.licence.why_waiting(namespace.creation_timestamp().map(|time| time.0), has_class)
-    });
-    let suspended = suspension(context, namespace.as_ref(), binding.as_deref());
-    let unpaced = are_removals_allowed(context, namespace.as_ref(), binding.as_deref());
-    if let Some(status) = binding.as_deref().and_then(|binding| binding.status.as_ref()).filter(|_| check_all) {
-        for entry in status.inventory.iter().filter(|entry| !entry.uid.is_empty()) {
-            drift.suspects.entry(entry.identity()).or_default();
-        }
-    }
-    let protected = match (&namespace, &binding) {
-        (Some(namespace), Some(binding))
-            if !drift.suspects.is_empty() && !reserved && !converges(requested.as_ref()) =>
-        {
-            let uid = namespace.uid().unwrap_or_default();
-            let target = Target { name, uid: &uid, labels: namespace.labels(), binding: Some(binding) };
-            context.classes.protection(binding, target, &context.kinds, &settings).await?
-        }
-        _ => Vec::new(),
-    };
-    let search = if binding.as_deref().and_then(damage).is_some() || context.retry_state.is_search_due(name) {
-        Some(recover::search(context, name).await)
-    } else {
-        None
-    };
     let inventory = binding.as_deref().and_then(|b| b.status.as_ref()).map_or(&[][..], |status| &status.inventory);
-    let coverage = context.drift.coverage(inventory);
-    Ok(Observed {
-        now: now(),
-        name: name.to_owned(),
-        instance: settings.config.instance.clone(),
-        namespace: namespace.as_ref().map_or(NamespaceState::Gone, |n| NamespaceState::Present(NamespaceFacts::of(n))),
-        scope,
-        reserved,
-        requested,
-        bound,
-        unlicensed,
-        suspended,
-        namespace_finalizer: settings.config.controller.namespace_finalizer,
-        mark_protected: settings.config.controller.mark_protected,
-        binding,
-        search,
-        suspects: drift.suspects,
-        contested: drift.contested,
-        coverage,
-        unpaced,
-        protected,
-        refused: context.retry_state.refused(name),
-    })
-}
-
-/// What is suspended: the namespace, the class that it has or requests, or a class that one of them includes.
-fn suspension(
-    context: &Context,
-    namespace: Option<&WatchedNamespace>,
-    binding: Option<&NamespaceClassBinding>,
-) -> Option<Suspended> {
-    let namespace = namespace?;
-    if is_suspended(namespace.annotations()) {
-        return Some(Suspended::Namespace);
+    for entry in inventory.iter().filter(|entry| check_all && !entry.uid.is_empty()) {
+        drift.suspects.entry(entry.identity()).or_default();
     }
-    let bound = binding.map(|b| &b.spec.class_name);
-    let classes = bound.into_iter().chain(namespace.labels().get(names::CLASS_LABEL)).filter(|class| !class.is_empty());
-    let mut classes = classes.flat_map(|class| context.classes.included_in(class));
-    let is_suspended =
-        |class: &String| context.classes.get(class).is_some_and(|class| is_suspended(class.annotations()));
-    classes.find(is_suspended).map(Suspended::Class)
-}
+    let (classes, has_suspects) = (&context.classes, !drift.suspects.is_empty());
+    let subject = Subject { name, namespace: namespace.as_ref(), scope, binding: binding.as_ref(), has_suspects };
+    let wanted = classes.with_history(&settings, |history| Wanted::of(classes, history, &settings, subject)).await?;
+    let found = classes.look_up(wanted.class(), wanted.has_deleted_class(), name, &context.kinds).await?;
+    let mut situation = wanted.situation(&found.lookups(), now());
 
-/// Whether an annotation of the namespace, or of the class that it loses, currently allows to delete the objects
-/// without waiting.
-fn are_removals_allowed(
-    context: &Context,
-    namespace: Option<&WatchedNamespace>,
-    binding: Option<&NamespaceClassBinding>,
-) -> bool {
-    let now = Timestamp::now();
-    let class = binding.and_then(|binding| context.classes.get(binding.losing_class()));
-    namespace.is_some_and(|namespace| allows_removals(namespace.annotations(), now))
-        || class.is_some_and(|class| allows_removals(class.annotations(), now))
+    situation.unrecorded = context.drift.unrecorded.of(name, inventory);
+    let observed = &mut situation.observed;
+    // A namespace out of scope needs no licence.
+    observed.unlicensed =
+        namespace.as_ref().filter(|_| scope == Verdict::InScope && !observed.reserved).and_then(|namespace| {
+            let has_class = binding.as_deref().is_some_and(|binding| !binding.spec.class_name.is_empty());
+            context.licence.why_waiting(namespace.creation_timestamp().map(|time| time.0), has_class)
+        });
+    if binding.as_deref().and_then(damage).is_some() || context.retry_state.is_search_due(name) {
+        observed.search = Some(recover::search(context, name).await);
+    }
+    (observed.suspects, observed.contested) = (drift.suspects, drift.contested);
+    observed.coverage = context.drift.coverage(inventory);
+    observed.refused = context.retry_state.refused(name);
+    Ok(situation)
 }
 
 /// The current time in whole seconds, because the API server stores no fractions.
@@ -170,9 +95,4 @@ async fn live_namespace(context: &Context, name: &str) -> Result<Option<WatchedN
         Err(kube::Error::Api(status)) if requests::is_definitely_absent(&status, name) => Ok(None),
         Err(error) => Err(error),
     }
-}
-
-/// Whether the requested class can be applied.
-fn converges(requested: Option<&(String, ClassState)>) -> bool {
-    matches!(requested, Some((_, ClassState::Accepted(..))))
 }

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{NamespaceClassBinding, get_condition},
+    api::{BindingStatus, NamespaceClassBinding, get_condition},
     backoff::{jittered, random},
     plan::{Intent, Outcome, Pass, Report, Requeue, Step},
     scope::Verdict,
@@ -59,10 +59,10 @@ async fn reconcile(context: &Context, name: &str) {
         context.bindings.read(name, end);
     }
     match observed {
-        Ok(observed) => {
-            let before = ready_reason(observed.binding.as_deref());
+        Ok(situation) => {
+            let before = ready_reason(situation.observed.binding.as_deref());
             let mut retry_after = Duration::ZERO;
-            let pass = run(context, name, Pass::begin(observed), &mut retry_after).await;
+            let pass = run(context, name, Pass::begin(situation), &mut retry_after).await;
             conclude(context, name, &pass, before.as_deref(), retry_after);
         }
         Err(ObserveError::Damaged(why)) => {
@@ -123,6 +123,9 @@ fn conclude(context: &Context, name: &str, pass: &Pass, reason_before: Option<&s
     let failures = context.retry_state.ended(name, report.refused.clone(), retried);
     context.retry_state.waits_for(name, groups_waited_for(pass));
     let status = pass.binding().and_then(|binding| binding.status.as_ref());
+    if status.is_some_and(BindingStatus::has_account_fields) {
+        context.drift.accounts_in_use.set();
+    }
     let suspicion = context.drift.pass_ended(name, Some(&report), status);
     if report.lost {
         tracing::warn!(

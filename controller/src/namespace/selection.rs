@@ -9,12 +9,12 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::{
-    api::{ClassStatus, get_condition},
-    class::selection::{Choice, Selecting, choose},
+    class::selection::Choice,
     mutex::lock,
     names::{CLASS_LABEL, FIELD_MANAGER, SELECTED_ANNOTATION},
-    plan::class_status::Selection,
-    scope::Verdict,
+    plan::{class_status::Selection, is_suspended},
+    scope::Snapshot,
+    wanted::{Catalog, class_label, selecting},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -24,39 +24,27 @@ use crate::state::context::{Context, WatchedNamespace, class_of};
 /// When to try again after the API server refused to change a label.
 const RETRY: Duration = Duration::from_secs(30);
 
-/// Records a new version of a class, or that it was deleted. Enqueues the namespaces that its selector concerns.
+/// Records a new version of a class, or that it was deleted. Enqueues the namespaces whose class label must change.
 pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
-    let selecting = |class: &DynamicObject| {
-        let created = class.metadata.creation_timestamp.as_ref().map(|time| time.0);
-        Some(Selecting { name: name.to_owned(), created, selector: context.classes.selector(class)? })
-    };
-    let now = class.filter(|class| is_accepted(class)).and_then(selecting);
+    let settings = context.settings();
+    let now = class.and_then(|class| selecting(&context.classes, &settings, class));
+    let is_active = class.is_some_and(|it| context.classes.is_accepted(it) && !is_suspended(it.annotations()));
+    let was_active = context.selections.set_active(name, is_active);
     let mut classes = context.selections.classes();
     let before = match &now {
         Some(now) => classes.insert(name.to_owned(), now.clone()),
         None => classes.remove(name),
     };
-    if before == now {
+    if before != now {
+        classes.keys().for_each(|class| context.class_queue.add(class));
+    } else if was_active == is_active {
         return;
     }
-    classes.keys().for_each(|class| context.class_queue.add(class));
     drop(classes);
-    for namespace in context.scope.handle().load_full().namespaces() {
-        let labels = namespace.labels();
-        let mut selectors = before.iter().chain(&now).map(|class| &class.selector);
-        if class_of(namespace) == name || selectors.any(|selector| selector.matches(labels)) {
-            context.namespace_queue.add_to(name, &namespace.name_any());
-        }
+    let scope = context.scope.handle().load_full();
+    for namespace in scope.namespaces().filter(|namespace| choice(context, &scope, namespace).is_some()) {
+        context.namespace_queue.add_to(name, &namespace.name_any());
     }
-}
-
-/// Whether the class exists and its last version is accepted.
-fn is_accepted(class: &DynamicObject) -> bool {
-    class.metadata.deletion_timestamp.is_none()
-        && ClassStatus::of(class).is_some_and(|status| {
-            let accepted = get_condition(&status.conditions, "Accepted");
-            status.observed_generation == class.metadata.generation && accepted.is_some_and(|it| it.status == "True")
-        })
 }
 
 /// Sets or removes the class label of a namespace, if the selectors say so. Returns whether it was changed; the watch
@@ -64,12 +52,7 @@ fn is_accepted(class: &DynamicObject) -> bool {
 pub async fn assign(context: &Context, name: &str) -> bool {
     let scope = context.scope.handle().load_full();
     let Some(namespace) = scope.namespace(name) else { return false };
-    let label = match choice(context, namespace) {
-        _ if scope.verdict(name) != Verdict::InScope || context.settings().is_reserved(name) => return false,
-        _ if namespace.metadata.deletion_timestamp.is_some() => return false,
-        None => return false,
-        Some(label) => label,
-    };
+    let Some(label) = choice(context, &scope, namespace) else { return false };
     // The resourceVersion makes the patch fail if a person changed the label meanwhile.
     let patch = json!({ "metadata": {
         "resourceVersion": namespace.resource_version(),
@@ -97,11 +80,9 @@ pub async fn assign(context: &Context, name: &str) -> bool {
 }
 
 /// The new class label of a namespace if it has to change, `null` to remove it.
-fn choice(context: &Context, namespace: &WatchedNamespace) -> Option<Value> {
-    let selected = namespace.annotations().get(SELECTED_ANNOTATION).map(String::as_str);
-    let is_accepted = |class: &str| context.classes.get(class).is_some_and(|class| is_accepted(&class));
-    let classes = context.selections.classes();
-    match choose(namespace.labels(), selected, is_accepted, classes.values()) {
+fn choice(context: &Context, scope: &Snapshot, namespace: &WatchedNamespace) -> Option<Value> {
+    let (classes, verdict) = (context.selections.classes(), scope.verdict(&namespace.name_any()));
+    match class_label(&context.classes, &context.settings(), namespace, verdict, classes.values()) {
         Choice::Keep => None,
         Choice::Set(class) => Some(json!(class)),
         Choice::Remove => Some(Value::Null),

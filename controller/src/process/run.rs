@@ -49,6 +49,7 @@ use crate::{
     state::retry_state::RetryState,
     state::right_contents::RightContents,
     state::selecting_classes::SelectingClasses,
+    watch::account_watch,
     watch::drift_watches,
     watch::source_watches,
     watch::watches::{self, BindingWatch, ClassWatch, WatchTask},
@@ -191,7 +192,11 @@ async fn start_leading(context: Arc<Context>, shutdown: CancellationToken) -> an
     context.class_queue.open();
     watches::enqueue_everything(&context);
     tracing::info!("elected leader; queued all namespaces and classes");
-    tokio::try_join!(drift_watches::run(context.clone(), shutdown.clone()), source_watches::run(context, shutdown))?;
+    tokio::try_join!(
+        drift_watches::run(context.clone(), shutdown.clone()),
+        source_watches::run(context.clone(), shutdown.clone()),
+        account_watch::run(&context, shutdown)
+    )?;
     Ok(())
 }
 

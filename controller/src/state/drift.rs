@@ -14,6 +14,7 @@ mod coverage;
 mod in_use;
 mod object_state;
 mod suspects;
+mod unrecorded;
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -25,6 +26,7 @@ use nsclass_shared::{
     identity::{GroupKind, Gvk, ObjectIdentity},
     mutex::lock,
     plan::{Coverage, Report, Suspect},
+    runtime::Latch,
 };
 use tokio::{
     sync::watch::{Receiver, Sender},
@@ -35,6 +37,7 @@ use crate::state::queue::WorkQueue;
 use coverage::WatchStates;
 use in_use::InUse;
 use suspects::Suspects;
+use unrecorded::Unrecorded;
 
 pub use object_state::ObjectState;
 
@@ -69,6 +72,10 @@ pub struct PossibleDrift {
 /// The state of drift detection. It is rebuilt from a list of each kind after a restart.
 #[derive(Debug, Default)]
 pub struct Drift {
+    /// Objects with our marks that are in no inventory.
+    pub unrecorded: Unrecorded,
+    /// Set when a binding has fields of a `ServiceAccount` `default`.
+    pub accounts_in_use: Latch,
     in_use: Mutex<InUse>,
     suspects: Mutex<Suspects>,
     watch_states: Mutex<WatchStates>,

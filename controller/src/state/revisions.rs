@@ -17,16 +17,12 @@ use nsclass_shared::{
     api::Revision,
     mutex::lock,
     names::{FIELD_MANAGER, MANAGED_BY_LABEL, REVISION_LABEL},
+    wanted::{Parts, parse_revision},
 };
 use serde_json::{Value, json};
 
-use crate::state::read_class::{ReadClass, read_class};
-
 /// How many revisions of a class are kept besides those that namespaces have.
 const KEPT: usize = 10;
-
-/// The classes of one revision, by name.
-pub type Parts = HashMap<String, ReadClass>;
 
 /// Reads and writes the revisions of classes.
 pub struct Revisions {
@@ -52,8 +48,7 @@ impl Revisions {
         }
         let found = self.api(place).get_opt(&name).await?;
         let Some(Value::Object(specs)) = found.and_then(|found| found.data).map(|data| data.0) else { return Ok(None) };
-        let parts = specs.iter().map(|(class, spec)| (class.clone(), read_class(class, 0, Some(spec))));
-        let parts = Arc::new(parts.collect::<Parts>());
+        let parts = Arc::new(parse_revision(&specs));
         lock(&self.read).insert(name, parts.clone());
         Ok(Some(parts))
     }

@@ -1,16 +1,18 @@
 //! The classes with a `namespaceSelector` (class.md C66).
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Mutex, MutexGuard},
 };
 
 use nsclass_shared::{class::selection::Selecting, mutex::lock};
 
-/// The accepted classes that select namespaces.
+/// The classes that select namespaces.
 #[derive(Debug, Default)]
 pub struct SelectingClasses {
     classes: Mutex<BTreeMap<String, Selecting>>,
+    /// All classes that are accepted and not suspended. Only these let a selected namespace go.
+    active: Mutex<BTreeSet<String>>,
     /// Why the last label could not be set.
     pub refused: Mutex<Option<String>>,
 }
@@ -25,6 +27,12 @@ impl SelectingClasses {
     pub fn matching(&self, labels: &BTreeMap<String, String>) -> impl Iterator<Item = String> {
         let matching = |class: &&Selecting| class.selector.matches(labels);
         lock(&self.classes).values().filter(matching).map(|class| class.name.clone()).collect::<Vec<_>>().into_iter()
+    }
+
+    /// Records whether a class is accepted and not suspended. Returns whether it was.
+    pub fn set_active(&self, class: &str, is_active: bool) -> bool {
+        let mut active = lock(&self.active);
+        if is_active { !active.insert(class.to_owned()) } else { active.remove(class) }
     }
 
     /// The classes by name.

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::condition::MAX_CONDITIONS;
-use super::{OnDelete, OptOutDelay, Revision};
+use super::{FieldEntry, Host, OnDelete, OptOutDelay, Revision};
 use crate::identity::{GroupKind, Gvk, ObjectIdentity};
 use crate::text;
 
@@ -119,17 +119,29 @@ pub struct BindingStatus {
     /// ever deleted. Each entry has `group` (absent for the core group), `version`, `kind`, `namespace` (absent for
     /// cluster-scoped objects) and `name`. It can also have `uid`, absent until the object is known to exist;
     /// `applied`, hashes of the last applied manifest and of the fields we then owned; `onDelete`, if the item sets it;
-    /// and `class`, the previous class of an object that waits to be removed.
+    /// `from`, the class that set it instead; `class`, the previous class of an object that waits to be removed;
+    /// `renewed`, if it was in an earlier namespace with this name; and `recreate`, if a guarded key gave a role binding another role.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "inventory_schema")]
     pub inventory: Vec<InventoryEntry>,
+    /// Every field that the operator set on the namespace itself or on its service account `default`, or is about to set.
+    /// Each entry has `kind`, `field`, `key` and `value`. It can also have `pending`, until the value is known to be set;
+    /// `found`, if the value was there before and therefore stays; and `onDelete`, `from` and `class` as in the inventory.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable_fields")]
+    #[schemars(schema_with = "fields_schema")]
+    pub fields: Vec<FieldEntry>,
+    /// Set while a namespace with the label `nsclass.io/protected` changes its class, until it has the new guardrails or
+    /// loses the label.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub switching: bool,
     /// The number of objects in the inventory.
     #[serde(default)]
     #[schemars(with = "i32", range(min = 0))]
     pub objects: u32,
     /// `Ready` tells whether the namespace has everything that its class defines; if not, reason and message say what
     /// is missing and what to do. `InScope` tells whether the operator manages this namespace; if not, existing objects
-    /// are kept as they are. Each condition has `type`, `status`, `reason`, `message` and `lastTransitionTime`.
+    /// are kept as they are. `RemovalsWaiting` says what waits to be removed, and until when.
+    /// Each condition has `type`, `status`, `reason`, `message` and `lastTransitionTime`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "binding_conditions_schema")]
     pub conditions: Vec<Condition>,
@@ -137,6 +149,18 @@ pub struct BindingStatus {
     #[serde(flatten)]
     #[schemars(skip)]
     pub unknown: Unknown,
+}
+
+impl BindingStatus {
+    /// Whether it records fields of the `ServiceAccount` `default`.
+    pub fn has_account_fields(&self) -> bool {
+        self.fields.iter().any(|entry| entry.id.kind == Host::ServiceAccount)
+    }
+
+    /// Whether it records neither objects nor fields.
+    pub fn is_empty(&self) -> bool {
+        self.inventory.is_empty() && self.fields.is_empty()
+    }
 }
 
 impl NamespaceClassBinding {
@@ -155,9 +179,11 @@ impl NamespaceClassBinding {
         self.waiting_classes().next().is_some()
     }
 
-    fn waiting_classes(&self) -> impl Iterator<Item = &str> {
+    /// The previous class of each object and field that waits to be removed.
+    pub fn waiting_classes(&self) -> impl Iterator<Item = &str> {
         let inventory = self.status.iter().flat_map(|status| &status.inventory);
-        inventory.map(|entry| entry.class.as_str()).filter(|class| !class.is_empty())
+        let fields = self.status.iter().flat_map(|status| &status.fields).map(|entry| entry.class.as_str());
+        inventory.map(|entry| entry.class.as_str()).chain(fields).filter(|class| !class.is_empty())
     }
 }
 
@@ -172,6 +198,15 @@ fn entries_schema(most: usize) -> Schema {
 
 fn inventory_schema(_: &mut SchemaGenerator) -> Schema {
     entries_schema(MAX_INVENTORY)
+}
+
+fn fields_schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "x-kubernetes-preserve-unknown-fields": true })
+}
+
+/// A damaged list counts as lost. The keys of a namespace are then read from the namespace again.
+fn readable_fields<'de, D: serde::Deserializer<'de>>(list: D) -> Result<Vec<FieldEntry>, D::Error> {
+    Ok(serde_json::from_value(Value::deserialize(list)?).unwrap_or_default())
 }
 
 fn binding_conditions_schema(_: &mut SchemaGenerator) -> Schema {
@@ -230,6 +265,16 @@ pub struct InventoryEntry {
     /// can edit the live object could otherwise keep it from being deleted.
     #[serde(default, rename = "onDelete", skip_serializing_if = "Option::is_none")]
     pub on_delete: Option<OnDelete>,
+    /// The class whose `onDelete` was recorded, unless the item's annotation was. It is asked again before the object is
+    /// deleted.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub from: String,
+    /// The object existed in an earlier namespace with this name, so a backup may have brought it back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub renewed: bool,
+    /// A guarded key gave this role binding another role, so it must be deleted and created again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub recreate: bool,
     /// The previous class of an object that waits to be removed at that class's pace.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub class: String,
@@ -294,13 +339,27 @@ impl InventoryEntry {
     pub fn record_applied(&mut self, version: &str, uid: String, rendered: &str, fields: &str) {
         version.clone_into(&mut self.version);
         self.uid = uid;
+        (self.renewed, self.recreate) = (false, false);
         self.applied = format!("{rendered}-{fields}");
     }
 
     /// What to do with the object when it is pruned. The item decides first; then storage claims are kept; then the
     /// class decides (class.md C48).
     pub fn on_delete(&self, class: OnDelete) -> OnDelete {
+        if self.is_default_account() {
+            return OnDelete::Orphan;
+        }
         self.on_delete.unwrap_or(if self.is_claim() { OnDelete::Orphan } else { class })
+    }
+
+    /// Whether the object is known to exist, or may have been restored.
+    pub fn was_created(&self) -> bool {
+        !self.uid.is_empty() || self.renewed
+    }
+
+    /// Whether it is the `ServiceAccount` `default`, which an earlier release could adopt. It is never deleted.
+    pub fn is_default_account(&self) -> bool {
+        self.group.is_empty() && self.kind == "ServiceAccount" && self.name == "default"
     }
 
     /// Deleting a claim can delete its data.

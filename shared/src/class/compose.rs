@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{CompiledClass, CompiledItem, duplicates, too_many_bytes, too_many_items};
-use crate::api::NamespaceMetadata;
+use super::{CompiledClass, CompiledItem, IncludedKeys, ItemSettings, duplicates, too_many_bytes, too_many_items};
+use crate::api::{FieldId, Host, NamespaceMetadata, OnDelete};
 use crate::class::budget::MAX_CLASS_BYTES;
 use crate::class::finding::{Finding, Reason, sentences};
 use crate::class::guarded::GuardedKeys;
@@ -107,16 +107,19 @@ impl Composition<'_> {
         }
         // The duplicates within each class are found again.
         findings.retain(|finding| finding.reason != Reason::DuplicateResource);
-        let names = items.iter().filter_map(|item| Some((item.static_key()?, item.item_ref())));
-        findings.extend(duplicates::find(names));
+        let part = |item: &CompiledItem<'_>| &self.parts[item.included_class().unwrap_or(&class.name)];
+        findings.extend(duplicates::resolve(&mut items, |a, b| part(a).includes.contains(&part(b).class.name)));
         let size = |of: fn(&Json<'static>) -> usize| items.iter().map(|item| of(item.manifest())).sum::<usize>();
         if size(Json::most_bytes) > MAX_CLASS_BYTES && size(Json::bytes) > MAX_CLASS_BYTES {
             findings.push(too_many_bytes(size(Json::bytes)));
         }
-        let labels = self.entries("labels", |metadata| &metadata.labels, &mut findings);
-        let annotations = self.entries("annotations", |metadata| &metadata.annotations, &mut findings);
+        let mut included_keys = IncludedKeys::new();
+        let labels = self.entries("labels", |metadata| &metadata.labels, &mut included_keys, &mut findings);
+        let annotations =
+            self.entries("annotations", |metadata| &metadata.annotations, &mut included_keys, &mut findings);
         let namespace_metadata = NamespaceMetadata { labels, annotations };
-        CompiledClass { items, namespace_metadata, findings, ..CompiledClass::clone(class) }
+        included_keys.retain(|_, (from, _)| *from != class.name);
+        CompiledClass { items, namespace_metadata, included_keys, findings, ..CompiledClass::clone(class) }
     }
 
     /// The labels or annotations that the classes set on the namespace.
@@ -124,6 +127,7 @@ impl Composition<'_> {
         &self,
         field: &str,
         of: fn(&NamespaceMetadata) -> &BTreeMap<String, String>,
+        origins: &mut IncludedKeys,
         findings: &mut Vec<Finding>,
     ) -> BTreeMap<String, String> {
         let mut all: BTreeMap<String, String> = BTreeMap::new();
@@ -132,6 +136,13 @@ impl Composition<'_> {
                 let mut above = self.parts.values().filter(|above| above.includes.contains(name));
                 if above.any(|above| of(&above.class.namespace_metadata).contains_key(key)) {
                     continue;
+                }
+                let CompiledClass { adoption, on_delete, .. } = *part.class;
+                let settings = ItemSettings { adoption, on_delete: Some(on_delete), ..ItemSettings::default() };
+                let id = FieldId::new(Host::Namespace, field, key);
+                // If two classes set the same value, the one that keeps it decides.
+                if on_delete == OnDelete::Orphan || !origins.contains_key(&id) {
+                    origins.insert(id, (name.clone(), settings));
                 }
                 if all.insert(key.clone(), value.clone()).is_some_and(|other| other != *value) {
                     let path = FieldPath::of(["spec", "namespaceMetadata", field, key]);
@@ -149,11 +160,10 @@ impl Composition<'_> {
     }
 }
 
-/// Whether a class that includes the class `from` of this item has an item for the same object.
-fn is_replaced(item: &CompiledItem<'_>, from: &str, parts: &BTreeMap<String, Part>) -> bool {
-    let Some(key) = item.static_key() else { return false };
+/// Whether a class that includes the class `from` of this item replaces it in all namespaces.
+fn is_replaced(item: &CompiledItem<'static>, from: &str, parts: &BTreeMap<String, Part>) -> bool {
     let mut above = parts.values().filter(|part| part.includes.contains(from));
-    above.any(|part| part.class.items.iter().any(|other| other.static_key().is_some_and(|other| other == key)))
+    above.any(|part| part.class.items.iter().any(|other| other.hides(item)))
 }
 
 #[cfg(test)]

@@ -1,25 +1,43 @@
-//! Finds items that are the same object (class.md C17).
+//! Orders the items for one object, and finds duplicates (class.md C17, C61).
 
 use std::collections::BTreeMap;
 
+use super::CompiledItem;
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
 
-/// Reports each item that has the key of an earlier item.
+/// Lets each item yield to those for the same object that come before it: the earlier ones of its class, and those of classes
+/// that include its class. Reports the items that can never count, and those between which there is no order.
 ///
-/// All namespaced objects of a class are in the same namespace, so group, kind and name identify an object.
-pub(crate) fn find<'i, K: Ord>(items: impl Iterator<Item = (K, &'i ItemRef)>) -> Vec<Finding> {
-    let mut first: BTreeMap<K, &ItemRef> = BTreeMap::new();
-    let mut findings = Vec::new();
-    for (key, item) in items {
-        match first.get(&key) {
-            None => {
-                first.insert(key, item);
+/// `is_above` says whether the class of the first item includes that of the second. All namespaced objects of a class are in
+/// the same namespace, so group, kind and name identify an object.
+pub(super) fn resolve<'t>(
+    items: &mut [CompiledItem<'t>],
+    is_above: impl Fn(&CompiledItem<'t>, &CompiledItem<'t>) -> bool,
+) -> Vec<Finding> {
+    let mut keys: Vec<_> = items.iter().enumerate().filter_map(|(at, item)| Some((item.static_key()?, at))).collect();
+    keys.sort_unstable();
+    let (mut findings, mut yields) = (BTreeMap::new(), Vec::new());
+    for same in keys.chunk_by(|a, b| a.0 == b.0).filter(|same| same.len() > 1) {
+        let pairs = same.iter().flat_map(|a| same.iter().map(|b| (a.1, b.1))).filter(|(a, b)| a < b);
+        for (first, second) in pairs {
+            let (a, b) = (&items[first], &items[second]);
+            if is_above(b, a) {
+                yields.push((first, b.when().clone()));
+            } else if is_above(a, b) || (a.included_class() == b.included_class() && !a.hides(b)) {
+                yields.push((second, a.when().clone()));
+            } else {
+                findings.entry(second).or_insert_with(|| finding(b.item_ref(), a.item_ref()));
             }
-            Some(earlier) => findings.push(finding(item, earlier)),
         }
     }
-    findings
+    drop(keys);
+    for (at, when) in yields {
+        if !items[at].yields_to.contains(&when) {
+            items[at].yields_to.push(when);
+        }
+    }
+    findings.into_values().collect()
 }
 
 /// Reports that two items are the same object.

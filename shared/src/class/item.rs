@@ -8,6 +8,7 @@ use super::{
     leaves::{self, Found},
     metadata,
 };
+use crate::api::OnDelete;
 use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, ItemRef, Reason, most_of_many};
 use crate::class::object_name::NameRule;
@@ -17,6 +18,7 @@ use crate::class::variables::Variables;
 use crate::identity::Gvk;
 use crate::json::Json;
 use crate::manifest::Manifest;
+use crate::names::ON_DELETE_ANNOTATION;
 use crate::scope::Selector;
 use crate::text::excerpt;
 use crate::validity::is_path_segment;
@@ -31,6 +33,8 @@ pub struct CompiledItem<'t> {
     manifest: Json<'t>,
     leaves: Vec<Leaf>,
     when: Selector,
+    /// The conditions of the items for the same object that come before this one.
+    pub(super) yields_to: Vec<Selector>,
     pub(super) settings: ItemSettings,
     /// The class that it is from, if another class includes it.
     included_from: Option<String>,
@@ -110,6 +114,22 @@ impl<'t> CompiledItem<'t> {
         item.settings.on_delete = (!is_claim).then_some(class.on_delete);
         item.included_from = Some(class.name.clone());
         item
+    }
+
+    /// Whether every namespace that would get `other` gets this item for the same object.
+    pub(super) fn hides(&self, other: &Self) -> bool {
+        self.name.is_some()
+            && self.static_key() == other.static_key()
+            && (self.when.is_everything() || self.when == other.when)
+    }
+
+    /// Its annotation `nsclass.io/on-delete`.
+    pub fn on_delete(&self) -> Option<OnDelete> {
+        match self.manifest.text(&["metadata", "annotations", ON_DELETE_ANNOTATION])? {
+            "Orphan" => Some(OnDelete::Orphan),
+            "Delete" => Some(OnDelete::Delete),
+            _ => None,
+        }
     }
 
     /// Two items with the same key are the same object in every namespace.
@@ -194,6 +214,7 @@ pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, r
             gvk,
             name,
             when: metadata::when(&manifest),
+            yields_to: Vec::new(),
             manifest,
             leaves,
             settings: ItemSettings::default(),

@@ -126,7 +126,7 @@ impl<'t> ReadClass<'t> {
         let compiled = compile(resources).with_immutable_setting(immutable);
         let canary = rollout.as_ref().and_then(|rollout| rollout.canary.as_ref());
         let compiled = compiled.with_selectors(namespace_selector.as_ref(), canary);
-        let mut compiled = CompiledClass { includes, on_delete, namespace_metadata, ..compiled };
+        let mut compiled = CompiledClass { includes, adoption, on_delete, namespace_metadata, ..compiled };
         if compiled.defines_nothing() {
             let remedy = "set resources, includes or namespaceMetadata";
             compiled.findings.push(Finding::of_class(

@@ -135,6 +135,20 @@ impl CompiledClass<'_> {
         Rendered { objects, withheld, faults: self.faults(guarded), values }
     }
 
+    /// The item that gives this object to a namespace with these values.
+    pub fn item_for(
+        &self,
+        object: &ObjectIdentity,
+        variables: &Variables<'_>,
+        guarded: &GuardedKeys,
+    ) -> Option<&CompiledItem<'_>> {
+        self.items().iter().find(|item| {
+            (&item.gvk().kind, &item.gvk().group) == (&object.kind, &object.group)
+                && trust::applies(item, variables, guarded)
+                && name(item, &item.variables(variables)).as_ref() == Some(&object.name)
+        })
+    }
+
     /// The values of the variables that the class uses, without missing ones. Besides the name and the UID of the
     /// namespace, a rendering depends only on them.
     pub fn values(&self, variables: &Variables<'_>) -> BTreeMap<String, String> {

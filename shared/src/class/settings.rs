@@ -1,6 +1,8 @@
 //! How the object of an item is managed.
 
-use crate::api::{Adoption, Drift, Immutable, OnDelete};
+use std::collections::BTreeMap;
+
+use crate::api::{Adoption, Drift, FieldId, Immutable, OnDelete};
 
 /// The settings of the class that an item is from. The class that includes it cannot change them (class.md C62).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -15,3 +17,6 @@ pub struct ItemSettings {
     /// so. Otherwise the class of the namespace decides.
     pub on_delete: Option<OnDelete>,
 }
+
+/// The keys of `namespaceMetadata` that come from included classes, each with the name and the settings of its class.
+pub type IncludedKeys = BTreeMap<FieldId, (String, ItemSettings)>;

@@ -14,6 +14,7 @@ use crate::class::variables::Variables;
 use crate::class::{CompiledItem, Leaf};
 use crate::kinds::Scope;
 use crate::names::{GUARDED_PREFIX, WHEN_ANNOTATION};
+use crate::scope::Selector;
 use crate::text::excerpt;
 
 const RBAC_GROUP: &str = "rbac.authorization.k8s.io";
@@ -44,7 +45,9 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, guarded: &GuardedKeys
 /// Whether a namespace gets the item (class.md C60). A tenant's label cannot keep it away, but is an error.
 pub(crate) fn applies(item: &CompiledItem<'_>, variables: &Variables<'_>, guarded: &GuardedKeys) -> bool {
     let label = |key: &str| variables.get(&Variable::NamespaceLabel(key.to_owned()));
-    item.when().picks(label) || conditions(item).any(|variable| !guarded.trusts(&variable))
+    let is_untrusted = |key: &str| !guarded.trusts(&Variable::NamespaceLabel(key.to_owned()));
+    let holds = |when: &Selector| when.picks(label) || when.keys().any(is_untrusted);
+    holds(item.when()) && !item.yields_to.iter().any(holds)
 }
 
 /// The labels that decide which namespaces get the item.

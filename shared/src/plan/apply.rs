@@ -1,6 +1,8 @@
 //! Applies one desired object (class.md C31, C33): decides whether a request is needed, with which precondition, and
 //! how to continue after each response.
 
+use serde_json::json;
+
 use super::{
     Desired, Failure, Inspected, LiveObject, ObjectRef, Outcome, Ownership, Precondition, Refused, Step, Suspect, drift,
 };
@@ -31,8 +33,10 @@ pub(super) struct ApplyTask {
     compared: bool,
     /// The object existed and was ours.
     was_ours: bool,
-    /// Another object has the name of a guardrail or grant of ours.
+    /// Another object has the name of a guardrail, grant or copy of ours.
     is_usurped: bool,
+    /// It is a guardrail or grant with owner references, by which the garbage collector could be made to delete it.
+    has_owners: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -51,6 +55,11 @@ enum State {
     /// Check the marks before the object is deleted and recreated.
     ReadToRecreate,
     Recreate(String),
+    /// Remove the owner references of the applied object.
+    Detach {
+        uid: String,
+        fields: String,
+    },
     Over(Applied),
 }
 
@@ -112,6 +121,7 @@ impl ApplyTask {
             compared: false,
             was_ours: false,
             is_usurped: false,
+            has_owners: false,
         }
     }
 
@@ -173,6 +183,9 @@ impl ApplyTask {
                 Some(Step::Replace { object: object(), uid: uid.clone(), manifest: manifest() })
             }
             State::Recreate(uid) => Some(Step::Delete { object: object(), uid: uid.clone() }),
+            State::Detach { uid, .. } => {
+                Some(Step::patch(object(), uid, json!({ "metadata": { "ownerReferences": null } })))
+            }
             State::Over(_) => None,
         }
     }
@@ -203,15 +216,21 @@ impl ApplyTask {
                     State::Over(Applied::Now { uid, fields })
                 }
             }
+            (State::Detach { uid, fields }, Outcome::Done | Outcome::Applied { .. }) => {
+                State::Over(Applied::Now { uid: uid.clone(), fields: fields.clone() })
+            }
             (State::Inspect, Outcome::PreconditionFailed) => self.again(State::Inspect),
             (
                 State::Create | State::Update(_) | State::Replace { .. } | State::Recreate(_),
                 Outcome::PreconditionFailed,
             )
+            | (State::Detach { .. }, Outcome::PreconditionFailed | Outcome::Read(None))
             | (State::Recreate(_), Outcome::DeleteAccepted | Outcome::Read(None)) => self.again(State::Read),
             (State::Update(_) | State::Replace { .. }, Outcome::Refused(refusal))
                 if refusal.reason == Reason::ImmutableField
-                    && (self.desired.settings.immutable == Immutable::Recreate || self.is_usurped)
+                    && (self.desired.settings.immutable == Immutable::Recreate
+                        || self.is_usurped
+                        || self.entry.recreate)
                     && !self.desired.identity.group_kind().holds_data() =>
             {
                 self.again(State::ReadToRecreate)
@@ -225,6 +244,11 @@ impl ApplyTask {
             (_, Outcome::Refused(refusal)) => self.failed(refusal.reason, refusal.message),
             (state, outcome) => self.failed(Reason::ApplyFailed, format!("unexpected {outcome:?} while in {state:?}")),
         };
+        if let State::Over(Applied::Now { uid, fields }) = &self.state
+            && std::mem::take(&mut self.has_owners)
+        {
+            self.state = State::Detach { uid: uid.clone(), fields: fields.clone() };
+        }
     }
 
     /// The object does not exist.
@@ -242,7 +266,11 @@ impl ApplyTask {
         self.is_suspect |= is_replaced;
         // If our managedFields entry differs, the watch would miss the next change.
         let is_held = live.fields.as_deref() == self.entry.fields_hash();
+        self.has_owners = self.force && self.is_owned(&live);
         match (&difference, self.desired.settings.drift) {
+            (Ok(None), _) if self.has_owners && !is_replaced => {
+                self.drifted("it had an owner reference".into(), State::Update(live.uid))
+            }
             (Ok(None), Drift::Repair) if is_held && !is_replaced => State::Over(Applied::Unchanged),
             (Ok(None), Drift::Report | Drift::Ignore) => {
                 let is_ours = live.ownership(&self.desired.identity, owner.namespace, owner.uid) == Ownership::Ours;
@@ -308,7 +336,12 @@ impl ApplyTask {
         }
     }
 
+    fn is_owned(&self, live: &LiveObject) -> bool {
+        self.desired.rank().is_exact() && !live.owners.is_empty()
+    }
+
     fn found(&mut self, live: &LiveObject, owner: Owner<'_>) -> State {
+        self.has_owners = self.is_owned(live);
         if let Some(failure) = self.being_deleted(live) {
             return failure;
         }
@@ -317,9 +350,11 @@ impl ApplyTask {
                 self.was_ours = true;
                 State::Update(live.uid.clone())
             }
-            // A tenant cannot take over the name of a guardrail or grant by recreating it faster than we do (class.md
-            // C34).
-            Ownership::Foreign if self.was_recorded() && self.desired.rank().is_exact() && self.force => {
+            // A tenant cannot take over the name of a guardrail, grant or copy by recreating it faster than we do
+            // (class.md C34).
+            Ownership::Foreign
+                if self.was_recorded() && (self.desired.rank().is_exact() || self.desired.is_copy()) && self.force =>
+            {
                 self.is_usurped = true;
                 State::Update(live.uid.clone())
             }

@@ -3,15 +3,16 @@
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::{Convergence, Departure, Failure, Intent, NamespaceState, Observed, report};
+use super::{Convergence, Departure, Failure, Intent, NamespaceState, Observed, host, protected, report, tasks::Tasks};
 use crate::{
     api::{
-        Assessment, BindingSpec, BindingStatus, InventoryEntry, NamespaceClassBinding, OnDelete, get_condition,
-        set_condition,
+        Assessment, BindingSpec, BindingStatus, FieldEntry, InventoryEntry, NamespaceClassBinding, OnDelete,
+        get_condition, set_condition,
     },
     identity::ObjectIdentity,
     reason::{Reason, Remark},
     scope::Verdict,
+    text::first_few,
 };
 
 /// Conditions of a binding have no `observedGeneration`. A binding has no status subresource, so each write of its
@@ -24,7 +25,7 @@ pub(super) fn reserved(
     observed: &Observed,
     stored: Option<&NamespaceClassBinding>,
     goal: &Convergence,
-    union: &[InventoryEntry],
+    union: &Tasks,
 ) -> NamespaceClassBinding {
     let mut binding = stored.cloned().unwrap_or_else(|| fresh(observed));
     binding.spec.class_name.clone_from(&goal.class);
@@ -33,7 +34,12 @@ pub(super) fn reserved(
     status.requested_class.clone_from(&goal.class);
     status.on_delete = goal.facts.on_delete;
     status.values.clone_from(&goal.rendering.values);
-    set_inventory(status, union);
+    if observed.bound_class() != Some(&goal.class) {
+        // It is a revision of the other class.
+        status.revision = None;
+    }
+    status.switching = goal.namespace.protected && protected::is_switching(observed);
+    set_records(status, union);
     // A new binding has no conditions yet, which means Unknown and saves the API server a third of the work. If another
     // client keeps deleting an object, the condition that says so stays.
     if stored.is_some() && observed.contested.is_empty() {
@@ -83,17 +89,18 @@ fn note_scope(observed: &Observed, status: &mut BindingStatus) {
 }
 
 /// The binding that is written before objects are deleted.
-pub(super) fn announced(stored: &NamespaceClassBinding, inventory: &[InventoryEntry]) -> NamespaceClassBinding {
+pub(super) fn announced(stored: &NamespaceClassBinding, tasks: &Tasks) -> NamespaceClassBinding {
     let mut binding = stored.clone();
-    set_inventory(binding.status.get_or_insert_default(), inventory);
+    set_records(binding.status.get_or_insert_default(), tasks);
     binding
 }
 
 /// The result of a pass.
 #[derive(Clone, Copy)]
 pub(super) struct End<'a> {
-    pub(super) inventory: &'a [InventoryEntry],
-    pub(super) failures: &'a [Failure],
+    pub(super) tasks: &'a Tasks,
+    /// Whether the namespace still has the label `nsclass.io/protected` for the guardrails of another class.
+    pub(super) switching: bool,
     /// Old guardrails that are kept until the new ones are applied.
     pub(super) kept: &'a [ObjectIdentity],
     /// When the namespace can be emptied.
@@ -103,11 +110,11 @@ pub(super) struct End<'a> {
 /// The binding at the end of a pass, or nothing if there is none and none is needed.
 pub(super) fn settled(
     observed: &Observed,
-    intent: &Intent,
     stored: Option<&NamespaceClassBinding>,
     end: End<'_>,
 ) -> Option<NamespaceClassBinding> {
-    let End { inventory, failures, kept, turn } = end;
+    let End { tasks, switching, kept, turn } = end;
+    let Tasks { intent, inventory, failures, .. } = tasks;
     match intent {
         Intent::OutOfScope(_) => return stored.map(|stored| given_up(observed, stored)),
         Intent::Adopt(_) => return stored.map(|stored| adopted(observed, stored)),
@@ -123,7 +130,10 @@ pub(super) fn settled(
     let status = binding.status.get_or_insert_default();
     status.requested_class = observed.requested.as_ref().map(|(name, _)| name.clone()).unwrap_or_default();
     if !matches!(intent, Intent::Damaged(_)) {
-        set_inventory(status, inventory);
+        set_records(status, tasks);
+    }
+    if matches!(intent, Intent::Converge(_)) {
+        status.switching = switching;
     }
     note_intent(status, observed, intent, failures);
     let seen = seen(observed, inventory, failures);
@@ -134,7 +144,12 @@ pub(super) fn settled(
             reason: reason.to_string(),
             message: format!("{message}. Remedy: {}.", reason.remedy()),
         },
-        _ => report::ready(&failures, kept, inventory.len(), &binding.spec.class_name),
+        _ => report::ready(
+            &failures,
+            kept,
+            inventory.iter().filter(|entry| entry.class.is_empty()).count(),
+            &binding.spec.class_name,
+        ),
     };
     status.failing_since = match verdict.status {
         Some(true) => None,
@@ -146,7 +161,27 @@ pub(super) fn settled(
         set_condition(&mut status.conditions, "Ready", &verdict, NO_GENERATION, observed.now);
     }
     note_scope(observed, status);
+    note_waiting(&mut binding, turn, observed.now);
     Some(binding)
+}
+
+/// Says what waits for its turn to be removed (class.md C47). The condition exists only for that time.
+fn note_waiting(binding: &mut NamespaceClassBinding, turn: Option<Timestamp>, now: Timestamp) {
+    const KIND: &str = "RemovalsWaiting";
+    let class = turn.map(|turn| (binding.losing_class().to_owned(), turn.strftime("%Y-%m-%dT%H:%M:%SZ")));
+    let status = binding.status.get_or_insert_default();
+    let Some((class, turn)) = class else { return status.conditions.retain(|condition| condition.type_ != KIND) };
+    let waits = |class: &str| status.objects_go.is_some() || !class.is_empty();
+    let objects = status.inventory.iter().filter(|it| waits(&it.class)).map(|it| it.identity().readable());
+    let fields = status.fields.iter().filter(|it| waits(&it.class));
+    let fields = fields.map(|it| format!("{} {}", host::readable(it.id.kind), host::path(&it.id)));
+    let message = format!(
+        "NamespaceClass {class} gave the namespace {}; the removal waits until {turn}. Remedy: {}.",
+        first_few(objects.chain(fields).collect::<Vec<_>>(), ", "),
+        Remark::RemovalsPaced.remedy()
+    );
+    let waiting = Assessment { status: Some(true), reason: Remark::RemovalsPaced.to_string(), message };
+    set_condition(&mut status.conditions, KIND, &waiting, NO_GENERATION, now);
 }
 
 /// Whether the final binding only says that the objects of the stored one are applied. If such a write is lost, the next
@@ -159,6 +194,8 @@ pub(super) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceC
         && before.objects_go == after.objects_go
         && before.observed_namespace_uid == after.observed_namespace_uid
         && before.values == after.values
+        && before.switching == after.switching
+        && before.fields.iter().map(|it| FieldEntry { pending: false, ..it.clone() }).eq(after.fields.iter().cloned())
         && before.inventory.iter().map(|entry| &entry.class).eq(after.inventory.iter().map(|entry| &entry.class))
         && get_condition(&after.conditions, "Ready").is_some_and(|ready| ready.status == "True")
 }
@@ -187,7 +224,7 @@ fn seen<'a>(
 /// Whether the binding reports a failure whose end only a watch can detect.
 pub fn is_doubtful(status: &BindingStatus) -> bool {
     let said = get_condition(&status.conditions, "Ready").map(|ready| ready.reason.as_str());
-    said == Some(Reason::Drifted.as_str()) || said == Some(Reason::KindUnreachable.as_str())
+    [Reason::Drifted, Reason::KindUnreachable, Reason::Unrecorded].iter().any(|reason| said == Some(reason.as_str()))
 }
 
 fn note_intent(status: &mut BindingStatus, observed: &Observed, intent: &Intent, failures: &[Failure]) {
@@ -246,8 +283,9 @@ fn quiet_verdict(intent: &Intent, class: &str, turn: Option<Timestamp>) -> Optio
     }
 }
 
-fn set_inventory(status: &mut BindingStatus, inventory: &[InventoryEntry]) {
-    status.inventory = inventory.to_vec();
+fn set_records(status: &mut BindingStatus, Tasks { inventory, fields, .. }: &Tasks) {
+    status.inventory.clone_from(inventory);
+    status.fields.clone_from(&fields.entries);
     // invariant: an inventory has at most MAX_INVENTORY entries.
     status.objects = u32::try_from(inventory.len()).unwrap_or(u32::MAX);
 }

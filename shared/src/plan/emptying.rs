@@ -3,41 +3,48 @@
 
 use std::collections::BTreeMap;
 
-use super::{Intent, Observed, prune::PruneTask};
+use super::{Intent, Observed, prune::PruneTask, tasks::Tasks};
 use crate::{
     api::InventoryEntry,
     class::rank::Rank,
     identity::{GroupKind, ObjectIdentity},
 };
 
-/// Returns the class whose pace applies, if these removals empty the namespace: they remove more than half of the
-/// objects of its class or, after a change of the label, the last guardrail of a kind. A new object compensates for an
-/// old one of the same kind. Withdrawn grants are always removed immediately.
-pub(super) fn emptied_class(observed: &Observed, intent: &Intent, prunes: &[&PruneTask]) -> Option<String> {
-    let binding = observed.binding.as_ref()?;
-    let inventory = &binding.status.as_ref()?.inventory;
-    let (new, relabelled) = match intent {
-        Intent::Leave(..) => (Vec::new(), true),
-        Intent::Converge(goal) => {
-            let desired = goal.rendering.desired.iter().map(|desired| &desired.identity);
-            let new = desired.filter(|object| !inventory.iter().any(|entry| entry.is(object)));
-            (new.map(ObjectIdentity::group_kind).collect(), goal.class != binding.spec.class_name)
-        }
+/// Returns the class whose pace applies, if the planned removals empty the namespace. Only the result counts, not its cause:
+/// the namespace would lose more than half of what its class gave it, the last guardrail of a kind, or its Pod Security
+/// level. A new object compensates for an old one of the same kind, and a new field for an old one. Withdrawn grants are
+/// always removed immediately.
+pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String> {
+    let (desired, requested) = match &tasks.intent {
+        _ if observed.unpaced || (tasks.prunes.is_empty() && tasks.fields.leaving.is_empty()) => return None,
+        Intent::Leave(..) => (&[][..], ""),
+        Intent::Converge(goal) => (&goal.rendering.desired[..], goal.class.as_str()),
         _ => return None,
     };
-    let removed = || prunes.iter().filter(|task| task.deletes()).map(|task| task.entry());
-    let removed = || removed().filter(|entry| !intent.withdraws(entry));
-    // Objects that already wait keep waiting, even if others were created in the meantime.
-    let waits = removed().any(|entry| !entry.class.is_empty());
-    let had = count(inventory.iter().filter(|entry| !entry.uid.is_empty()).map(InventoryEntry::group_kind));
-    let (goes, comes) = (count(removed().map(InventoryEntry::group_kind)), count(new.into_iter()));
+    let inventory = observed.status().map_or(&[][..], |status| &status.inventory);
+    let removed = || tasks.prunes.iter().filter(|task| task.deletes()).map(PruneTask::entry);
+    let removed = || removed().filter(|entry| !tasks.intent.withdraws(entry));
+    let new = desired.iter().map(|it| &it.identity).filter(|object| !inventory.iter().any(|entry| entry.is(object)));
+    let had = count(inventory.iter().filter(|entry| entry.was_created()).map(InventoryEntry::group_kind));
+    let (goes, comes) = (count(removed().map(InventoryEntry::group_kind)), count(new.map(ObjectIdentity::group_kind)));
     let of = |counts: &BTreeMap<GroupKind, usize>, kind: &GroupKind| counts.get(kind).copied().unwrap_or_default();
-    let lost: usize = goes.iter().map(|(kind, goes)| goes.saturating_sub(of(&comes, kind))).sum();
     let is_last = |(kind, goes): (&GroupKind, &usize)| {
-        Rank::of(&kind.group, &kind.kind) == Rank::Restriction && of(&had, kind) + of(&comes, kind) <= *goes
+        Rank::of(&kind.group, &kind.kind) == Rank::Restriction
+            && of(&had, kind) <= *goes
+            && !desired.iter().any(|it| kind.is(&it.identity.group, &it.identity.kind))
     };
-    let empties = waits || 2 * lost > had.values().sum() || (relabelled && goes.iter().any(is_last));
-    empties.then(|| binding.losing_class().to_owned())
+    let opens = goes.iter().any(is_last) || tasks.fields.removed().any(|field| field.id.is_guardrail());
+    // What already waits keeps waiting, even if something else was created in the meantime.
+    let waits = removed().any(|it| !it.class.is_empty()) || tasks.fields.removed().any(|it| !it.class.is_empty());
+
+    let lost: usize = goes.iter().map(|(kind, goes)| goes.saturating_sub(of(&comes, kind))).sum();
+    let had: usize = had.values().sum();
+    let new_fields = tasks.fields.entries.iter().filter(|field| field.pending).count();
+    let lost_fields = tasks.fields.removed().count().saturating_sub(new_fields);
+    // Objects are also counted alone, so that many labels do not outweigh them.
+    let loses_most = 2 * lost > had || 2 * (lost + lost_fields) > had + tasks.fields.entries.len() - new_fields;
+    let class = observed.binding.as_ref().map(|binding| binding.losing_class()).filter(|class| !class.is_empty());
+    (opens || waits || loses_most).then(|| class.unwrap_or(requested).to_owned())
 }
 
 fn count(kinds: impl Iterator<Item = GroupKind>) -> BTreeMap<GroupKind, usize> {

@@ -69,6 +69,15 @@ pub struct Departure {
 }
 
 impl Intent {
+    /// The namespace, if it is managed and its objects can change.
+    pub(super) fn namespace(&self) -> Option<&NamespaceFacts> {
+        match self {
+            Self::Converge(goal) => Some(&goal.namespace),
+            Self::Hold(namespace, ..) | Self::Depart(namespace, _) | Self::Leave(namespace, _) => Some(namespace),
+            _ => None,
+        }
+    }
+
     /// Whether this entry is a withdrawn grant.
     pub(super) fn withdraws(&self, entry: &InventoryEntry) -> bool {
         matches!(self, Self::Converge(goal) if goal.rendering.withdraws(entry))
@@ -139,7 +148,7 @@ pub fn intent(observed: &Observed) -> Intent {
         (Some((_, ClassState::Unprotected)), None) => return Intent::AwaitProtection,
         _ => {}
     }
-    let nothing_is_there = status.is_none_or(|status| status.inventory.is_empty());
+    let nothing_is_there = status.is_none_or(BindingStatus::is_empty) && namespace.metadata.is_none();
     // A namespace that requests a class keeps its binding, unless a removal has already started.
     let stays = observed.requested.is_some() && status.is_none_or(|status| status.objects_go.is_none());
     match (departure(observed, status), &observed.requested) {
@@ -176,8 +185,16 @@ fn departure(observed: &Observed, status: Option<&BindingStatus>) -> Option<Depa
     let facts = class.and_then(ClassState::facts);
     let delay = facts.map_or(OptOutDelay::default(), |f| f.opt_out_delay);
     let gone = pending.unwrap_or_else(|| ObjectsGone::after(observed.now, delay));
-    let on_delete = facts.map(|f| f.on_delete).or(status.map(|s| s.on_delete)).unwrap_or(OnDelete::Orphan);
+    let on_delete = on_leaving(class, status);
     Some(Departure { gone: ObjectsGone { class_deleted, ..gone }, on_delete })
+}
+
+/// Objects stay if the binding says `Orphan`, or their class does now (class.md C51).
+fn on_leaving(class: Option<&ClassState>, status: Option<&BindingStatus>) -> OnDelete {
+    match (class.and_then(ClassState::facts).map(|facts| facts.on_delete), status.map(|status| status.on_delete)) {
+        (Some(OnDelete::Orphan), _) | (_, Some(OnDelete::Orphan)) | (None, None) => OnDelete::Orphan,
+        _ => OnDelete::Delete,
+    }
 }
 
 /// What to do with objects that are no longer in the class. If the namespace leaves a class, `onDelete` of that class
@@ -186,7 +203,7 @@ fn departing_rule(observed: &Observed, status: Option<&BindingStatus>) -> OnDele
     let as_last_seen = status.map_or(OnDelete::Delete, |status| status.on_delete);
     let was_deleted = status.and_then(|status| status.objects_go.as_ref()).is_some_and(|gone| gone.class_deleted);
     match &observed.bound {
-        Some(class) => class.facts().map_or(as_last_seen, |facts| facts.on_delete),
+        Some(class) => on_leaving(Some(class), status),
         None if was_deleted => as_last_seen,
         None => OnDelete::Delete,
     }

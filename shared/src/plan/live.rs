@@ -39,6 +39,8 @@ pub struct LiveObject {
     pub own: Tree,
     /// The entries of other managers, unless they are too large to analyse.
     pub others: Vec<Held>,
+    /// The object itself if it is [read whole](super::is_read_whole), and otherwise null.
+    pub whole: Value,
 }
 
 /// The fields of one manager, as in `managedFields`.

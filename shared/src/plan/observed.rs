@@ -15,7 +15,7 @@ use crate::{
         Adoption, BindingStatus, ClassSpec, Drift, InventoryEntry, NamespaceClassBinding, NamespaceMetadata, OnDelete,
         OptOutDelay, Revision,
     },
-    class::{ItemSettings, rank::Rank},
+    class::{IncludedKeys, ItemSettings, rank::Rank},
     config::NamespaceFinalizer,
     identity::{GroupKind, ObjectIdentity},
     names,
@@ -212,6 +212,14 @@ pub struct Rendering {
     pub values: BTreeMap<String, String>,
     /// The labels and annotations for the namespace itself.
     pub namespace_metadata: NamespaceMetadata,
+    /// Those of them that come from included classes.
+    pub included_keys: IncludedKeys,
+    /// The item for the `ServiceAccount` `default`, without marks. Only its fields are set.
+    pub account: Option<Desired>,
+    /// The objects whose `onDelete` is that of an included class, with the name of that class.
+    pub included: BTreeMap<ObjectIdentity, String>,
+    /// Why these are only the guardrails of the last accepted revision, if they are. Nothing is removed then.
+    pub partial: Option<String>,
 }
 
 impl Rendering {
@@ -239,6 +247,11 @@ pub struct Desired {
 }
 
 impl Desired {
+    /// Whether it is a copy of another object.
+    pub(super) fn is_copy(&self) -> bool {
+        !self.manifest["metadata"]["annotations"][names::SOURCE_VERSION_ANNOTATION].is_null()
+    }
+
     /// The position in the order of applying.
     pub fn rank(&self) -> Rank {
         Rank::of(&self.identity.group, &self.identity.kind)

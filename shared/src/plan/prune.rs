@@ -72,9 +72,9 @@ impl PruneTask {
         self.deleting
     }
 
-    /// Whether it deletes an object that is known to exist.
+    /// Whether it deletes an object that was created.
     pub(super) fn deletes(&self) -> bool {
-        self.departing == OnDelete::Delete && !self.entry.uid.is_empty()
+        self.departing == OnDelete::Delete && self.entry.was_created()
     }
 
     pub(super) fn rank(&self) -> Rank {

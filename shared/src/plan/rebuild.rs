@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::{LiveObject, ObjectRef, Observed, Ownership};
-use crate::api::{BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding};
+use crate::api::{BindingStatus, Host, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding};
+use crate::names::OWNER_UID_ANNOTATION;
 
 /// Objects with our labels for the namespace, of all kinds in use.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +76,11 @@ pub(super) fn rebuild(observed: &Observed) -> Option<Rebuild> {
     let before = inventory.len();
     for (object, live) in found {
         let is_ours = live.ownership(&object.identity, &observed.name, uid) == Ownership::Ours;
-        if is_ours && !inventory.iter().any(|known| known.is(&object.identity)) {
+        // With the UID of another namespace, it came from a backup. It is recorded only if the class has it (class.md C52).
+        let is_restored = !uid.is_empty()
+            && live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|marked| marked != uid)
+            && Host::of(&object.identity).is_none();
+        if is_ours && !is_restored && !inventory.iter().any(|known| known.is(&object.identity)) {
             let reserved = InventoryEntry::reserved(&object.identity, &object.version);
             inventory.push(InventoryEntry { uid: live.uid.clone(), ..reserved });
         }

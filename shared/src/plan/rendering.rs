@@ -6,9 +6,9 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 
-use super::{Desired, Rendering, UNREACHABLE, Waiting};
+use super::{Desired, Rendering, UNREACHABLE, Waiting, host};
 use crate::{
-    api::{Immutable, OnDelete},
+    api::{Drift, Host, Immutable, OnDelete},
     class::{
         finding::sentences,
         policy::Policy,
@@ -32,6 +32,13 @@ pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rend
         let gvk = object.gvk.clone();
         let desired = marked(object, owner);
         let (reason, message) = match (denied, desired) {
+            (None, Some(desired)) if Host::of(&desired.identity) == Some(Host::ServiceAccount) => {
+                let Err(why) = host::fields(Host::ServiceAccount, &desired.manifest) else {
+                    all.account = Some(desired);
+                    continue;
+                };
+                (Reason::InvalidManifest, format!("{}: {why}", desired.identity.readable()))
+            }
             (None, Some(desired)) => {
                 all.desired.push(desired);
                 continue;
@@ -75,20 +82,26 @@ fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desired> {
         encode_string_data(&mut manifest);
     }
     let mut settings = object.settings;
+    match manifest["metadata"]["annotations"][names::ON_DELETE_ANNOTATION].as_str() {
+        Some("Orphan") => settings.on_delete = Some(OnDelete::Orphan),
+        Some("Delete") => settings.on_delete = Some(OnDelete::Delete),
+        _ => {}
+    }
+    if Host::of(&identity) == Some(Host::ServiceAccount) {
+        // An earlier release would delete an account with marks.
+        let (version, hash) = (object.gvk.version, short_hash(&manifest));
+        return Some(Desired { identity, version, manifest: Arc::new(manifest), hash, settings, exact: false });
+    }
     marks::mark(&mut manifest, &identity, owner, settings.drift);
     let hash = short_hash(&manifest);
     let annotations = manifest.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut);
-    let mut exact = Rank::of(&identity.group, &identity.kind).is_exact();
+    let mut exact = Rank::of(&identity.group, &identity.kind).is_exact()
+        || (object.source.is_some() && settings.drift == Drift::Repair);
     if let Some(annotations) = annotations {
         annotations.insert(names::RENDERED_ANNOTATION.into(), Value::from(hash.clone()));
         match annotations.get(names::EXACT_ANNOTATION).and_then(Value::as_str) {
             Some("true") => exact = true,
             Some("false") => exact = false,
-            _ => {}
-        }
-        match annotations.get(names::ON_DELETE_ANNOTATION).and_then(Value::as_str) {
-            Some("Orphan") => settings.on_delete = Some(OnDelete::Orphan),
-            Some("Delete") => settings.on_delete = Some(OnDelete::Delete),
             _ => {}
         }
     }

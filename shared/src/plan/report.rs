@@ -85,9 +85,9 @@ pub struct Report {
 }
 
 /// The condition `Ready`. The first failure determines the reason and the remedy, and the message names the first few.
-/// The status is `Unknown` if the only problem is an unreachable API server.
+/// The status is `Unknown` if the only problem is an unreachable API server, or that Kubernetes needs more time.
 pub(super) fn ready(failures: &[Failure], kept: &[ObjectIdentity], objects: usize, class: &str) -> Assessment {
-    let is_known = |failure: &&Failure| failure.reason != Reason::KindUnreachable;
+    let is_known = |failure: &&Failure| !matches!(failure.reason, Reason::KindUnreachable | Reason::Applying);
     let Some(first) = failures.iter().find(is_known).or(failures.first()) else {
         return Assessment {
             status: Some(true),

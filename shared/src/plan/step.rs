@@ -43,7 +43,7 @@ pub enum Step {
         /// Whether to set it.
         protected: bool,
     },
-    /// Read the metadata of an object.
+    /// Read the metadata of an object, or [all of it](super::is_read_whole).
     Read(ObjectRef),
     /// Read a whole object and compare it with the manifest.
     Inspect {
@@ -67,7 +67,8 @@ pub enum Step {
         /// Whether to take over fields of other managers.
         force: bool,
     },
-    /// Make the object with this UID equal to the manifest, and remove everything else.
+    /// Make the object with this UID equal to the manifest, and remove everything else. A manifest without `kind` is a merge
+    /// patch, which replaces only the fields that it names.
     Replace {
         /// The object.
         object: ObjectRef,
@@ -100,6 +101,20 @@ pub enum Step {
 }
 
 impl Step {
+    /// A merge patch for the object with this UID.
+    pub(super) fn patch(object: ObjectRef, uid: &str, mut patch: Value) -> Self {
+        patch["metadata"]["uid"] = uid.into();
+        Self::Replace { object, uid: uid.to_owned(), manifest: patch.into() }
+    }
+
+    /// The object and the body, if this is a merge patch. The body has its preconditions.
+    pub fn as_patch(&self) -> Option<(&ObjectRef, &Arc<Value>)> {
+        match self {
+            Self::Replace { object, manifest, .. } if manifest["kind"].is_null() => Some((object, manifest)),
+            _ => None,
+        }
+    }
+
     /// One word, for logs and metrics.
     pub fn word(&self) -> &'static str {
         match self {

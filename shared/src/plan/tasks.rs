@@ -1,11 +1,17 @@
 //! Plans which objects to apply and to prune.
 
+use std::collections::VecDeque;
+
 use super::{
-    Desired, Failure, Intent, Observed, Step, apply::ApplyTask, intent::Convergence, namespace_metadata,
+    Desired, Failure, Intent, Observed, Situation, Waiting,
+    apply::ApplyTask,
+    host_fields::HostFields,
+    intent::Convergence,
+    look::{self, Found},
     prune::PruneTask,
 };
 use crate::{
-    api::{InventoryEntry, MAX_INVENTORY, OnDelete},
+    api::{Host, InventoryEntry, MAX_INVENTORY, OnDelete},
     identity::ObjectIdentity,
     reason::Reason,
 };
@@ -13,16 +19,25 @@ use crate::{
 /// The stages of a pass, in order (class.md C30).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
+    /// Read what the plan depends on.
+    Look,
+    /// Remove the label that allows to create pods, if the namespace has not earned it.
+    Unmark,
     /// Ask whether the namespace can be emptied now.
     Pace,
     /// Write the inventory ahead.
     Reserve,
     /// Add our finalizer to the namespace, if there are cluster-scoped objects.
     Hold,
-    /// Set or remove the labels and annotations of the namespace itself.
-    Label,
+    /// Apply the guardrails.
+    Guard,
+    /// Set and remove fields of the namespace and of its account.
+    Fields,
+    /// Apply the other objects.
     Apply,
     Prune,
+    /// Check that new quotas are enforced.
+    Quotas,
     /// Set or remove the label that allows to create pods.
     Mark,
     /// Remove our finalizer, if there are no cluster-scoped objects left.
@@ -35,15 +50,15 @@ pub(super) enum Stage {
 }
 
 /// The tasks of a pass, and its first stage.
+#[derive(Clone, Debug)]
 pub(super) struct Tasks {
     pub(super) first: Stage,
     pub(super) intent: Intent,
     /// The inventory to write ahead.
     pub(super) inventory: Vec<InventoryEntry>,
-    /// Sets or removes the labels and annotations of the namespace itself.
-    pub(super) label: Option<Step>,
-    pub(super) applies: Vec<ApplyTask>,
-    pub(super) prunes: Vec<PruneTask>,
+    pub(super) fields: HostFields,
+    pub(super) applies: VecDeque<ApplyTask>,
+    pub(super) prunes: VecDeque<PruneTask>,
     pub(super) failures: Vec<Failure>,
 }
 
@@ -55,17 +70,16 @@ pub(super) enum Stale {
     Keep,
 }
 
-/// Plans the tasks for `intent`. `inventory` is the stored one.
-pub(super) fn tasks(observed: &Observed, intent: Intent, inventory: Vec<InventoryEntry>, stale: Stale) -> Tasks {
+/// Plans the tasks for `intent`.
+pub(super) fn tasks(situation: &Situation, intent: Intent, found: &Found, stale: Stale) -> Tasks {
+    let observed = &situation.observed;
     let mut plan = Tasks {
-        first: Stage::Prune,
-        intent,
-        inventory,
-        label: None,
-        applies: Vec::new(),
-        prunes: Vec::new(),
-        failures: Vec::new(),
+        inventory: observed.status().map(|status| status.inventory.clone()).unwrap_or_default(),
+        fields: HostFields::plan(observed, &intent, found),
+        failures: look::report_unrecorded(situation, &intent, found),
+        ..Tasks::none(intent)
     };
+    plan.update_records(situation);
     match plan.intent.clone() {
         Intent::Nothing | Intent::OtherInstance(_) | Intent::AwaitProtection => plan.first = Stage::Over,
         Intent::Hold(_, reason, message) => {
@@ -85,18 +99,26 @@ pub(super) fn tasks(observed: &Observed, intent: Intent, inventory: Vec<Inventor
         Intent::Collect => {
             // Objects in the namespace were deleted with it.
             plan.inventory.retain(InventoryEntry::is_cluster_scoped);
+            plan.fields.entries.clear();
             plan.prune(|_| true, OnDelete::Delete);
         }
         Intent::Terminate(_) => plan.prune(InventoryEntry::is_cluster_scoped, OnDelete::Delete),
-        Intent::Renew(_) => {
+        Intent::Renew(namespace) => {
+            // The fields may come back from a backup, with earlier values.
+            let is_restored = |host| host == Host::ServiceAccount || namespace.metadata.is_some();
+            plan.fields.entries.retain(|entry| is_restored(entry.id.kind));
+            plan.fields.entries.iter_mut().for_each(|entry| entry.pending = true);
             for entry in plan.inventory.iter_mut().filter(|e| !e.is_cluster_scoped()) {
+                entry.renewed = entry.was_created();
                 entry.uid.clear();
                 entry.applied.clear();
             }
             plan.prune(InventoryEntry::is_cluster_scoped, OnDelete::Delete);
         }
-        Intent::Leave(namespace, departure) => {
-            plan.label = namespace_metadata::remove(&observed.name, &namespace, departure.on_delete);
+        Intent::Leave(_, departure) => {
+            let fields = plan.fields.entries.iter();
+            plan.fields.leaving =
+                fields.map(|it| (it.id.clone(), it.on_delete.unwrap_or(departure.on_delete))).collect();
             plan.prune(|_| true, departure.on_delete);
             plan.inventory.iter_mut().for_each(|entry| entry.applied.clear());
             plan.first = Stage::Reserve;
@@ -107,13 +129,42 @@ pub(super) fn tasks(observed: &Observed, intent: Intent, inventory: Vec<Inventor
 }
 
 impl Tasks {
+    /// No tasks.
+    pub(super) fn none(intent: Intent) -> Self {
+        Self {
+            first: Stage::Prune,
+            intent,
+            inventory: Vec::new(),
+            fields: HostFields::default(),
+            applies: VecDeque::new(),
+            prunes: VecDeque::new(),
+            failures: Vec::new(),
+        }
+    }
+
+    /// Records what the classes say now, because a later pass may not be able to find it out.
+    fn update_records(&mut self, situation: &Situation) {
+        for entry in &mut self.inventory {
+            entry.recreate |= situation.regranted.iter().any(|object| entry.is(object));
+            if self.intent.withdraws(entry) {
+                // Only the annotation of its item keeps a withdrawn grant.
+                if !std::mem::take(&mut entry.from).is_empty() {
+                    entry.on_delete = Some(OnDelete::Delete);
+                }
+            } else if situation.spared.iter().any(|object| entry.is(object)) {
+                entry.on_delete = Some(OnDelete::Orphan);
+            }
+        }
+        let spared = situation.spared_fields.intersection(&self.fields.stale).collect::<Vec<_>>();
+        for entry in self.fields.entries.iter_mut().filter(|entry| spared.contains(&&entry.id)) {
+            entry.on_delete = Some(OnDelete::Orphan);
+        }
+    }
+
     /// Repairs existing objects, but does not update them (class.md C02, C50).
     fn protect(&mut self, observed: &Observed) {
         self.first = Stage::Reserve;
-        // While the namespace is suspended or waits for a licence, nothing is repaired. Changes are checked afterwards
-        // (class.md C39).
-        let rests = observed.suspended.is_some() || observed.unlicensed.is_some();
-        if !rests {
+        if !observed.rests() {
             self.applies = observed.protected.iter().filter_map(|last| self.repair(observed, last)).collect();
             self.order_applies();
         }
@@ -142,7 +193,7 @@ impl Tasks {
             return;
         }
         self.first = Stage::Reserve;
-        self.failures.extend(goal.rendering.waiting.iter().map(super::Waiting::failure));
+        self.failures.extend(goal.rendering.waiting.iter().map(Waiting::failure));
         let last = goal.rendering.waiting.iter().filter(|waiting| !waiting.withdrawn).filter_map(|w| w.last.as_ref());
         let repairs = last.filter_map(|last| self.repair(observed, last));
         let applies = desired.iter().map(|d| {
@@ -151,33 +202,51 @@ impl Tasks {
             ApplyTask::begin(d.clone(), stored, suspect, refused)
         });
         self.applies = applies.chain(repairs).collect();
-        self.label = if goal.rendering.namespace_metadata.is_empty() {
-            // These labels and annotations go with the objects, so they wait together.
-            let removal = namespace_metadata::remove(&observed.name, &goal.namespace, goal.departing);
-            removal.filter(|_| stale == Stale::Prune)
-        } else {
-            namespace_metadata::set(&observed.name, goal)
-        };
         self.reserve(goal);
-        self.drop_stale(observed, goal, stale);
+        match goal.rendering.partial.clone() {
+            Some(message) => self.failures.insert(0, Failure { object: None, reason: Reason::ClassInvalid, message }),
+            None => self.drop_stale(observed, goal, stale),
+        }
         self.order_applies();
     }
 
-    /// Plans the removal of objects that are no longer in the class. The entries of objects that must wait record the
-    /// class whose pace applies.
+    /// Plans the removal of objects and fields that are no longer in the class. The entries of those that must wait
+    /// record the class whose pace applies.
     fn drop_stale(&mut self, observed: &Observed, goal: &Convergence, stale: Stale) {
         let is_wanted = |e: &InventoryEntry| goal.rendering.desired.iter().any(|desired| e.is(&desired.identity));
         let waits = |e: &InventoryEntry| goal.rendering.waiting.iter().any(|waiting| waiting.keeps(e));
         let is_stale = |e: &InventoryEntry| !is_wanted(e) && !waits(e);
-        let goes = |e: &InventoryEntry| is_stale(e) && (stale == Stale::Prune || goal.rendering.withdraws(e));
+        let goes = |e: &InventoryEntry| {
+            is_stale(e) && (stale == Stale::Prune || goal.rendering.withdraws(e) || e.is_default_account())
+        };
         self.prune(goes, goal.departing);
+        let bound = observed.bound_class().unwrap_or(&goal.class);
+        // What an edit takes out of a class with `Orphan` is deleted, so that class is not asked again.
+        let is_asked = bound != goal.class || goal.facts.on_delete == OnDelete::Delete;
+        // Record this now, because the binding can have another class in the next pass.
+        let record = |on_delete: &mut Option<OnDelete>, from: &mut String, rule: OnDelete| {
+            if on_delete.replace(rule).is_none() && is_asked {
+                bound.clone_into(from);
+            }
+        };
         for entry in self.inventory.iter_mut().filter(|e| is_stale(e)) {
-            // Record this now, because the binding can have another class in the next pass.
-            entry.on_delete = Some(entry.on_delete(goal.departing));
+            let rule = entry.on_delete(goal.departing);
+            record(&mut entry.on_delete, &mut entry.from, rule);
             if goes(entry) {
                 entry.applied.clear();
             } else if entry.class.is_empty() {
-                observed.binding.as_ref().map_or("", |it| &it.spec.class_name).clone_into(&mut entry.class);
+                bound.clone_into(&mut entry.class);
+            }
+        }
+        let HostFields { entries, stale: stale_fields, leaving, .. } = &mut self.fields;
+        let item_waits = |host: Host| waits(&InventoryEntry::reserved(&host.identity(&observed.name), "v1"));
+        for entry in entries.iter_mut().filter(|it| stale_fields.contains(&it.id) && !item_waits(it.id.kind)) {
+            let rule = entry.on_delete.unwrap_or(goal.departing);
+            record(&mut entry.on_delete, &mut entry.from, rule);
+            if stale == Stale::Prune {
+                leaving.insert(entry.id.clone(), rule);
+            } else if entry.class.is_empty() {
+                bound.clone_into(&mut entry.class);
             }
         }
     }
@@ -185,13 +254,16 @@ impl Tasks {
     /// Adds the new objects to the inventory.
     fn reserve(&mut self, goal: &Convergence) {
         for desired in &goal.rendering.desired {
+            let from = goal.rendering.included.get(&desired.identity).cloned().unwrap_or_default();
             match entry_of(&mut self.inventory, &desired.identity) {
                 Some(entry) => {
                     entry.on_delete = desired.settings.on_delete;
+                    entry.from = from;
                     entry.class.clear();
                 }
                 None => self.inventory.push(InventoryEntry {
                     on_delete: desired.settings.on_delete,
+                    from,
                     ..InventoryEntry::reserved(&desired.identity, &desired.version)
                 }),
             }
@@ -206,7 +278,7 @@ impl Tasks {
     }
 
     fn order_applies(&mut self) {
-        self.applies.sort_by_key(|task| task.desired().rank());
+        self.applies.make_contiguous().sort_by_key(|task| task.desired().rank());
         for task in self.applies.iter().filter(|task| task.creates()) {
             forget_uid(&mut self.inventory, &task.desired().identity);
         }
@@ -216,7 +288,7 @@ impl Tasks {
     fn prune(&mut self, select: impl Fn(&InventoryEntry) -> bool, class: OnDelete) {
         let selected = self.inventory.iter().filter(|e| select(e));
         self.prunes = selected.map(|e| PruneTask::begin(e.clone(), class)).collect();
-        self.prunes.sort_by_key(|task| std::cmp::Reverse(task.rank()));
+        self.prunes.make_contiguous().sort_by_key(|task| std::cmp::Reverse(task.rank()));
     }
 }
 

@@ -24,7 +24,7 @@ pub struct Metadata {
     pub(super) rendered: Option<String>,
     /// The hash of our managedFields entry.
     pub(super) fields: Option<String>,
-    /// Its annotation says that others may not add fields.
+    /// It is a copy, or its annotation says that others may not add fields.
     pub(super) is_exact: bool,
     /// Other managers own fields beside ours.
     pub(super) is_extended: bool,
@@ -37,11 +37,12 @@ impl ObjectState {
     pub fn of(seen: &Seen) -> Self {
         let live = &seen.live;
         let annotation = |key: &str| live.annotations.get(key).cloned();
+        let is_copy = live.annotations.contains_key(names::SOURCE_VERSION_ANNOTATION);
         Self::There(Metadata {
             uid: live.uid.clone(),
             rendered: annotation(names::RENDERED_ANNOTATION),
             fields: live.fields.clone(),
-            is_exact: annotation(names::EXACT_ANNOTATION).is_some_and(|exact| exact == "true"),
+            is_exact: annotation(names::EXACT_ANNOTATION).map_or(is_copy, |exact| exact == "true"),
             is_extended: !live.beside().is_empty(),
             // Prefer the generation, because a status update does not change it. Some kinds have none.
             revision: seen

@@ -13,7 +13,7 @@ use nsclass_shared::{
     backoff::Backoff,
     identity::{GroupKind, Gvk, ObjectIdentity},
     names,
-    plan::is_doubtful,
+    plan::{ObjectRef, Ownership, is_doubtful},
     runtime::{WATCH_SECONDS, watch_cluster},
     scope::Verdict,
 };
@@ -143,6 +143,7 @@ impl Watch<'_> {
             Event::Apply(seen) => self.observed(&seen),
             Event::Delete(seen) => {
                 let object = self.identity(&seen);
+                self.note_marks(&seen, &object, false);
                 if let Some(namespace) = self.namespace(&object) {
                     self.report(&namespace, &object, ObjectState::Gone(seen.uid().unwrap_or_default()));
                 }
@@ -152,8 +153,31 @@ impl Watch<'_> {
 
     fn observed(&self, seen: &Seen) {
         let object = self.identity(seen);
+        self.note_marks(seen, &object, true);
         if let Some(namespace) = self.namespace(&object) {
             self.report(&namespace, &object, ObjectState::of(seen));
+        }
+    }
+
+    /// Keeps track of objects that have our marks and are in no inventory.
+    fn note_marks(&self, seen: &Seen, object: &ObjectIdentity, exists: bool) {
+        let Some(namespace) = object.namespace.as_ref().or(seen.live.labels.get(names::OBJECT_NAMESPACE_LABEL)) else {
+            return;
+        };
+        let lists = |binding: &NamespaceClassBinding| {
+            binding.status.iter().flat_map(|it| &it.inventory).any(|it| it.is(object))
+        };
+        let is_unrecorded = exists
+            && self.context.bindings.read(namespace, lists) != Some(true)
+            && seen.live.ownership(object, namespace, "") == Ownership::Ours;
+        let unrecorded = &self.context.drift.unrecorded;
+        let is_news = if is_unrecorded {
+            unrecorded.add(namespace, ObjectRef { identity: object.clone(), version: self.resource.version.clone() })
+        } else {
+            unrecorded.remove(namespace, object)
+        };
+        if is_news && self.context.scope.handle().verdict(namespace) == Verdict::InScope {
+            self.context.namespace_queue.add_to(&self.kind.kind, namespace);
         }
     }
 

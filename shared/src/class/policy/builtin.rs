@@ -56,7 +56,6 @@ const CLUSTER_INFRASTRUCTURE: &str = "a class cannot contain objects that the wh
 const SIGNS: &str = "a class cannot request certificates from the cluster";
 const TOKEN_SECRETS: &str = "a class cannot create tokens that do not expire";
 const AGGREGATION: &str = "a class cannot extend aggregated roles that others use, such as view";
-const DEFAULT_ACCOUNT: &str = "Kubernetes creates the ServiceAccount default itself";
 const ROOT_CA: &str = "Kubernetes creates the ConfigMap kube-root-ca.crt itself";
 
 /// `*` matches every group or kind.
@@ -90,7 +89,6 @@ static RULES: &[BuiltinDeny] = &[
     row_if("", "Secret", is_token_secret, TOKEN_SECRETS),
     row_if(RBAC, "ClusterRole", aggregates, AGGREGATION),
     row_if(RBAC, "ClusterRole", is_aggregated, AGGREGATION),
-    row_if("", "ServiceAccount", is_default, DEFAULT_ACCOUNT),
     row_if("", "ConfigMap", is_root_ca, ROOT_CA),
 ];
 
@@ -121,10 +119,6 @@ fn aggregates(manifest: &dyn Manifest) -> bool {
 fn is_aggregated(manifest: &dyn Manifest) -> bool {
     let says_so = |key: &str| key.rsplit('/').next().is_some_and(|name| name.starts_with("aggregate-to-"));
     manifest.any_key(&["metadata", "labels"], says_so)
-}
-
-fn is_default(manifest: &dyn Manifest) -> bool {
-    manifest.text(&["metadata", "name"]) == Some("default")
 }
 
 fn is_root_ca(manifest: &dyn Manifest) -> bool {

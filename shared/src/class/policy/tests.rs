@@ -126,7 +126,7 @@ fn c22_some_rules_depend_on_the_content_of_the_manifest() {
         (rbac, "ClusterRole", labelled("rbac.example.com/aggregate-to-monitoring"), false),
         (rbac, "ClusterRole", labelled("example.com/team"), true),
         (rbac, "Role", labelled("rbac.authorization.k8s.io/aggregate-to-view"), true),
-        ("v1", "ServiceAccount", named("default"), false),
+        ("v1", "ServiceAccount", named("default"), true),
         ("v1", "ServiceAccount", named("builder"), true),
         ("v1", "ConfigMap", named("kube-root-ca.crt"), false),
         ("v1", "ConfigMap", named("default"), true),

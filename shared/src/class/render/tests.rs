@@ -180,15 +180,15 @@ fn c19_a_variable_cannot_produce_a_system_user_or_group() {
 
 #[test]
 fn c23_the_policy_is_checked_after_rendering() {
-    let blue = Blue::labelled([("type", "kubernetes.io/service-account-token"), ("account", "default")]);
+    let blue = Blue::labelled([("type", "kubernetes.io/service-account-token"), ("map", "kube-root-ca.crt")]);
     let rendered = blue
         .render(&[
             item("v1", "Secret", "token", json!({ "type": "{{ .Namespace.Labels.type }}" })),
-            item("v1", "ServiceAccount", "{{ .Namespace.Labels.account }}", json!({})),
+            item("v1", "ConfigMap", "{{ .Namespace.Labels.map }}", json!({})),
             config_map("fine", json!({})),
         ])
         .unwrap();
-    insta::assert_snapshot!(sentences(&rendered.denials(&Policy::default())), @r#"spec.resources[0].kind (v1/Secret token): v1/Secret is denied by a built-in rule: a class cannot create tokens that do not expire; remove the item, or ask the operator's administrator to add "v1/Secret" to policy.permit. spec.resources[1].kind (v1/ServiceAccount "{{ .Namespace.Labels.account }}"): v1/ServiceAccount is denied by a built-in rule: Kubernetes creates the ServiceAccount default itself; remove the item, or ask the operator's administrator to add "v1/ServiceAccount" to policy.permit"#);
+    insta::assert_snapshot!(sentences(&rendered.denials(&Policy::default())), @r#"spec.resources[0].kind (v1/Secret token): v1/Secret is denied by a built-in rule: a class cannot create tokens that do not expire; remove the item, or ask the operator's administrator to add "v1/Secret" to policy.permit. spec.resources[1].kind (v1/ConfigMap "{{ .Namespace.Labels.map }}"): v1/ConfigMap is denied by a built-in rule: Kubernetes creates the ConfigMap kube-root-ca.crt itself; remove the item, or ask the operator's administrator to add "v1/ConfigMap" to policy.permit"#);
 }
 
 #[test]

@@ -112,7 +112,6 @@ async fn c22_a_class_cannot_have_kinds_that_are_denied_by_default() -> Result<()
                 object(RBAC, "ClusterRole", "x-{{ .Namespace.Name }}", aggregated),
                 &["ClusterRole", "such as view"],
             ),
-            ("account", object("v1", "ServiceAccount", "default", json!({})), &["ServiceAccount default"]),
             ("root-ca", object("v1", "ConfigMap", "kube-root-ca.crt", json!({})), &["ConfigMap kube-root-ca.crt"]),
         ],
     )

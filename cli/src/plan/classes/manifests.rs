@@ -1,0 +1,172 @@
+//! The manifests of a class for people to read: in a diff, and with the origin of each field.
+
+use std::collections::{BTreeMap, HashMap};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+
+use kube::ResourceExt;
+use nsclass_shared::api::{NamespaceClassBinding, Revision};
+use nsclass_shared::class::finding::ItemRef;
+use nsclass_shared::class::path::FieldPath;
+use nsclass_shared::class::render::RenderedObject;
+use nsclass_shared::class::variables::Variables;
+use nsclass_shared::class::{CompiledClass, CompiledItem};
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::mutex::lock;
+use nsclass_shared::plan::{ClassFacts, ClassState};
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::{Target, Version, last_applied};
+use serde_json::Value;
+
+use super::Classes;
+
+/// Stands for the name of a namespace. It is short, and valid wherever a real name is.
+const ANY_NAME: &str = "zz9zz";
+const ANY_UID: &str = "zz8zz";
+
+/// The most [general manifests](Classes::general_manifests) that are kept. If every namespace has other values, they would
+/// fill the memory.
+const MOST_GENERAL: usize = 100;
+
+/// Manifests with placeholders, by class, revision and values.
+pub(super) type GeneralManifests =
+    HashMap<(String, Option<Revision>, BTreeMap<String, String>), Arc<Vec<(ObjectIdentity, General)>>>;
+
+/// A manifest with placeholders.
+#[derive(Clone)]
+pub(crate) struct General {
+    pub(crate) manifest: Arc<Value>,
+    pub(crate) hash: u64,
+}
+
+impl General {
+    fn new(manifest: Arc<Value>) -> Self {
+        let mut hasher = DefaultHasher::new();
+        manifest.hash(&mut hasher);
+        Self { manifest, hash: hasher.finish() }
+    }
+}
+
+/// Replaces the placeholders of [`Classes::manifests`].
+pub(crate) fn with_variables(text: &str) -> String {
+    text.replace(ANY_NAME, "{{ .Namespace.Name }}").replace(ANY_UID, "{{ .Namespace.UID }}")
+}
+
+/// Where the fields of an object come from.
+pub(crate) struct Origin {
+    pub(crate) item: ItemRef,
+    /// As rendered, without labels and annotations of the operator.
+    pub(crate) manifest: Value,
+    /// The fields with variables, as the class has them.
+    pub(crate) templates: BTreeMap<FieldPath, String>,
+}
+
+impl Classes<'_> {
+    /// The version of a class that a namespace gets, or else the one that it has.
+    pub(crate) fn version(
+        &self,
+        class: &str,
+        namespace: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+    ) -> Version {
+        let (settings, history) = (&self.environment.settings, self.history());
+        let Ok(version) = Version::of(&self.catalog, &history, settings, class, Target::of(namespace, binding));
+        let Some(binding) = binding.filter(|it| version.class().is_none() && it.spec.class_name == class) else {
+            return version;
+        };
+        let Ok(applied) = last_applied(&self.catalog, &history, settings, binding);
+        let revision = binding.status.as_ref().and_then(|status| status.revision);
+        applied.map_or(version, |class| Version::Whole(ClassFacts { revision, ..ClassFacts::default() }, class))
+    }
+
+    /// The manifests of a class for a namespace, with `{{ .Namespace.Name }}` and `{{ .Namespace.UID }}` in place of their
+    /// values, so that the same change looks the same in every namespace.
+    pub(crate) fn manifests(
+        &self,
+        version: &Version,
+        namespace: &WatchedNamespace,
+    ) -> BTreeMap<ObjectIdentity, General> {
+        let (name, uid) = (namespace.name_any(), namespace.uid().unwrap_or_default());
+        let real = |text: &str| text.replace(ANY_NAME, &name).replace(ANY_UID, &uid);
+        let general = self.general_manifests(version, namespace);
+        let objects = general.iter().map(|(identity, manifest)| {
+            let ObjectIdentity { group, kind, namespace, name } = identity.clone();
+            let identity = ObjectIdentity { group, kind, namespace: namespace.map(|it| real(&it)), name: real(&name) };
+            (identity, manifest.clone())
+        });
+        objects.collect()
+    }
+
+    /// The manifests for any namespace with the same values, which are usually most of them.
+    fn general_manifests(
+        &self,
+        version: &Version,
+        namespace: &WatchedNamespace,
+    ) -> Arc<Vec<(ObjectIdentity, General)>> {
+        let (Version::Whole(facts, class) | Version::Guardrails(facts, class, _)) = version else {
+            return Arc::default();
+        };
+        let variables = Variables::live(ANY_NAME, ANY_UID, namespace.labels(), namespace.annotations(), class.name());
+        let key = (class.name().to_owned(), facts.revision, class.values(&variables));
+        if let Some(known) = lock(&self.general).get(&key) {
+            return known.clone();
+        }
+        let any = Target { name: ANY_NAME, uid: ANY_UID, labels: namespace.labels(), binding: None };
+        let state = version.state(any, &self.environment.lookups(namespace), &self.environment.settings);
+        let ClassState::Accepted(_, rendering) = state else { return Arc::default() };
+        let own = General::new(rendering.namespace_metadata.manifest(ANY_NAME).into());
+        let own = (ObjectIdentity::of_namespace(ANY_NAME), own);
+        let objects = rendering
+            .desired
+            .iter()
+            .chain(&rendering.account)
+            .cloned()
+            .map(|desired| (desired.identity, General::new(desired.manifest)));
+        let manifests = Arc::new(objects.chain([own]).collect::<Vec<_>>());
+        let mut general = lock(&self.general);
+        if general.len() >= MOST_GENERAL {
+            general.clear();
+        }
+        general.insert(key, manifests.clone());
+        manifests
+    }
+
+    /// The item that an object of a namespace comes from.
+    pub(crate) fn origin(
+        &self,
+        version: &Version,
+        namespace: &WatchedNamespace,
+        object: &ObjectIdentity,
+    ) -> Option<Origin> {
+        let mut objects = self.objects(version, namespace).into_iter();
+        let (rendered, item) = objects.find(|(rendered, _)| rendered.identity.as_ref() == Some(object))?;
+        let templates = item.leaves().iter().map(|leaf| (leaf.path.clone(), leaf.template.to_string()));
+        Some(Origin { templates: templates.collect(), item: rendered.item, manifest: rendered.manifest })
+    }
+
+    /// The class that defines each object of a namespace: its own class, or one that this includes.
+    pub(crate) fn parts(&self, version: &Version, namespace: &WatchedNamespace) -> BTreeMap<ObjectIdentity, String> {
+        let objects = self.objects(version, namespace).into_iter();
+        let class = version.class().map_or("", CompiledClass::name);
+        let part = |item: &CompiledItem<'_>| item.included_class().unwrap_or(class).to_owned();
+        objects.filter_map(|(rendered, item)| Some((rendered.identity?, part(item)))).collect()
+    }
+
+    /// The objects of a class in a namespace, each with its item.
+    fn objects<'v>(
+        &self,
+        version: &'v Version,
+        namespace: &WatchedNamespace,
+    ) -> Vec<(RenderedObject, &'v CompiledItem<'static>)> {
+        let rendered = version.rendered(
+            Target::of(namespace, None),
+            &self.environment.lookups(namespace),
+            &self.environment.settings,
+        );
+        let find = |rendered: RenderedObject| {
+            let item = version.class()?.items().iter().find(|item| *item.item_ref() == rendered.item)?;
+            Some((rendered, item))
+        };
+        rendered.objects.into_iter().filter_map(find).collect()
+    }
+}

@@ -1,0 +1,115 @@
+//! The requests behind [`nsclass_shared::wanted`]. They are sent only for what was not read yet: earlier revisions, kinds,
+//! sources, and the annotations of a namespace if a template uses them.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::Namespace;
+use kube::Api;
+use nsclass_shared::{
+    api::{NamespaceClassBinding, Revision},
+    class::{CompiledClass, CompiledItem, copy::Sources},
+    config::Settings,
+    plan::{ClassState, Desired},
+    runtime::{Scopes, ServedKinds},
+    wanted::{History, Lookups, ParsedClass, Target, Version, last_applied},
+};
+
+use super::{Classes, definition_is_going, gvks};
+
+/// A revision of a class that has to be read.
+type Unread = (String, Revision);
+
+/// The results of the requests for one class in one namespace.
+pub(crate) struct LookedUp {
+    kinds: Scopes,
+    sources: Sources,
+    annotations: BTreeMap<String, String>,
+    definition_is_going: bool,
+}
+
+impl LookedUp {
+    pub(crate) fn lookups(&self) -> Lookups<'_> {
+        let Self { kinds, sources, annotations, definition_is_going } = self;
+        Lookups { kinds, sources, annotations, definition_is_going: *definition_is_going }
+    }
+}
+
+impl Classes {
+    /// Calls `decide` until it has the revisions that it asks for. Usually it asks for none.
+    pub(crate) async fn with_history<T>(
+        &self,
+        settings: &Settings,
+        decide: impl Fn(&History<'_, Unread>) -> Result<T, Unread>,
+    ) -> Result<T, kube::Error> {
+        let mut read: BTreeMap<Unread, Option<ParsedClass>> = BTreeMap::new();
+        loop {
+            let decided = decide(&|class, revision| {
+                let key = (class.to_owned(), revision);
+                read.get(&key).cloned().ok_or(key)
+            });
+            let (class, revision) = match decided {
+                Ok(decided) => return Ok(decided),
+                Err(unread) => unread,
+            };
+            let parts = self.revisions.get(&settings.config.operator_namespace, &class, revision).await?;
+            let found = parts.and_then(|parts| ParsedClass::of_revision(&class, revision, &parts, &settings.guarded));
+            read.insert((class, revision), found);
+        }
+    }
+
+    /// Looks up what is needed to render a class for a namespace.
+    pub(crate) async fn look_up(
+        &self,
+        class: Option<&CompiledClass<'static>>,
+        is_deleting: bool,
+        namespace: &str,
+        kinds: &ServedKinds,
+    ) -> Result<LookedUp, kube::Error> {
+        let used: Vec<_> = class.into_iter().flat_map(gvks).collect();
+        let sources = class.into_iter().flat_map(CompiledClass::items).filter_map(CompiledItem::source).collect();
+        let mut annotations = None;
+        if class.is_some_and(CompiledClass::reads_annotations) {
+            annotations =
+                Api::<Namespace>::all(self.client.clone()).get_metadata(namespace).await?.metadata.annotations;
+        }
+        Ok(LookedUp {
+            kinds: kinds.learn(used).await?,
+            sources: self.sources.read(sources).await,
+            annotations: annotations.unwrap_or_default(),
+            definition_is_going: is_deleting && definition_is_going(&self.client).await?,
+        })
+    }
+
+    /// Renders one class for a namespace, in the revision that the namespace should have.
+    ///
+    /// # Errors
+    /// A request failed, so the state is unknown.
+    pub async fn state(
+        &self,
+        name: &str,
+        target: Target<'_>,
+        kinds: &ServedKinds,
+        settings: &Settings,
+    ) -> Result<ClassState, kube::Error> {
+        let version = self.with_history(settings, |history| Version::of(self, history, settings, name, target)).await?;
+        let found = self.look_up(version.class(), version.is_deleting(), target.name, kinds).await?;
+        Ok(version.state(target, &found.lookups(), settings))
+    }
+
+    /// The objects of the bound class as they were last applied.
+    ///
+    /// # Errors
+    /// As [`Self::state`].
+    pub async fn protection(
+        &self,
+        binding: &NamespaceClassBinding,
+        target: Target<'_>,
+        kinds: &ServedKinds,
+        settings: &Settings,
+    ) -> Result<Vec<Desired>, kube::Error> {
+        let class = self.with_history(settings, |history| last_applied(self, history, settings, binding)).await?;
+        let found = self.look_up(class.as_deref(), false, target.name, kinds).await?;
+        let target = Target { binding: Some(binding), ..target };
+        Ok(class.map(|class| target.as_recorded(&class, &found.lookups(), settings)).unwrap_or_default())
+    }
+}

@@ -1,0 +1,121 @@
+//! Records what happened to the objects of a pass.
+
+use super::Pass;
+use crate::class::rank::Rank;
+use crate::identity::ObjectIdentity;
+use crate::plan::apply::{Applied, ApplyTask, Owner};
+use crate::plan::prune::{PruneTask, Pruned};
+use crate::plan::tasks::{Stage, entry_of, forget_uid};
+use crate::plan::{Failure, Intent, Outcome, Refused, Repair, Waiting};
+use crate::reason::Reason;
+
+impl Pass {
+    /// A failed item does not affect other items (class.md C36), with one exception: old guardrails are kept until the
+    /// new ones are applied.
+    pub(super) fn keep_restrictions(&mut self) {
+        let Intent::Converge(goal) = &self.tasks.intent else { return };
+        let restricts = |object: &ObjectIdentity| Rank::of(&object.group, &object.kind) == Rank::Restriction;
+        let failed = self
+            .tasks
+            .failures
+            .iter()
+            .filter(|failure| failure.reason != Reason::Unrecorded)
+            .filter_map(|failure| failure.object.as_ref())
+            .any(restricts);
+        let waits = |w: &Waiting| Rank::of(&w.kind.group, &w.kind.kind) == Rank::Restriction;
+        let restricted = !failed && !goal.rendering.waiting.iter().any(waits);
+        self.lacks_guardrails |= !restricted;
+        if !restricted {
+            let prunes = std::mem::take(&mut self.tasks.prunes).into_iter();
+            let (kept, others): (Vec<PruneTask>, Vec<PruneTask>) =
+                prunes.partition(|task| task.rank() == Rank::Restriction);
+            self.tasks.prunes = others.into();
+            self.kept.extend(kept.iter().map(|task| task.entry().identity()));
+            self.tasks.fields.leaving.retain(|field, _| !field.is_guardrail());
+        }
+    }
+
+    pub(super) fn record_apply(&mut self, outcome: Outcome) {
+        let Some(namespace) = self.tasks.intent.namespace() else { return };
+        let owner = Owner { namespace: &self.situation.observed.name, uid: &namespace.uid };
+        let Some(task) = self.tasks.applies.front_mut() else { return };
+        task.record(outcome, owner);
+        self.lost |= self.situation.observed.binding.is_none() && task.was_ours();
+        if task.creates() && forget_uid(&mut self.tasks.inventory, &task.desired().identity) {
+            self.stage = Stage::Reserve;
+        }
+    }
+
+    pub(super) fn end_apply(&mut self, task: &ApplyTask) {
+        let desired = task.desired();
+        self.note_drift(task);
+        match task.ended() {
+            Some(Applied::Now { uid, fields }) => {
+                if let Some(entry) = entry_of(&mut self.tasks.inventory, &desired.identity) {
+                    entry.record_applied(&desired.version, uid.clone(), &desired.hash, fields);
+                }
+            }
+            Some(Applied::Failed(failure)) => {
+                let entry =
+                    entry_of(&mut self.tasks.inventory, &desired.identity).filter(|entry| !entry.uid.is_empty());
+                if let Some(entry) = entry.filter(|_| failure.reason == Reason::ApplyFailed) {
+                    // The apply can have succeeded nevertheless.
+                    entry.applied.clear();
+                }
+                // Do not remember the refusal if a change by others can be the cause, because they can undo it.
+                if failure.reason == Reason::InvalidManifest && !task.compared() {
+                    let Failure { reason, message, .. } = failure.clone();
+                    self.refused
+                        .insert(desired.identity.clone(), Refused { hash: desired.hash.clone(), reason, message });
+                }
+                self.tasks.failures.push(failure.clone());
+            }
+            Some(Applied::Unchanged | Applied::Waits) | None => {}
+        }
+    }
+
+    fn note_drift(&mut self, task: &ApplyTask) {
+        let object = &task.desired().identity;
+        let ended = task.ended();
+        if let Some(what) = task.repair() {
+            let done = matches!(ended, Some(Applied::Now { .. }));
+            self.repairs.push(Repair { object: object.clone(), what: what.to_owned(), done });
+        } else if task.created() && matches!(ended, Some(Applied::Now { .. })) {
+            self.created.push(object.clone());
+        }
+        if matches!(ended, Some(Applied::Now { .. })) || (task.compared() && ended == Some(&Applied::Unchanged)) {
+            self.cleared.push(object.clone());
+        }
+    }
+
+    pub(super) fn record_prune(&mut self, outcome: Outcome) {
+        // Objects to prune belong to the namespace for which the inventory was written.
+        let recorded = self.stored.as_ref().and_then(|b| b.status.as_ref()).map_or("", |s| &s.observed_namespace_uid);
+        let owner = Owner { namespace: &self.situation.observed.name, uid: recorded };
+        if let Some(task) = self.tasks.prunes.front_mut() {
+            task.record(outcome, owner);
+        }
+    }
+
+    pub(super) fn end_prune(&mut self, task: &PruneTask) {
+        self.has_deleted |= task.deleted();
+        match task.ended() {
+            Some(Pruned::Gone) => {
+                if task.deleted() {
+                    self.deleted.push(task.entry().identity());
+                }
+                self.drop_entry(&task.entry().identity());
+            }
+            Some(Pruned::Dropped(note)) => {
+                self.notes.push(note.clone());
+                self.drop_entry(&task.entry().identity());
+            }
+            Some(Pruned::Stays(failure)) => self.tasks.failures.push(failure.clone()),
+            None => {}
+        }
+    }
+
+    fn drop_entry(&mut self, identity: &ObjectIdentity) {
+        self.tasks.inventory.retain(|entry| !entry.is(identity));
+    }
+}

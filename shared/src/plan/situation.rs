@@ -1,0 +1,53 @@
+//! Everything that a pass begins with.
+
+use std::collections::BTreeSet;
+
+use super::{ObjectRef, Observed};
+use crate::api::{BindingStatus, FieldId};
+use crate::identity::ObjectIdentity;
+
+/// The observed state of a namespace, and what follows for its recorded objects from the rest of the cluster.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Situation {
+    /// The namespace, its binding and its class.
+    pub observed: Observed,
+    /// Recorded objects that must not be deleted now, whatever their record says (class.md C51).
+    pub spared: BTreeSet<ObjectIdentity>,
+    /// The same for fields.
+    pub spared_fields: BTreeSet<FieldId>,
+    /// Role bindings to which a guarded key has given another role.
+    pub regranted: BTreeSet<ObjectIdentity>,
+    /// Objects with our marks that were not in the inventory when a watch saw them.
+    pub unrecorded: Vec<ObjectRef>,
+}
+
+impl From<Observed> for Situation {
+    fn from(observed: Observed) -> Self {
+        Self {
+            observed,
+            spared: BTreeSet::new(),
+            spared_fields: BTreeSet::new(),
+            regranted: BTreeSet::new(),
+            unrecorded: Vec::new(),
+        }
+    }
+}
+
+impl Observed {
+    /// The status of the binding.
+    pub fn status(&self) -> Option<&BindingStatus> {
+        self.binding.as_ref()?.status.as_ref()
+    }
+
+    /// The class whose objects the namespace has.
+    pub(super) fn bound_class(&self) -> Option<&str> {
+        self.binding.as_ref().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty())
+    }
+
+    /// While the namespace is suspended or waits for a licence, nothing is repaired. Changes are checked afterwards
+    /// (class.md C39).
+    pub(super) fn rests(&self) -> bool {
+        self.suspended.is_some() || self.unlicensed.is_some()
+    }
+}

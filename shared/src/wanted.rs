@@ -1,0 +1,156 @@
+//! What should this namespace have? The controller and every command get the answer here.
+//!
+//! ```text
+//! classes, revisions, namespace, binding ──Wanted::of──▶ Wanted ──situation──▶ Situation ──▶ plan::Pass
+//!                                                          └──▶ the caller looks up kinds and sources ──┘
+//! ```
+//! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A new
+//! feature of classes is an input here, and an event of the property test in `cli/src/plan/histories.rs`.
+
+mod catalog;
+mod label;
+mod parsed;
+mod records;
+mod snapshot;
+mod version;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use kube::ResourceExt;
+
+use crate::api::NamespaceClassBinding;
+use crate::class::CompiledClass;
+use crate::config::Settings;
+use crate::plan::{
+    ClassState, Coverage, NamespaceFacts, NamespaceState, Observed, Situation, Suspended, allows_removals, is_suspended,
+};
+use crate::scope::{Verdict, WatchedNamespace};
+pub use catalog::{Catalog, has_finalizer};
+pub use label::{class_label, class_of, selecting};
+pub use parsed::{ParsedClass, Parts, parse_revision, spec_of_revision};
+pub use snapshot::ClassSnapshot;
+pub use version::{History, Lookups, Target, Version, last_applied};
+
+/// A namespace and its binding.
+#[derive(Clone, Copy, Debug)]
+pub struct Subject<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// Nothing if it is proved to be gone.
+    pub namespace: Option<&'a WatchedNamespace>,
+    /// Whether it is in the scope, by the same version of its labels.
+    pub scope: Verdict,
+    /// Its binding.
+    pub binding: Option<&'a Arc<NamespaceClassBinding>>,
+    /// Whether some of its objects may need a repair.
+    pub has_suspects: bool,
+}
+
+/// The versions of classes that count for a namespace.
+pub struct Wanted<'a> {
+    catalog: &'a dyn Catalog,
+    settings: &'a Settings,
+    subject: Subject<'a>,
+    /// Nothing if the namespace is not managed.
+    target: Option<Target<'a>>,
+    requested: Option<(&'a str, Version)>,
+    /// The class of the existing objects, if the namespace no longer requests it.
+    left: Option<ClassState>,
+    /// What existing objects are repaired to, while no class can be applied.
+    applied: Option<Arc<CompiledClass<'static>>>,
+}
+
+impl<'a> Wanted<'a> {
+    /// Chooses the class and the revision.
+    ///
+    /// # Errors
+    /// That of `history`.
+    pub fn of<E>(
+        catalog: &'a dyn Catalog,
+        history: &History<'_, E>,
+        settings: &'a Settings,
+        subject: Subject<'a>,
+    ) -> Result<Self, E> {
+        let mut wanted = Self { catalog, settings, subject, target: None, requested: None, left: None, applied: None };
+        let is_managed = subject.scope == Verdict::InScope && !settings.is_reserved(subject.name);
+        let Some(namespace) = subject.namespace.filter(|_| is_managed) else { return Ok(wanted) };
+        let (target, label) = (Target::of(namespace, subject.binding.map(Arc::as_ref)), class_of(namespace));
+        wanted.target = Some(target);
+        if let Some(class) = label {
+            wanted.requested = Some((class, Version::of(catalog, history, settings, class, target)?));
+        }
+        wanted.left = target.bound().filter(|bound| Some(*bound) != label).map(|bound| version::left(catalog, bound));
+        if let Some(binding) = target.binding.filter(|_| subject.has_suspects && wanted.class().is_none()) {
+            wanted.applied = last_applied(catalog, history, settings, binding)?;
+        }
+        Ok(wanted)
+    }
+
+    /// The class that is rendered. [`Lookups`] must have its kinds and sources.
+    pub fn class(&self) -> Option<&CompiledClass<'static>> {
+        self.requested.as_ref().and_then(|(_, version)| version.class()).or(self.applied.as_deref())
+    }
+
+    /// Whether a class of the namespace is being deleted, so that [`Lookups::definition_is_going`] matters.
+    pub fn has_deleted_class(&self) -> bool {
+        matches!(self.left, Some(ClassState::Deleting(_)))
+            || self.requested.as_ref().is_some_and(|(_, it)| it.is_deleting())
+    }
+
+    /// The input of a pass. The caller adds what only it knows: drift, refusals, and the licence.
+    pub fn situation(&self, lookups: &Lookups<'_>, now: Timestamp) -> Situation {
+        let Self { catalog, settings, subject, target, .. } = *self;
+        let requested = self.requested.as_ref().zip(target);
+        let protected =
+            self.applied.as_ref().zip(target).map(|(class, target)| target.as_recorded(class, lookups, settings));
+        let losing = subject.binding.and_then(|binding| catalog.get(binding.losing_class()));
+        let mut situation = Situation::from(Observed {
+            now,
+            name: subject.name.to_owned(),
+            instance: settings.config.instance.clone(),
+            namespace: subject
+                .namespace
+                .map_or(NamespaceState::Gone, |it| NamespaceState::Present(NamespaceFacts::of(it))),
+            scope: subject.scope,
+            reserved: settings.is_reserved(subject.name),
+            requested: requested
+                .map(|((class, version), target)| ((*class).to_owned(), version.state(target, lookups, settings))),
+            bound: self.left.as_ref().map(|state| lookups.unless_withdrawn(state)),
+            unlicensed: None,
+            suspended: self.suspension(),
+            namespace_finalizer: settings.config.controller.namespace_finalizer,
+            mark_protected: settings.config.controller.mark_protected,
+            binding: subject.binding.cloned(),
+            suspects: BTreeMap::new(),
+            contested: BTreeMap::new(),
+            coverage: Coverage::default(),
+            unpaced: subject.namespace.is_some_and(|it| allows_removals(it.annotations(), now))
+                || losing.is_some_and(|class| allows_removals(class.annotations(), now)),
+            protected: protected.unwrap_or_default(),
+            search: None,
+            refused: BTreeMap::new(),
+        });
+        if let Some(target) = target {
+            records::spare(&mut situation, catalog, settings, target);
+            if let Some(class) = self.class() {
+                records::regrant(&mut situation, || target.as_recorded(class, lookups, settings));
+            }
+        }
+        situation
+    }
+
+    /// What is suspended: the namespace, a class that it requests or has objects of, or a class that one of them includes.
+    fn suspension(&self) -> Option<Suspended> {
+        let namespace = self.subject.namespace?;
+        if is_suspended(namespace.annotations()) {
+            return Some(Suspended::Namespace);
+        }
+        let of_binding =
+            self.subject.binding.into_iter().flat_map(|it| it.waiting_classes().chain([it.spec.class_name.as_str()]));
+        let mut classes: Vec<&str> = of_binding.chain(class_of(namespace)).collect();
+        classes.dedup();
+        classes.into_iter().find_map(|class| self.catalog.suspended_part(class)).map(Suspended::Class)
+    }
+}

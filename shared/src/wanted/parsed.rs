@@ -1,0 +1,85 @@
+//! A class as it is parsed once for all its namespaces.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+
+use crate::api::{Revision, Rollout};
+use crate::class::finding::sentences;
+use crate::class::guarded::GuardedKeys;
+use crate::class::{CompiledClass, ReadClass, compose};
+use crate::plan::ClassFacts;
+
+/// A parsed class. If it was stored before the current schema, it may be unreadable.
+#[derive(Clone, Debug)]
+pub struct ParsedClass {
+    /// The fields of its spec except the items, or `None` if the spec cannot be read.
+    pub facts: Option<ClassFacts>,
+    /// Its compiled items, or why the spec cannot be read.
+    pub compiled: Result<Arc<CompiledClass<'static>>, String>,
+    /// How its edits reach the namespaces.
+    pub rollout: Option<Rollout>,
+    /// Its revision.
+    pub revision: Revision,
+}
+
+/// The classes of one revision, by name.
+pub type Parts = HashMap<String, ParsedClass>;
+
+impl ParsedClass {
+    /// Parses a class, without those that it includes.
+    pub fn of(name: &str, generation: i64, spec: &Value) -> Self {
+        let revision = Revision::of_spec(&spec_of_revision(spec));
+        match ReadClass::of_value(name, spec.clone()) {
+            Err(error) => Self { facts: None, compiled: Err(error.to_string()), rollout: None, revision },
+            Ok(ReadClass { spec, compiled }) => {
+                let facts = Some(ClassFacts::of(generation, &spec));
+                Self { facts, compiled: Ok(Arc::new(compiled)), rollout: spec.rollout, revision }
+            }
+        }
+    }
+
+    /// The class `name` of a stored revision, with those that it includes.
+    pub fn of_revision(name: &str, revision: Revision, parts: &Parts, guarded: &GuardedKeys) -> Option<Self> {
+        Some(
+            parts
+                .get(name)?
+                .clone()
+                .with_includes(revision, guarded, &|name| parts.get(name).cloned().ok_or("does not exist")),
+        )
+    }
+
+    /// Adds the classes that it includes. Together they have this revision.
+    pub(super) fn with_includes(
+        self,
+        revision: Revision,
+        guarded: &GuardedKeys,
+        find: &dyn Fn(&str) -> Result<Self, &'static str>,
+    ) -> Self {
+        let find = |name: &str| find(name)?.compiled.map_err(|why| format!("is invalid: {why}"));
+        let facts = self.facts.map(|facts| ClassFacts { revision: Some(revision), ..facts });
+        Self { facts, compiled: self.compiled.map(|own| compose(&own, guarded, &find)), revision, ..self }
+    }
+
+    /// Its settings and items, or the errors that stop the whole class.
+    pub(super) fn usable(&self, guarded: &GuardedKeys) -> Result<(ClassFacts, Arc<CompiledClass<'static>>), String> {
+        let class = self.compiled.clone()?;
+        let faults = class.faults(guarded);
+        if faults.is_empty() { Ok((self.facts.unwrap_or_default(), class)) } else { Err(sentences(&faults)) }
+    }
+}
+
+/// Parses the data of a `ControllerRevision`.
+pub fn parse_revision(specs: &Map<String, Value>) -> Parts {
+    specs.iter().map(|(class, spec)| (class.clone(), ParsedClass::of(class, 0, spec))).collect()
+}
+
+/// The part of a spec that belongs to its revision.
+pub fn spec_of_revision(spec: &Value) -> Value {
+    let mut spec = spec.clone();
+    if let Some(fields) = spec.as_object_mut() {
+        fields.retain(|field, _| !Revision::OTHER_FIELDS.contains(&field.as_str()));
+    }
+    spec
+}

@@ -1,0 +1,85 @@
+//! What the classes, as they are now, say about the objects and fields that a binding records.
+
+use std::collections::BTreeMap;
+
+use super::catalog::Catalog;
+use super::version::{Target, on_delete};
+use crate::api::{Host, OnDelete};
+use crate::class::copy::Source;
+use crate::class::rank::Rank;
+use crate::class::variables::Variables;
+use crate::config::Settings;
+use crate::identity::ObjectIdentity;
+use crate::plan::{ClassState, Desired, Situation};
+
+/// Finds what must not be deleted now (class.md C51): the source of a copy, and what its item or its class orphans. A rollout
+/// does not delay this.
+pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: &Settings, target: Target<'_>) {
+    let Situation { observed, spared, spared_fields, .. } = situation;
+    let (Some(status), Some(bound)) = (observed.status(), target.bound()) else { return };
+    let rendering = match &observed.requested {
+        Some((_, ClassState::Accepted(_, rendering))) => Some(rendering),
+        _ => None,
+    };
+    let orphans = |class: &str| catalog.get(class).is_some_and(|class| on_delete(&class) == OnDelete::Orphan);
+    let (mut classes, none) = (BTreeMap::new(), BTreeMap::new());
+    // `class` and `from` are those of the record.
+    let mut is_orphaned = |object: &ObjectIdentity, class: &str, from: &str| {
+        let name = if class.is_empty() { bound } else { class };
+        let compose = || catalog.composed(&*catalog.get(name)?, &settings.guarded).compiled.ok();
+        let class = classes.entry(name.to_owned()).or_insert_with(compose);
+        let variables = target
+            .recorded(name)
+            .unwrap_or_else(|| Variables::live(target.name, target.uid, target.labels, &none, name));
+        let item = class.as_ref().and_then(|class| class.item_for(object, &variables, &settings.guarded));
+        match item.map(|item| (item.on_delete(), item.included_class())) {
+            Some((Some(annotation), _)) => annotation == OnDelete::Orphan,
+            Some((None, Some(included))) => orphans(included) || orphans(from),
+            Some((None, None)) if observed.requested.as_ref().is_none_or(|(class, _)| class != name) => {
+                orphans(name) || orphans(from)
+            }
+            _ => orphans(from),
+        }
+    };
+    let is_source = |object: &ObjectIdentity| {
+        let source =
+            || Source { kind: object.kind.clone(), namespace: target.name.to_owned(), name: object.name.clone() };
+        object.group.is_empty() && !catalog.that_copy(&source()).is_empty()
+    };
+    let desired = rendering.map_or(&[][..], |rendering| &rendering.desired);
+    for entry in status.inventory.iter().filter(|entry| !desired.iter().any(|it| entry.is(&it.identity))) {
+        let object = entry.identity();
+        if is_orphaned(&object, &entry.class, &entry.from) || is_source(&object) {
+            spared.insert(object);
+        }
+    }
+    for entry in &status.fields {
+        let stays = match entry.id.kind {
+            Host::Namespace => orphans(&entry.from),
+            account @ Host::ServiceAccount => is_orphaned(&account.identity(target.name), &entry.class, &entry.from),
+        };
+        spared_fields.extend(stays.then(|| entry.id.clone()));
+    }
+}
+
+/// Finds the role bindings whose role changes only because a guarded key did (class.md C50). `as_recorded` renders the same
+/// revision with the previous values.
+pub(super) fn regrant(situation: &mut Situation, as_recorded: impl FnOnce() -> Vec<Desired>) {
+    let Situation { observed, regranted, .. } = situation;
+    let (Some((_, ClassState::Accepted(facts, rendering))), Some(status)) = (&observed.requested, observed.status())
+    else {
+        return;
+    };
+    if status.values == rendering.values {
+        return;
+    }
+    for before in as_recorded().into_iter().filter(|it| it.rank() == Rank::Grant) {
+        let entry = status.inventory.iter().find(|entry| entry.is(&before.identity));
+        let is_unedited =
+            status.revision == facts.revision || entry.is_some_and(|it| it.rendered_hash() == Some(&before.hash));
+        let now = rendering.desired.iter().find(|now| now.identity == before.identity);
+        if is_unedited && now.is_some_and(|now| now.manifest["roleRef"] != before.manifest["roleRef"]) {
+            regranted.insert(before.identity);
+        }
+    }
+}

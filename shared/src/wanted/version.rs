@@ -1,0 +1,251 @@
+//! Which revision of a class a namespace gets, and how much of it (class.md C61, C70).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use kube::ResourceExt;
+use kube::core::DynamicObject;
+
+use super::catalog::{Catalog, has_finalizer};
+use super::parsed::ParsedClass;
+use crate::api::{BindingStatus, ClassStatus, NamespaceClassBinding, OnDelete, Revision};
+use crate::class::CompiledClass;
+use crate::class::copy::Sources;
+use crate::class::rank::Rank;
+use crate::class::render::{Rendered, RenderedObject};
+use crate::class::variables::Variables;
+use crate::config::Settings;
+use crate::identity::Gvk;
+use crate::kinds::Kinds;
+use crate::plan::marks::Owner;
+use crate::plan::rollout::RolloutState;
+use crate::plan::{ClassFacts, ClassState, Desired, Rendering, protection, rendering};
+use crate::scope::WatchedNamespace;
+
+/// Finds a revision of a class, or nothing if it was deleted. A caller that reads revisions on demand fails here, reads the
+/// revision, and asks again.
+pub type History<'h, E> = dyn Fn(&str, Revision) -> Result<Option<ParsedClass>, E> + 'h;
+
+/// The namespace that a class is rendered for.
+#[derive(Clone, Copy, Debug)]
+pub struct Target<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// Its UID.
+    pub uid: &'a str,
+    /// Its labels.
+    pub labels: &'a BTreeMap<String, String>,
+    /// What the binding says, if there is one.
+    pub binding: Option<&'a NamespaceClassBinding>,
+}
+
+/// What the caller looks up for a class.
+pub struct Lookups<'a> {
+    /// The kinds of its items.
+    pub kinds: &'a dyn Kinds,
+    /// The objects that it copies.
+    pub sources: &'a Sources,
+    /// The annotations of the namespace, if a template uses them.
+    pub annotations: &'a BTreeMap<String, String>,
+    /// Whether the CRD of classes is being deleted.
+    pub definition_is_going: bool,
+}
+
+/// A class as a namespace gets it.
+#[derive(Clone, Debug)]
+pub enum Version {
+    /// Nothing of it can be applied.
+    Unusable(ClassState),
+    /// All of this revision.
+    Whole(ClassFacts, Arc<CompiledClass<'static>>),
+    /// The guardrails and `namespaceMetadata` of this revision, because the class is broken as the text says.
+    Guardrails(ClassFacts, Arc<CompiledClass<'static>>, String),
+}
+
+impl Version {
+    /// The version of the class `name` for a namespace that requests it.
+    ///
+    /// # Errors
+    /// That of `history`.
+    pub fn of<E>(
+        catalog: &dyn Catalog,
+        history: &History<'_, E>,
+        settings: &Settings,
+        name: &str,
+        target: Target<'_>,
+    ) -> Result<Self, E> {
+        let Some(object) = catalog.get(name).filter(|it| it.metadata.deletion_timestamp.is_none()) else {
+            return Ok(Self::Unusable(left(catalog, name)));
+        };
+        let (last, had) = (catalog.composed(&object, &settings.guarded), target.status_for(name));
+        let has = had.and_then(|status| status.revision);
+        let due = || {
+            let canary = last.compiled.as_ref().ok().and_then(|class| class.canary());
+            let state = ClassStatus::of(&object).as_ref().map(RolloutState::of).unwrap_or_default();
+            // A class that was created again has no revision until its rollout is restored.
+            state.wanted(name, target.name, canary.is_some_and(|it| it.matches(target.labels)), has).or(has)
+        };
+        let earlier = |revision| {
+            let why = "was deleted; to apply the class as it is, remove spec.rollout";
+            let class =
+                history(name, revision)?.ok_or_else(|| format!("revision {revision} of NamespaceClass {name} {why}"));
+            Ok(class
+                .and_then(|class| class.usable(&settings.guarded))
+                .map(|(facts, class)| (facts.seen_in(had), class)))
+        };
+        let version = match last.usable(&settings.guarded) {
+            Ok((facts, class)) => match last.rollout.as_ref().and_then(|_| due()).filter(|due| *due != last.revision) {
+                Some(revision) => earlier(revision)?.map(|(facts, class)| Self::Whole(facts, class)),
+                None => Ok(Self::Whole(facts, class)),
+            },
+            // The namespace keeps what it has, of this class or of another one.
+            Err(why) if has.is_some() || target.bound().is_some_and(|bound| bound != name) => Err(why),
+            Err(why) => match due().map(earlier).transpose()? {
+                Some(Ok((facts, class))) => Ok(Self::Guardrails(ClassFacts { revision: None, ..facts }, class, why)),
+                _ => Err(why),
+            },
+        };
+        Ok(match version {
+            Ok(version) if has_finalizer(&object) => version,
+            Ok(_) => Self::Unusable(ClassState::Unprotected),
+            Err(why) => Self::Unusable(ClassState::Invalid(why)),
+        })
+    }
+
+    /// The class, if something of it can be applied.
+    pub fn class(&self) -> Option<&CompiledClass<'static>> {
+        match self {
+            Self::Whole(_, class) | Self::Guardrails(_, class, _) => Some(class),
+            Self::Unusable(_) => None,
+        }
+    }
+
+    /// Whether the class is being deleted.
+    pub fn is_deleting(&self) -> bool {
+        matches!(self, Self::Unusable(ClassState::Deleting(_)))
+    }
+
+    /// The objects, without marks and without the content of sources.
+    pub fn rendered(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Rendered {
+        let Some(class) = self.class() else { return Rendered::default() };
+        let variables = Variables::live(target.name, target.uid, target.labels, lookups.annotations, class.name());
+        let mut rendered =
+            class.render(&variables, target.recorded(class.name()).as_ref(), lookups.kinds, &settings.guarded);
+        if matches!(self, Self::Guardrails(..)) {
+            let guards = |gvk: &Gvk| Rank::of(&gvk.group, &gvk.kind) == Rank::Restriction;
+            rendered.objects.retain(|object| guards(&object.gvk));
+            rendered.withheld.retain(|item| guards(&item.gvk));
+        }
+        rendered
+    }
+
+    /// The class as a pass needs it.
+    pub fn state(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> ClassState {
+        let (facts, class, partial) = match self {
+            Self::Unusable(state) => return lookups.unless_withdrawn(state),
+            Self::Whole(facts, class) => (facts, class, None),
+            Self::Guardrails(facts, class, why) => {
+                let only = "only the guardrails and namespaceMetadata of its last accepted revision are applied";
+                (facts, class, Some(format!("NamespaceClass {} is invalid, so {only}: {why}", class.name())))
+            }
+        };
+        let mut rendered = self.rendered(target, lookups, settings);
+        rendered.copy(lookups.sources);
+        let included = |object: &RenderedObject| {
+            let item = class.items().iter().find(|item| *item.item_ref() == object.item)?;
+            let from = item.included_class().filter(|_| item.on_delete().is_none())?;
+            Some((object.identity.clone()?, from.to_owned()))
+        };
+        let rendering = Rendering {
+            included: rendered.objects.iter().filter_map(included).collect(),
+            namespace_metadata: class.namespace_metadata().clone(),
+            included_keys: class.included_keys().clone(),
+            partial,
+            ..rendering(rendered, &settings.policy, &target.owner(class))
+        };
+        ClassState::Accepted(*facts, Arc::new(rendering))
+    }
+}
+
+impl Lookups<'_> {
+    /// When the CRD is deleted, the API server deletes all classes. No one chose to delete each of them, so they count as
+    /// absent (class.md C03).
+    pub(super) fn unless_withdrawn(&self, state: &ClassState) -> ClassState {
+        match state {
+            ClassState::Deleting(_) if self.definition_is_going => ClassState::Absent,
+            state => state.clone(),
+        }
+    }
+}
+
+/// A class that a namespace leaves. Only its settings count, as they are now.
+pub(super) fn left(catalog: &dyn Catalog, name: &str) -> ClassState {
+    let Some(class) = catalog.get(name) else { return ClassState::Absent };
+    let facts = catalog
+        .parsed(&class)
+        .facts
+        .unwrap_or_else(|| ClassFacts { on_delete: on_delete(&class), ..ClassFacts::default() });
+    if class.metadata.deletion_timestamp.is_some() {
+        ClassState::Deleting(facts)
+    } else {
+        ClassState::Accepted(facts, Arc::default())
+    }
+}
+
+/// `spec.onDelete`, also of a class that cannot be read otherwise.
+pub(super) fn on_delete(class: &DynamicObject) -> OnDelete {
+    if class.data["spec"]["onDelete"] == "Orphan" { OnDelete::Orphan } else { OnDelete::Delete }
+}
+
+/// The class of a binding in the revision that was last applied (class.md C02, C50). Nothing if the class does not exist, is
+/// being deleted, or cannot be read.
+///
+/// # Errors
+/// That of `history`.
+pub fn last_applied<E>(
+    catalog: &dyn Catalog,
+    history: &History<'_, E>,
+    settings: &Settings,
+    binding: &NamespaceClassBinding,
+) -> Result<Option<Arc<CompiledClass<'static>>>, E> {
+    let name = &binding.spec.class_name;
+    let Some(object) = catalog.get(name).filter(|it| it.metadata.deletion_timestamp.is_none()) else { return Ok(None) };
+    let last = catalog.composed(&object, &settings.guarded);
+    let earlier = binding.status.as_ref().and_then(|status| status.revision).filter(|has| *has != last.revision);
+    Ok(earlier.map(|revision| history(name, revision)).transpose()?.flatten().unwrap_or(last).compiled.ok())
+}
+
+impl<'a> Target<'a> {
+    /// This namespace.
+    pub fn of(namespace: &'a WatchedNamespace, binding: Option<&'a NamespaceClassBinding>) -> Self {
+        let [name, uid] =
+            [&namespace.metadata.name, &namespace.metadata.uid].map(|it| it.as_deref().unwrap_or_default());
+        Self { name, uid, labels: namespace.labels(), binding }
+    }
+
+    /// The objects of the bound class with the values of its last successful rendering.
+    pub fn as_recorded(self, class: &CompiledClass<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Vec<Desired> {
+        let Some(variables) = self.recorded(class.name()) else { return Vec::new() };
+        let mut rendered = class.render(&variables, None, lookups.kinds, &settings.guarded);
+        rendered.copy(lookups.sources);
+        protection(rendered, &self.owner(class))
+    }
+
+    /// The class whose objects it has.
+    pub(super) fn bound(self) -> Option<&'a str> {
+        self.binding.map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty())
+    }
+
+    /// The values of the last successful rendering, if that was of this class.
+    pub(super) fn recorded(self, class: &'a str) -> Option<Variables<'a>> {
+        self.status_for(class).map(|status| Variables::recorded(self.name, self.uid, &status.values, class))
+    }
+
+    fn status_for(self, class: &str) -> Option<&'a BindingStatus> {
+        self.binding.filter(|binding| binding.spec.class_name == class)?.status.as_ref()
+    }
+
+    fn owner(self, class: &'a CompiledClass<'_>) -> Owner<'a> {
+        Owner { class: class.name(), namespace: self.name, uid: self.uid }
+    }
+}
