@@ -8,3 +8,4 @@ mod plan;
 mod recovery;
 mod removals;
 mod rollout;
+mod together;

@@ -1,7 +1,7 @@
 //! The policies of `deploy/policies` on a real API server: who may set the class of a namespace, and change guarded keys, bindings and
 //! marks, with every type of request; and that the policies do not block anything else.
 
-mod ask;
+pub(crate) mod ask;
 mod authors;
 mod bindings;
 mod class_label;

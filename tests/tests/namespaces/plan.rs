@@ -25,7 +25,7 @@ pub(super) async fn nsclass(cp: &ControlPlane, user: &Identity, arguments: &[&st
 }
 
 /// The changes that a plan of this class predicts: namespace, object, and whether it is deleted.
-async fn planned(
+pub(super) async fn planned(
     world: &Stage,
     short: &str,
     spec: &Value,

@@ -22,7 +22,7 @@ pub(crate) async fn open(prefix: &str) -> Result<Stage> {
         // these tests.
         let account = [OPERATOR_NAMESPACE, "nsclass-controller"];
         let kinds = [
-            for_kinds("", &["configmaps", "services"]),
+            for_kinds("", &["configmaps", "resourcequotas", "services"]),
             for_kinds("networking.k8s.io", &["networkpolicies"]),
             for_kinds(RBAC_GROUP, &["clusterroles"]),
         ];

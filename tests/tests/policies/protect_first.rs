@@ -66,6 +66,37 @@ async fn c67_no_pod_is_created_before_the_guardrails() -> Result<()> {
     pod(&pay).done(&stage.admin).await.map(drop)
 }
 
+#[tokio::test]
+async fn c67_the_label_is_neither_restored_nor_carried_to_another_class() -> Result<()> {
+    let stage = controller::open("c67-carried").await?;
+    stage.namespace("restored").of_class("missing").label(PROTECTED_LABEL, "true").create().await?;
+    stage.not_ready("restored", "ClassNotFound").await?;
+    ensure_unmarked(&stage, &stage.name("restored")).await?;
+
+    let spec = |pods: &str| json!({ "resources": [{ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "q" }, "spec": { "hard": { "pods": pods } } }] });
+    stage.class("std", spec("1")).await?;
+    stage.namespace("pay").of_class("std").create().await?;
+    stage.ready("pay", "std").await?;
+    let pay = stage.name("pay");
+    let (namespace, quota) = (stage.live(&at(&pay, "")).await?, stage.live(&at(&pay, "/resourcequotas/q")).await?);
+    let [marked, enforced] =
+        [&namespace, &quota].map(|it| it["metadata"]["resourceVersion"].as_str()?.parse::<u64>().ok());
+    ensure!(quota["status"]["hard"]["pods"] == "1" && enforced < marked, "the label came first: {namespace} {quota}");
+
+    // It stays after an edit that fails, also without the binding, and with a class that does not exist.
+    let failing = spec("{{ .Namespace.Labels.pods }}");
+    stage.class("std", failing.clone()).await?;
+    stage.not_ready("pay", "RenderFailed").await?;
+    Ask::delete(format!("/apis/nsclass.io/v1alpha1/namespaceclassbindings/{pay}")).done(&stage.admin).await?;
+    stage.not_ready("pay", "RenderFailed").await?;
+    stage.join("pay", "next").await?;
+    stage.not_ready("pay", "ClassNotFound").await?;
+    ensure!(stage.live(&at(&pay, "")).await?["metadata"]["labels"][PROTECTED_LABEL] == "true");
+    stage.class("next", failing).await?;
+    stage.not_ready("pay", "RenderFailed").await?;
+    ensure_unmarked(&stage, &pay).await
+}
+
 async fn ensure_unmarked(stage: &Stage, namespace: &str) -> Result<()> {
     let labels = stage.live(&at(namespace, "")).await?["metadata"]["labels"].clone();
     ensure!(labels.get(PROTECTED_LABEL).is_none(), "{labels}");
