@@ -1,13 +1,15 @@
-//! A soak test: random labels, switches, edits, deletions, removals of kinds, edits by tenants and restarts over many namespaces of a real
-//! control plane. A model says which objects must exist in the end.
+//! A soak test: random events over many namespaces of a real control plane, with all features of classes together. A model says which
+//! objects and labels must exist in the end.
 //!
 //! `cargo soak -- --help`; the test in `tests/tests/soak.rs` runs a short one.
 
+mod backup;
 mod check;
 mod event;
 mod model;
 mod play;
 mod pool;
+mod spec;
 
 use std::fmt;
 use std::time::Duration;
@@ -70,8 +72,8 @@ impl Soak {
     /// Runs it on a control plane of its own.
     ///
     /// # Errors
-    /// When the cluster does not reach the model's state, when an object is in no inventory after a kill, or when there were more
-    /// writes than the events need; with the seed.
+    /// When the cluster does not reach the model's state, when an object is in no inventory after a kill, when an orphan or the source
+    /// of a copy was deleted, or when there were more writes than the events need; with the seed.
     pub async fn run(&self) -> Result<Played> {
         eprintln!("soak: seed {}", self.seed);
         self.play().await.with_context(|| format!("soak with seed {}", self.seed))
@@ -96,7 +98,7 @@ impl Soak {
             }
             sleep(self.pause).await;
         }
-        for event in model.endings() {
+        for event in model.endings(&mut rng) {
             eventually_within(SETTLING, format!("{event:?} can happen"), async || {
                 ensure!(stage.perform(&event, &model).await?, "not yet");
                 Ok(())
@@ -109,12 +111,15 @@ impl Soak {
         let expected = model.expected(stage.world());
         eventually_within(SETTLING, "the cluster is in the model's state", async || {
             stage.ensure_running()?;
+            backup::delete_unwanted(stage.world(), &expected).await?;
             check::ensure_equal(stage.world(), &expected).await?;
+            check::ensure_labels(stage.world(), &model).await?;
             check::ensure_ready(stage.world()).await
         })
         .await?;
         let settled = last.elapsed();
         let requests = cp.audit().since(mark).await?.writes().by_agent("nsclass-controller");
+        check::ensure_nothing_kept_was_deleted(&requests)?;
         let counted = requests.filter(|r| !r.resource.starts_with("events") && !r.resource.starts_with("leases"));
         let allowed = model.allowed_writes(start.elapsed());
         ensure!(counted.len() <= allowed, "{} writes, of at most {allowed}:\n{counted}", counted.len());

@@ -5,16 +5,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Result, ensure};
 use kube::api::{DynamicObject, ListParams};
 use kube::{Api, ResourceExt};
-use nsclass_shared::api::get_condition;
+use nsclass_shared::api::{ClassStatus, get_condition};
 use serde_json::Value;
 
-use super::model::Key;
-use super::pool::Item;
+use super::model::{Key, Model, namespace_name};
+use super::pool::{Item, SOURCE};
+use super::spec::{METADATA_PREFIX, ORPHANING, class_name};
 use nsclass_testkit::World;
+use nsclass_testkit::audit::Requests;
+
+/// Selects the objects that have the operator's marks.
+pub(super) const MANAGED: &str = "nsclass.io/managed=true";
+/// The label of everything that comes from a backup.
+pub(super) const RESTORED_LABEL: &str = "soak.example/restored";
 
 /// Checks that the managed objects are exactly the expected ones.
 pub(super) async fn ensure_equal(world: &World, expected: &BTreeMap<Key, Value>) -> Result<()> {
-    let found = managed(world).await?;
+    let found = essences(world, MANAGED).await?;
     let missing: Vec<&Key> = expected.keys().filter(|key| !found.contains_key(*key)).collect();
     let extra: Vec<&Key> = found.keys().filter(|key| !expected.contains_key(*key)).collect();
     let other: Vec<_> = expected
@@ -35,54 +42,100 @@ pub(super) async fn ensure_equal(world: &World, expected: &BTreeMap<Key, Value>)
     Ok(())
 }
 
-/// Checks that every binding is Ready.
+/// Checks that each namespace has the labels of its class. Labels of other classes stay only if they were orphaned or restored.
+pub(super) async fn ensure_labels(world: &World, model: &Model) -> Result<()> {
+    let orphaned = format!("{METADATA_PREFIX}{}", class_name(ORPHANING));
+    for (number, expected) in model.labels() {
+        let name = world.name(&namespace_name(number));
+        let mut found = world.namespaces().get(&name).await?.metadata.labels.unwrap_or_default();
+        let is_restored = found.contains_key(RESTORED_LABEL);
+        found.retain(|key, _| {
+            expected.contains_key(key) || (key.starts_with(METADATA_PREFIX) && *key != orphaned && !is_restored)
+        });
+        ensure!(found == expected, "{name} has the labels {found:?} instead of {expected:?}");
+    }
+    Ok(())
+}
+
+/// Checks that the controller deleted no object of the class with `onDelete: Orphan`, and did not write the source of copies.
+pub(super) fn ensure_nothing_kept_was_deleted(writes: &Requests) -> Result<()> {
+    let wrong = writes.filter(|r| r.name == SOURCE || (r.verb == "delete" && r.name == Item::Kept.name(&r.namespace)));
+    ensure!(wrong.is_empty(), "requests for objects that must stay:\n{wrong}");
+    Ok(())
+}
+
+/// Checks that every binding and every class is Ready.
 pub(super) async fn ensure_ready(world: &World) -> Result<()> {
     for binding in world.bindings().list(&ListParams::default()).await? {
         let conditions = binding.status.map(|status| status.conditions).unwrap_or_default();
         let ready = get_condition(&conditions, "Ready");
         ensure!(ready.is_some_and(|ready| ready.status == "True"), "{}: {ready:?}", binding.spec.namespace_name);
     }
+    for class in world.classes().list(&ListParams::default()).await? {
+        let status = ClassStatus::of(&class).unwrap_or_default();
+        let ready =
+            get_condition(&status.conditions, "Ready").filter(|it| it.observed_generation == class.metadata.generation);
+        ensure!(ready.is_some_and(|ready| ready.status == "True"), "{}: {status:?}", class.name_any());
+    }
     Ok(())
 }
 
-/// Checks that every managed object is in an inventory now.
+/// Checks that every object that the operator created is in an inventory now.
 pub(super) async fn ensure_nothing_untracked(world: &World) -> Result<()> {
     // Read objects first: an object that is created in between is in the inventory that is read after it.
-    let found: Vec<Key> = managed(world).await?.into_keys().collect();
-    let bindings = world.bindings().list(&ListParams::default()).await?;
-    let recorded: BTreeSet<Key> = bindings
-        .into_iter()
-        .filter_map(|binding| binding.status)
-        .flat_map(|status| status.inventory)
-        .map(|entry| (entry.kind, entry.namespace, entry.name))
-        .collect();
+    let created = format!("{MANAGED},!{RESTORED_LABEL}");
+    let found: Vec<Key> = essences(world, &created).await?.into_keys().collect();
+    let recorded = recorded(world).await?;
     let suspects: Vec<&Key> = found.iter().filter(|key| !recorded.contains(*key)).collect();
     if suspects.is_empty() {
         return Ok(());
     }
     // An object may have been deleted, and its entry removed, between the two lists.
-    let still = managed(world).await?;
+    let still = essences(world, &created).await?;
     let untracked: Vec<&Key> = suspects.into_iter().filter(|key| still.contains_key(*key)).collect();
     ensure!(untracked.is_empty(), "managed objects that are in no inventory: {untracked:?}");
     Ok(())
 }
 
-async fn managed(world: &World) -> Result<BTreeMap<Key, Value>> {
-    let mut found = BTreeMap::new();
-    let ours = ListParams::default().labels("nsclass.io/managed=true");
-    let kinds: BTreeMap<String, Item> = Item::ALL.into_iter().map(|item| (item.resource().kind, item)).collect();
-    for item in kinds.into_values() {
-        let resource = item.resource();
-        let api: Api<DynamicObject> = Api::all_with(world.client(), &resource);
-        let objects = match api.list(&ours).await {
-            Ok(objects) => objects.items,
-            Err(kube::Error::Api(status)) if status.code == 404 && item == Item::Widget => Vec::new(),
+/// The objects in all inventories.
+pub(super) async fn recorded(world: &World) -> Result<BTreeSet<Key>> {
+    let bindings = world.bindings().list(&ListParams::default()).await?;
+    let entries = bindings.into_iter().filter_map(|binding| binding.status).flat_map(|status| status.inventory);
+    Ok(entries.map(|entry| (entry.kind, entry.namespace, entry.name)).collect())
+}
+
+async fn essences(world: &World, labels: &str) -> Result<BTreeMap<Key, Value>> {
+    Ok(list(world, labels)
+        .await?
+        .iter()
+        .map(|(kind, object)| (key(*kind, object), Item::live_essence(object)))
+        .collect())
+}
+
+pub(super) fn key(kind: Item, object: &DynamicObject) -> Key {
+    (kind.resource().kind, object.namespace().unwrap_or_default(), object.name_any())
+}
+
+/// The objects with these labels that are not being deleted, each with an item of its kind.
+pub(super) async fn list(world: &World, labels: &str) -> Result<Vec<(Item, DynamicObject)>> {
+    let mut found = Vec::new();
+    for kind in Item::KINDS {
+        let api: Api<DynamicObject> = Api::all_with(world.client(), &kind.resource());
+        match api.list(&ListParams::default().labels(labels)).await {
+            Ok(objects) => found.extend(objects.into_iter().map(|object| (kind, object))),
+            Err(kube::Error::Api(status)) if status.code == 404 && kind == Item::Widget => {}
             Err(error) => return Err(error.into()),
-        };
-        for object in objects.into_iter().filter(|object| object.metadata.deletion_timestamp.is_none()) {
-            let essence = Item::live_essence(&object);
-            found.insert((resource.kind.clone(), object.namespace().unwrap_or_default(), object.name_any()), essence);
         }
     }
+    found.retain(|(_, object)| object.metadata.deletion_timestamp.is_none());
     Ok(found)
+}
+
+/// Whether a request succeeded. A missing object or a conflict is not an error.
+pub(super) fn there<T>(answer: kube::Result<T>) -> Result<bool> {
+    match answer {
+        Ok(_) => Ok(true),
+        Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => Ok(false),
+        Err(error) => Err(error.into()),
+    }
 }

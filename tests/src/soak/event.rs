@@ -1,6 +1,7 @@
 //! The events of a soak test.
 
 use super::pool::Item;
+use super::spec::Spec;
 
 /// An action of a user, a tenant or the machine. Namespaces and classes are numbers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -9,10 +10,24 @@ pub(super) enum Event {
     Make(usize, Option<usize>),
     /// A namespace's label is set or removed.
     Label(usize, Option<usize>),
-    /// A namespace is deleted.
+    /// A namespace gets or loses the label that `when` reads.
+    Large(usize, bool),
+    /// A namespace gets or loses the label by which this class can select it.
+    Group(usize, Option<usize>),
+    /// A namespace leaves the scope or returns.
+    Unmanaged(usize, bool),
+    /// A namespace is suspended or resumed.
+    SuspendNamespace(usize, bool),
+    /// A namespace is backed up and deleted.
     Remove(usize),
-    /// A class gets these items at this revision; a deleted class is created again.
-    Edit(usize, Vec<Item>, u32),
+    /// A namespace and its objects are created from the last backup.
+    Restore(usize),
+    /// A class gets this spec; a deleted class is created again.
+    Edit(usize, Spec),
+    /// A class is suspended or resumed.
+    SuspendClass(usize, bool),
+    /// The object that classes copy gets this revision.
+    Source(u32),
     /// A class is deleted.
     Delete(usize),
     /// A tenant changes an object.
@@ -23,4 +38,6 @@ pub(super) enum Event {
     Widgets(bool),
     /// The controller is killed, and another started.
     Kill,
+    /// The controller stops, and a standby becomes the leader.
+    Handover,
 }

@@ -1,4 +1,4 @@
-//! The objects that must exist, and how many writes they need.
+//! The objects and labels that must exist, and how many writes they need.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,123 +9,169 @@ use serde_json::Value;
 
 use super::event::Event;
 use super::pool::Item;
+use super::spec::{CLASSES, Spec, When};
 use nsclass_testkit::World;
 
-const CLASSES: usize = 4;
 /// The shortest time between two writes of a class's status.
 const STATUS_EVERY: Duration = Duration::from_secs(5);
 
 /// An object on the server: kind, namespace (empty for the cluster's), name.
 pub(super) type Key = (String, String, String);
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 struct Class {
-    items: Vec<Item>,
-    revision: u32,
+    spec: Spec,
     there: bool,
+    suspended: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
 struct Namespace {
-    there: bool,
     asks: Option<usize>,
+    group: Option<usize>,
+    large: bool,
+    unmanaged: bool,
+    suspended: bool,
 }
 
 /// The state that users have asked for.
 #[derive(Debug)]
 pub(super) struct Model {
-    namespaces: Vec<Namespace>,
+    most_namespaces: usize,
+    namespaces: BTreeMap<usize, Namespace>,
+    backups: BTreeMap<usize, Namespace>,
     classes: Vec<Class>,
     widgets: bool,
+    source: u32,
     writes: usize,
 }
 
 impl Model {
-    pub(super) fn new(namespaces: usize) -> Self {
-        let class = Class { items: Vec::new(), revision: 0, there: false };
-        Self {
-            namespaces: vec![Namespace::default(); namespaces],
-            classes: vec![class; CLASSES],
-            widgets: false,
-            writes: 0,
-        }
+    pub(super) fn new(most_namespaces: usize) -> Self {
+        let (namespaces, backups, classes) = (BTreeMap::new(), BTreeMap::new(), vec![Class::default(); CLASSES]);
+        Self { most_namespaces, namespaces, backups, classes, widgets: false, source: 0, writes: 0 }
     }
 
     /// A random event. It may be impossible in the current state.
     pub(super) fn draw(&self, rng: &mut Rng) -> Event {
-        let namespace = rng.usize(..self.namespaces.len());
+        let number = rng.usize(..self.most_namespaces);
         let class = rng.usize(..CLASSES);
-        let asks = (rng.u8(..10) > 1).then_some(class);
-        if !self.classes[class].there && rng.u8(..4) == 0 {
-            return self.edit(class, rng);
+        let asks = (rng.u8(..10) > 2).then_some(class);
+        // States in which nothing is applied end soon, so that most events have an effect.
+        match &self.classes[class] {
+            Class { there: false, .. } if rng.u8(..4) == 0 => return self.edit(class, rng),
+            Class { suspended: true, .. } if rng.u8(..4) == 0 => return Event::SuspendClass(class, false),
+            _ => {}
         }
-        if !self.namespaces[namespace].there {
-            return Event::Make(namespace, asks);
-        }
-        match rng.u8(..100) {
-            0..45 => Event::Label(namespace, asks),
-            45..52 => Event::Remove(namespace),
-            52..58 => self.edit(class, rng),
-            58..59 => Event::Delete(class),
-            59..80 => Event::Tamper(namespace, rng.choice(Item::ALL).unwrap_or(Item::Settings)),
-            80..98 => Event::Destroy(namespace, rng.choice(Item::ALL).unwrap_or(Item::Settings)),
-            _ => Event::Widgets(!self.widgets),
+        let namespace = match self.namespaces.get(&number) {
+            None if self.backups.contains_key(&number) && rng.bool() => return Event::Restore(number),
+            None => return Event::Make(number, asks),
+            Some(namespace) if namespace.unmanaged && rng.bool() => return Event::Unmanaged(number, false),
+            Some(namespace) if namespace.suspended && rng.bool() => return Event::SuspendNamespace(number, false),
+            Some(namespace) => namespace,
+        };
+        match rng.u8(..200) {
+            0..56 => Event::Label(number, asks),
+            56..74 => Event::Large(number, !namespace.large),
+            74..92 => Event::Group(number, asks),
+            92..98 => Event::Unmanaged(number, true),
+            98..102 => Event::SuspendNamespace(number, true),
+            102..116 => Event::Remove(number),
+            116..128 => self.edit(class, rng),
+            128..130 => Event::Delete(class),
+            130..133 => Event::SuspendClass(class, self.classes[class].there),
+            133..139 => Event::Source(self.source + 1),
+            139..169 => Event::Tamper(number, rng.choice(Item::ALL).unwrap_or(Item::Settings)),
+            169..195 => Event::Destroy(number, rng.choice(Item::ALL).unwrap_or(Item::Settings)),
+            195..199 => Event::Widgets(!self.widgets),
+            _ => Event::Handover,
         }
     }
 
     fn edit(&self, class: usize, rng: &mut Rng) -> Event {
-        let mut items = Item::ALL.to_vec();
-        rng.shuffle(&mut items);
-        items.truncate(rng.usize(2..=5));
-        Event::Edit(class, items, self.classes[class].revision + 1)
+        Event::Edit(class, Spec::draw(class, self.classes[class].spec.revision + 1, rng))
     }
 
     /// Applies an event to the model.
     pub(super) fn apply(&mut self, event: &Event) {
         self.writes += self.cost(event);
-        match event {
-            Event::Make(namespace, asks) | Event::Label(namespace, asks) => {
-                self.namespaces[*namespace] = Namespace { there: true, asks: *asks };
+        match *event {
+            Event::Make(number, asks) | Event::Label(number, asks) => self.namespace(number).asks = asks,
+            Event::Large(number, large) => self.namespace(number).large = large,
+            Event::Group(number, group) => self.namespace(number).group = group,
+            Event::Unmanaged(number, unmanaged) => self.namespace(number).unmanaged = unmanaged,
+            Event::SuspendNamespace(number, suspended) => self.namespace(number).suspended = suspended,
+            Event::Remove(number) => self.backups.extend(self.namespaces.remove_entry(&number)),
+            Event::Restore(number) => self.namespaces.extend(self.backups.remove_entry(&number)),
+            Event::Edit(class, ref spec) => {
+                (self.classes[class].spec, self.classes[class].there) = (spec.clone(), true)
             }
-            Event::Remove(namespace) => self.namespaces[*namespace] = Namespace::default(),
-            Event::Edit(class, items, revision) => {
-                self.classes[*class] = Class { items: items.clone(), revision: *revision, there: true };
-            }
-            Event::Delete(class) => self.classes[*class].there = false,
-            Event::Widgets(there) => self.widgets = *there,
-            Event::Tamper(..) | Event::Destroy(..) | Event::Kill => {}
+            Event::Delete(class) => (self.classes[class].there, self.classes[class].suspended) = (false, false),
+            Event::SuspendClass(class, suspended) => self.classes[class].suspended = suspended,
+            Event::Source(revision) => self.source = revision,
+            Event::Widgets(there) => self.widgets = there,
+            Event::Tamper(..) | Event::Destroy(..) | Event::Kill | Event::Handover => {}
         }
     }
 
-    /// Events that restore every class and kind, so that the labels alone decide which objects must exist.
-    pub(super) fn endings(&self) -> Vec<Event> {
+    fn namespace(&mut self, number: usize) -> &mut Namespace {
+        self.namespaces.entry(number).or_default()
+    }
+
+    /// Events after which everything exists and is managed, so that the labels alone decide which objects must exist.
+    pub(super) fn endings(&self, rng: &mut Rng) -> Vec<Event> {
         let mut endings = Vec::new();
-        if !self.widgets {
-            endings.push(Event::Widgets(true));
+        endings.extend((!self.widgets).then_some(Event::Widgets(true)));
+        endings.extend((self.source == 0).then_some(Event::Source(1)));
+        for (number, class) in self.classes.iter().enumerate() {
+            endings.extend(class.suspended.then_some(Event::SuspendClass(number, false)));
         }
-        for (number, class) in self.classes.iter().enumerate().filter(|(_, class)| !class.there) {
-            endings.push(Event::Edit(number, vec![Item::Policy, Item::Settings, Item::Reader], class.revision + 1));
+        for (number, namespace) in &self.namespaces {
+            endings.extend(namespace.unmanaged.then_some(Event::Unmanaged(*number, false)));
+            endings.extend(namespace.suspended.then_some(Event::SuspendNamespace(*number, false)));
         }
+        // These come last, because the deletion of a class can wait for a suspended one.
+        endings.extend((0..CLASSES).filter(|class| !self.classes[*class].there).map(|class| self.edit(class, rng)));
         endings
     }
 
     /// Whether a namespace should have an item.
-    pub(super) fn has(&self, namespace: usize, item: Item) -> bool {
-        self.class_of(namespace).is_some_and(|class| class.items.contains(&item))
+    pub(super) fn has(&self, number: usize, item: Item) -> bool {
+        self.namespaces.get(&number).is_some_and(|namespace| self.items(namespace).contains_key(&item))
     }
 
-    /// All objects that must exist, with their marks and content.
+    /// All objects that must exist, with their content.
     pub(super) fn expected(&self, world: &World) -> BTreeMap<Key, Value> {
         let mut expected = BTreeMap::new();
-        for number in 0..self.namespaces.len() {
-            let namespace = world.name(&namespace_name(number));
-            for item in self.class_of(number).into_iter().flat_map(|class| class.items.iter().copied()) {
-                let place = if item.is_cluster_scoped() { String::new() } else { namespace.clone() };
-                let revision = self.class_of(number).map_or(0, |class| class.revision);
-                expected.insert((item.resource().kind, place, item.name(&namespace)), item.essence(revision));
+        for (number, namespace) in &self.namespaces {
+            let name = world.name(&namespace_name(*number));
+            for (item, value) in self.items(namespace) {
+                let place = if item.is_cluster_scoped() { String::new() } else { name.clone() };
+                expected.insert((item.resource().kind, place, item.name(&name)), item.essence(&value));
             }
         }
         expected
+    }
+
+    /// The labels that each namespace must have from its class.
+    pub(super) fn labels(&self) -> impl Iterator<Item = (usize, BTreeMap<String, String>)> {
+        self.namespaces.iter().map(|(number, namespace)| {
+            let included_first = self.classes_of(namespace).into_iter().rev();
+            (*number, included_first.flat_map(|class| self.classes[class].spec.labels.clone()).collect())
+        })
+    }
+
+    /// The value in each object of a namespace. The first item that matches counts.
+    fn items(&self, namespace: &Namespace) -> BTreeMap<Item, String> {
+        let mut items = BTreeMap::new();
+        for class in self.classes_of(namespace) {
+            let spec = &self.classes[class].spec;
+            for (item, when) in spec.items.iter().filter(|(_, when)| *when == When::Always || namespace.large) {
+                let value = if *item == Item::Copy { self.source.to_string() } else { spec.value(class, *when) };
+                items.entry(*item).or_insert(value);
+            }
+        }
+        items
     }
 
     /// The most writes that an operator needs for the events in `elapsed`.
@@ -134,13 +180,14 @@ impl Model {
         self.writes + CLASSES * usize::try_from(statuses).unwrap_or(usize::MAX)
     }
 
-    fn class_of(&self, namespace: usize) -> Option<&Class> {
-        let class = &self.classes[self.namespaces[namespace].asks?];
-        class.there.then_some(class)
+    /// The class of a namespace, then those that it includes.
+    fn classes_of(&self, namespace: &Namespace) -> Vec<usize> {
+        let own = namespace.asks.or(namespace.group.filter(|class| self.classes[*class].spec.selects));
+        std::iter::successors(own, |class| self.classes[*class].spec.includes).collect()
     }
 
     fn namespaces_of(&self, class: usize) -> usize {
-        self.namespaces.iter().filter(|namespace| namespace.asks == Some(class)).count()
+        self.namespaces.values().filter(|it| it.group == Some(class) || self.classes_of(it).contains(&class)).count()
     }
 
     /// An upper bound: all old objects are deleted, all new ones are applied, the binding is written before and after, and the finalizers
@@ -149,21 +196,19 @@ impl Model {
         let whole = |items: usize| items + 6;
         let most = Item::ALL.len();
         match event {
-            Event::Make(..) => whole(most),
-            Event::Label(..) | Event::Remove(_) => whole(2 * most),
-            Event::Edit(class, ..) | Event::Delete(class) => 2 + self.namespaces_of(*class) * whole(2 * most),
-            Event::Tamper(..) | Event::Destroy(..) => 4,
-            Event::Widgets(_) => 4 * self.namespaces.len(),
+            Event::Make(..) | Event::Restore(_) | Event::Large(..) => whole(most),
+            Event::Label(..) | Event::Group(..) | Event::Remove(_) => whole(2 * most),
+            // Each class that includes it gets a revision and a status, and loses its oldest revision.
+            Event::Edit(class, _) | Event::Delete(class) => 3 * CLASSES + self.namespaces_of(*class) * whole(2 * most),
+            Event::SuspendClass(class, _) => 2 * self.namespaces_of(*class),
+            Event::Tamper(..) | Event::Destroy(..) | Event::Unmanaged(..) | Event::SuspendNamespace(..) => 4,
+            Event::Widgets(_) | Event::Source(_) => 4 * self.namespaces.len(),
             // It interrupts a pass of each worker at most, and each may repeat its writes.
-            Event::Kill => usize::from(ControllerConfig::default().workers) * whole(most),
+            Event::Kill | Event::Handover => usize::from(ControllerConfig::default().workers) * whole(most),
         }
     }
 }
 
 pub(super) fn namespace_name(number: usize) -> String {
     format!("n{number}")
-}
-
-pub(super) fn class_name(number: usize) -> String {
-    format!("c{number}")
 }

@@ -1,28 +1,36 @@
 //! Applies events to the control plane.
 
-use anyhow::{Context, Result, bail};
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
 use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams};
-use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
+use nsclass_shared::names::{ALLOW_REMOVALS_ANNOTATION, CLASS_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION};
 use serde_json::{Value, json};
 
-use super::check;
+use super::backup::Backup;
+use super::check::{self, there};
 use super::event::Event;
-use super::model::{Model, class_name, namespace_name};
-use super::pool::{Item, WIDGETS};
+use super::model::{Model, namespace_name};
+use super::pool::{Item, SOURCE, WIDGETS};
+use super::spec::{GROUP_LABEL, LARGE_LABEL, Spec, class_name};
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World};
+
+/// The label that takes a namespace out of the scope.
+const UNMANAGED_LABEL: &str = "soak.example/unmanaged";
 
 /// The cluster with its controller.
 pub(super) struct Stage<'a> {
     cp: &'a ControlPlane,
     world: World,
     operator: Operator,
+    backups: BTreeMap<usize, Backup>,
 }
 
 impl<'a> Stage<'a> {
     pub(super) async fn set(cp: &'a ControlPlane, world: World) -> Result<Self> {
-        Ok(Self { cp, world, operator: start(cp).await? })
+        Ok(Self { cp, world, operator: start(cp).await?, backups: BTreeMap::new() })
     }
 
     pub(super) fn world(&self) -> &World {
@@ -50,26 +58,53 @@ impl<'a> Stage<'a> {
                 };
                 namespace.create().await?;
             }
-            Event::Label(number, None) => {
-                world.leave(&namespace_name(*number)).await?;
+            Event::Label(number, class) => {
+                // Without the annotation, the label is the user's even if a selector had set the same value.
+                let class = class.map(|class| world.name(&class_name(class)));
+                self.patch(
+                    *number,
+                    json!({ "labels": { CLASS_LABEL: class }, "annotations": { SELECTED_ANNOTATION: null } }),
+                )
+                .await?;
             }
-            Event::Label(number, Some(class)) => {
-                world.join(&namespace_name(*number), &class_name(*class)).await?;
+            Event::Large(number, on) => self.patch(*number, flag("labels", LARGE_LABEL, *on)).await?,
+            Event::Group(number, class) => {
+                self.patch(*number, json!({ "labels": { GROUP_LABEL: class.map(class_name) } })).await?
             }
-            Event::Remove(number) => world.delete_namespace(&namespace_name(*number)).await?,
-            Event::Edit(number, items, revision) => return self.edit(*number, items, *revision).await,
+            Event::Unmanaged(number, on) => self.patch(*number, flag("labels", UNMANAGED_LABEL, *on)).await?,
+            Event::SuspendNamespace(number, on) => {
+                self.patch(*number, flag("annotations", SUSPEND_ANNOTATION, *on)).await?
+            }
+            Event::Remove(number) => {
+                let short = namespace_name(*number);
+                self.backups.insert(*number, Backup::take(world, &world.name(&short)).await?);
+                world.delete_namespace(&short).await?;
+            }
+            Event::Restore(number) => return self.backups.get(number).context("no backup")?.restore(world).await,
+            Event::Edit(number, spec) => return self.edit(*number, spec).await,
+            Event::SuspendClass(number, on) => {
+                let patch = Patch::Merge(json!({ "metadata": flag("annotations", SUSPEND_ANNOTATION, *on) }));
+                return there(
+                    world.classes().patch(&world.name(&class_name(*number)), &PatchParams::default(), &patch).await,
+                );
+            }
+            Event::Source(revision) => {
+                let mut source = Item::Settings.manifest(&revision.to_string());
+                source["metadata"] = json!({ "name": SOURCE, "namespace": "default" });
+                self.cp.apply_yaml(&source.to_string()).await?;
+            }
             Event::Delete(number) => {
                 let name = world.name(&class_name(*number));
-                return there(world.classes().delete(&name, &DeleteParams::default()).await.map(drop));
+                return there(world.classes().delete(&name, &DeleteParams::default()).await);
             }
             Event::Tamper(namespace, item) if model.has(*namespace, *item) => {
                 let (api, name) = self.object(*namespace, *item);
                 let params = PatchParams { field_manager: Some("tenant".into()), ..PatchParams::default() };
-                return there(api.patch(&name, &params, &Patch::Merge(item.tampering())).await.map(drop));
+                return there(api.patch(&name, &params, &Patch::Merge(item.tampering())).await);
             }
             Event::Destroy(namespace, item) if model.has(*namespace, *item) => {
                 let (api, name) = self.object(*namespace, *item);
-                return there(api.delete(&name, &DeleteParams::default()).await.map(drop));
+                return there(api.delete(&name, &DeleteParams::default()).await);
             }
             Event::Tamper(..) | Event::Destroy(..) => return Ok(false),
             Event::Widgets(true) => {
@@ -80,21 +115,31 @@ impl<'a> Stage<'a> {
             }
             Event::Widgets(false) => {
                 let gone = self.definitions().delete("widgets.soak.example", &DeleteParams::default()).await;
-                return there(gone.map(drop));
+                return there(gone);
             }
             Event::Kill => self.kill().await?,
+            Event::Handover => {
+                let standby = start(self.cp).await?;
+                std::mem::replace(&mut self.operator, standby).program().terminate().await?;
+            }
         }
         Ok(true)
     }
 
-    async fn edit(&self, number: usize, items: &[Item], revision: u32) -> Result<bool> {
+    /// Merges this into the metadata of a namespace.
+    async fn patch(&self, number: usize, metadata: Value) -> Result<()> {
+        let (name, patch) = (self.world.name(&namespace_name(number)), Patch::Merge(json!({ "metadata": metadata })));
+        self.world.namespaces().patch(&name, &PatchParams::default(), &patch).await?;
+        Ok(())
+    }
+
+    async fn edit(&self, number: usize, spec: &Spec) -> Result<bool> {
         let short = class_name(number);
         let live = self.world.classes().get_opt(&self.world.name(&short)).await?;
         if live.is_some_and(|class| class.metadata.deletion_timestamp.is_some()) {
             return Ok(false);
         }
-        let resources: Vec<Value> = items.iter().map(|item| item.manifest(revision)).collect();
-        self.world.class(&short, json!({ "resources": resources, "optOutDelay": "1s" })).await?;
+        self.world.class(&short, spec.to_json(number, &self.world)).await?;
         // All removals are intended, so they need no limit.
         let always = json!({ "metadata": { "annotations": { ALLOW_REMOVALS_ANNOTATION: "2100-01-01T00:00:00Z" } } });
         let classes = self.world.classes();
@@ -125,14 +170,12 @@ impl<'a> Stage<'a> {
 }
 
 async fn start(cp: &ControlPlane) -> Result<Operator> {
-    Operator::start(cp, OperatorOptions::default()).await
+    let selector = json!({ "matchExpressions": [{ "key": UNMANAGED_LABEL, "operator": "DoesNotExist" }] });
+    let config = json!({ "scope": { "namespaceSelector": selector } }).to_string();
+    Operator::start(cp, OperatorOptions { config, ..OperatorOptions::default() }).await
 }
 
-/// Whether the object existed.
-fn there(answer: Result<(), kube::Error>) -> Result<bool> {
-    match answer {
-        Ok(()) => Ok(true),
-        Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => Ok(false),
-        Err(error) => bail!(error),
-    }
+/// The metadata of a merge patch that sets a label or an annotation to `true`, or removes it.
+fn flag(map: &str, key: &str, on: bool) -> Value {
+    json!({ map: { key: on.then_some("true") } })
 }

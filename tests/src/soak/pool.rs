@@ -22,6 +22,9 @@ spec:
           properties: { spec: { type: object, properties: { rev: { type: string } } } }
 ";
 
+/// The name of the `ConfigMap` in the namespace `default` that classes copy.
+pub(super) const SOURCE: &str = "soak-source";
+
 /// One item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Item {
@@ -31,17 +34,23 @@ pub(super) enum Item {
     Widget,
     Grant,
     Reader,
+    /// A copy of [`SOURCE`].
+    Copy,
+    /// The item of the class with `onDelete: Orphan`.
+    Kept,
 }
 
 impl Item {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Policy, Self::Settings, Self::Extra, Self::Widget, Self::Grant, Self::Reader];
+    pub(super) const ALL: [Self; 8] =
+        [Self::Policy, Self::Settings, Self::Extra, Self::Widget, Self::Grant, Self::Reader, Self::Copy, Self::Kept];
+    /// One item of each kind.
+    pub(super) const KINDS: [Self; 5] = [Self::Policy, Self::Settings, Self::Widget, Self::Grant, Self::Reader];
 
     /// Group, version, kind, plural.
     fn kind(self) -> (&'static str, &'static str, &'static str, &'static str) {
         match self {
             Self::Policy => ("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies"),
-            Self::Settings | Self::Extra => ("", "v1", "ConfigMap", "configmaps"),
+            Self::Settings | Self::Extra | Self::Copy | Self::Kept => ("", "v1", "ConfigMap", "configmaps"),
             Self::Widget => ("soak.example", "v1", "Widget", "widgets"),
             Self::Grant => ("rbac.authorization.k8s.io", "v1", "RoleBinding", "rolebindings"),
             Self::Reader => ("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles"),
@@ -63,6 +72,8 @@ impl Item {
             Self::Policy => "deny".into(),
             Self::Settings => "settings".into(),
             Self::Extra => "extra".into(),
+            Self::Copy => "copy".into(),
+            Self::Kept => "kept".into(),
             Self::Widget => "widget".into(),
             Self::Grant => "team".into(),
             Self::Reader => format!("{namespace}-reader"),
@@ -70,13 +81,12 @@ impl Item {
     }
 
     /// The part of the live object that must match exactly.
-    pub(super) fn essence(self, revision: u32) -> Value {
-        let rev = format!("r{revision}");
+    pub(super) fn essence(self, rev: &str) -> Value {
         match self {
             Self::Policy => {
                 json!({ "spec": { "podSelector": { "matchLabels": { "rev": rev } }, "policyTypes": ["Ingress"] } })
             }
-            Self::Settings | Self::Extra => json!({ "data": { "rev": rev } }),
+            Self::Settings | Self::Extra | Self::Copy | Self::Kept => json!({ "data": { "rev": rev } }),
             Self::Widget => json!({ "spec": { "rev": rev } }),
             Self::Grant => json!({
                 "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view" },
@@ -89,12 +99,14 @@ impl Item {
     }
 
     /// The item in a class.
-    pub(super) fn manifest(self, revision: u32) -> Value {
+    pub(super) fn manifest(self, revision: &str) -> Value {
         let (group, version, kind, _) = self.kind();
         let api_version = if group.is_empty() { version.to_owned() } else { format!("{group}/{version}") };
         let name = self.name("{{ .Namespace.Name }}");
         let mut manifest = json!({ "apiVersion": api_version, "kind": kind, "metadata": { "name": name } });
-        if let (Value::Object(manifest), Value::Object(essence)) = (&mut manifest, self.essence(revision)) {
+        if self == Self::Copy {
+            manifest["metadata"]["annotations"] = json!({ "nsclass.io/from": format!("default/{SOURCE}") });
+        } else if let (Value::Object(manifest), Value::Object(essence)) = (&mut manifest, self.essence(revision)) {
             manifest.extend(essence);
         }
         manifest
@@ -114,7 +126,7 @@ impl Item {
     pub(super) fn tampering(self) -> Value {
         match self {
             Self::Policy => json!({ "spec": { "ingress": [{}] } }),
-            Self::Settings | Self::Extra => json!({ "data": { "rev": "tampered" } }),
+            Self::Settings | Self::Extra | Self::Copy | Self::Kept => json!({ "data": { "rev": "tampered" } }),
             Self::Widget => json!({ "spec": { "rev": "tampered" } }),
             Self::Grant => {
                 json!({ "subjects": [{ "apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "tampered" }] })
