@@ -270,3 +270,25 @@ async fn c75_ready_and_rollout_status_wait_until_every_namespace_has_the_edit() 
     ensure!(code == 1 && said.contains("does not exist"), "{said}");
     health(&world, ["False", "False", "True"]).await.map(drop)
 }
+
+#[tokio::test]
+async fn c71_a_class_that_is_created_again_continues_its_rollout() -> Result<()> {
+    let steps = json!({ "steps": [1], "pause": "1h" });
+    let world = open("c71-again", &steps).await?;
+    world.class("std", spec("2", &[], &steps)).await?;
+    let before = health(&world, ["Unknown", "True", "False"]).await?.rollout.context("no rollout")?;
+    eventually("one namespace has the edit", async || ensure_count(&world, "2", 1).await).await?;
+    world.delete_class("std").await?;
+    eventually("the class is deleted", async || {
+        ensure!(world.classes().get_opt(&world.name("std")).await?.is_none(), "it still exists");
+        Ok(())
+    })
+    .await?;
+    world.class("std", spec("2", &[], &steps)).await?;
+    let after = health(&world, ["Unknown", "True", "False"]).await?.rollout.context("no rollout")?;
+    ensure!((after.previous, after.step, after.below) == (before.previous, 1, before.below), "{after:?}");
+    for short in SHORTS {
+        world.ready(short, "std").await?;
+    }
+    ensure_count(&world, "2", 1).await
+}

@@ -171,3 +171,22 @@ async fn c66_the_author_of_a_selector_needs_to_patch_namespaces() -> Result<()> 
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a01_reordering_the_items_for_one_object_is_an_edit_of_them() -> Result<()> {
+    let stage = webhook::open("a01-order").await?;
+    let (author, team) = (stage.editor("author").await?, stage.name("team"));
+    author.may(&["create", "patch"], "nsclass.io", "namespaceclasses", &[]).await?;
+    in_force(&stage, &author.client).await?;
+    let when = |role: &str| {
+        let mut item = grant(role);
+        item["metadata"]["annotations"] = json!({ "nsclass.io/when": format!("var.nsclass.io/{role}") });
+        item
+    };
+    Ask::post(CLASSES, class(&team, &[when("view"), when("admin"), map("1")])).done(&stage.admin).await?;
+    let order = |items: &[Value]| Ask::merge(format!("{CLASSES}/{team}"), json!({ "spec": { "resources": items } }));
+    order(&[map("1"), when("view"), when("admin")]).done(&author.client).await?;
+    let swap = order(&[map("1"), when("admin"), when("view")]);
+    refused(&author.client, &swap, &["cannot bind clusterroles.rbac.authorization.k8s.io/admin"]).await?;
+    Ok(())
+}
