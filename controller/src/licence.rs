@@ -20,7 +20,7 @@ use nsclass_shared::{
     config::Config,
     licence::{Document, GateMode, State, documents, next_change, state},
     names,
-    runtime::{WATCH_SECONDS, watch_own},
+    runtime::{Unscoped, WATCH_SECONDS, watch_own},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -62,7 +62,7 @@ async fn watch_until_settings_change(context: &Context) -> anyhow::Result<()> {
         return Ok(());
     }
     let installed = installed(context, &settings.config).await;
-    let secrets: Api<Secret> = Api::namespaced(context.client.clone(), &settings.config.operator_namespace);
+    let secrets: Api<Secret> = Unscoped::OwnNamespace.api(context.client.clone(), &settings.config.operator_namespace);
     let config = watcher::Config::default().labels(names::LICENCE_LABEL).timeout(WATCH_SECONDS);
     let (store, writer) = reflector::store();
     let mut events = pin!(watch_own(secrets, config).reflect(writer));
@@ -119,7 +119,7 @@ fn report(context: &Context, config: &Config, state: &State) {
 
 /// When the operator was installed: the creation time of its Lease, which the chart or the first leader creates.
 async fn installed(context: &Context, config: &Config) -> Timestamp {
-    let leases: Api<Lease> = Api::namespaced(context.client.clone(), &config.operator_namespace);
+    let leases: Api<Lease> = Unscoped::OwnNamespace.api(context.client.clone(), &config.operator_namespace);
     loop {
         match leases.get_metadata(&names::controller_lease(&config.instance)).await {
             Ok(lease) => {

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use futures::{FutureExt, future::BoxFuture};
-use k8s_openapi::api::core::v1::Namespace;
-use kube::{Api, Client, ResourceExt};
-use nsclass_shared::{runtime::ScopeHandle, scope::Verdict};
+use kube::Client;
+use nsclass_shared::{
+    runtime::{ScopeHandle, ScopedClient},
+    scope::Verdict,
+};
 use tokio::time::timeout;
 
 use crate::{failure::Failure, validators::ScopeView};
@@ -15,20 +17,19 @@ const LIVE_READ: Duration = Duration::from_secs(1);
 
 /// The scope of this process.
 pub struct LiveScope {
-    snapshot: ScopeHandle,
-    namespaces: Api<Namespace>,
+    client: ScopedClient,
 }
 
 impl LiveScope {
     /// `snapshot` is updated by the watch of namespaces.
     pub fn new(snapshot: ScopeHandle, client: Client) -> Self {
-        Self { snapshot, namespaces: Api::all(client) }
+        Self { client: ScopedClient::new(client, snapshot) }
     }
 
     async fn read(&self, name: &str) -> Result<Verdict, String> {
-        match timeout(LIVE_READ, self.namespaces.get_metadata(name)).await {
+        match timeout(LIVE_READ, self.client.live_verdict(name)).await {
             Err(_) => Err("no response in time".to_owned()),
-            Ok(Ok(namespace)) => Ok(self.snapshot.load().rule().judge(name, namespace.labels())),
+            Ok(Ok(verdict)) => Ok(verdict),
             // Nothing can be created in a missing namespace. Validating the request anyway is safe.
             Ok(Err(kube::Error::Api(status))) if status.is_not_found() => Ok(Verdict::InScope),
             Ok(Err(error)) => Err(error.to_string()),
@@ -38,7 +39,7 @@ impl LiveScope {
 
 impl ScopeView for LiveScope {
     fn verdict(&self, namespace: &str) -> Verdict {
-        self.snapshot.verdict(namespace)
+        self.client.verdict(namespace)
     }
 
     fn settle<'a>(&'a self, namespace: &'a str) -> BoxFuture<'a, Result<Verdict, Failure>> {

@@ -8,7 +8,7 @@ use kube::{
     api::ApiResource,
     runtime::watcher::{self, Config, Event},
 };
-use nsclass_shared::runtime::{ScopeHandle, ServedKinds, WATCH_SECONDS, watch_cluster, watch_namespaced};
+use nsclass_shared::runtime::{ScopeHandle, ServedKinds, Unscoped, WATCH_SECONDS, watch_cluster, watch_namespaced};
 use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;
 
@@ -106,7 +106,7 @@ impl Stream {
         let config = if self.has_initial_events { config.streaming_lists() } else { config };
         match &self.id.namespace {
             Some(namespace) => {
-                let api = Api::namespaced_with(self.client.clone(), namespace, &self.resource);
+                let api = Unscoped::FilteredWatch.api_with(self.client.clone(), namespace, &self.resource);
                 watch_namespaced(api, config, self.scope.clone(), listing.counts()).boxed()
             }
             None => watch_cluster(Api::all_with(self.client.clone(), &self.resource), config).boxed(),

@@ -5,7 +5,7 @@ use kube::{
     Api, Client,
     api::{ObjectMeta, PostParams},
 };
-use nsclass_shared::names;
+use nsclass_shared::{names, runtime::Unscoped};
 
 use crate::api::requests::is_definitely_absent;
 
@@ -22,7 +22,7 @@ impl OwnConfigMap {
     /// # Errors
     /// The request failed, so it is unknown whether the `ConfigMap` exists.
     pub async fn read(client: Client, namespace: &str, name: String) -> Result<Self, kube::Error> {
-        let api = Api::<ConfigMap>::namespaced(client, namespace);
+        let api = Unscoped::OwnNamespace.api::<ConfigMap>(client, namespace);
         let map = match api.get(&name).await {
             Ok(map) => Some(map),
             Err(kube::Error::Api(status)) if is_definitely_absent(&status, &name) => None,

@@ -1,16 +1,17 @@
 //! Requests for one object of any kind.
 
 use kube::{
-    Api, Client,
+    Api, Client, Resource,
     api::{DynamicObject, GetParams},
     core::{ApiResource, Request, Status, request},
 };
 use nsclass_shared::{
     identity::ObjectIdentity,
     plan::{LiveObject, ObjectRef, is_read_whole},
-    runtime::{KeepManagedFields, ServedKinds},
+    runtime::{KeepManagedFields, Scoped, ScopedClient, ServedKinds, Unscoped},
 };
 use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::Value;
 use thiserror::Error;
 
 use crate::api::seen::Seen;
@@ -35,23 +36,25 @@ impl ReadError {
 ///
 /// # Errors
 /// The request failed, so it is unknown whether the object exists.
-pub async fn read(client: &Client, kinds: &ServedKinds, object: &ObjectRef) -> Result<Option<LiveObject>, ReadError> {
+pub async fn read(
+    client: &ScopedClient,
+    kinds: &ServedKinds,
+    object: &ObjectRef,
+) -> Result<Scoped<Option<LiveObject>>, ReadError> {
     let error = |source| ReadError { object: object.identity.clone(), source };
-    let Some(resource) = kinds.resource_in_any_version(&object.gvk()).await.map_err(error)? else { return Ok(None) };
-    let (api, name) = (api(client, &object.identity, &resource), &object.identity.name);
-    let found = if is_read_whole(&object.identity) {
-        read_whole(client, &api, name).await
-    } else {
-        read_metadata(client, &api, name).await
+    let Some(resource) = kinds.resource_in_any_version(&object.gvk()).await.map_err(error)? else {
+        return Ok(Scoped::InScope(None));
     };
-    match found {
-        Ok(found) => Ok(Some(*found.live)),
-        Err(kube::Error::Api(status)) if is_definitely_absent(&status, &object.identity.name) => Ok(None),
+    match read_live(client, &object.identity, &resource).await {
+        Ok(found) => Ok(found.map(Some)),
+        Err(kube::Error::Api(status)) if is_definitely_absent(&status, &object.identity.name) => {
+            Ok(Scoped::InScope(None))
+        }
         Err(kube::Error::Api(status)) if status.code == 404 => {
             // The kind is no longer served, or the 404 comes from a proxy. Discovery tells which.
             kinds.forget_group(&object.identity.group);
             match kinds.resource_in_any_version(&object.gvk()).await.map_err(error)? {
-                None => Ok(None),
+                None => Ok(Scoped::InScope(None)),
                 Some(_) => Err(error(kube::Error::Api(status))),
             }
         }
@@ -59,10 +62,10 @@ pub async fn read(client: &Client, kinds: &ServedKinds, object: &ObjectRef) -> R
     }
 }
 
-/// The API for the object's kind, in its namespace if it has one.
+/// The API for writes of the object's kind, in its namespace if it has one.
 pub fn api(client: &Client, identity: &ObjectIdentity, resource: &ApiResource) -> Api<DynamicObject> {
     match &identity.namespace {
-        Some(namespace) => Api::namespaced_with(client.clone(), namespace, resource),
+        Some(namespace) => Unscoped::Write.api_with(client.clone(), namespace, resource),
         None => Api::all_with(client.clone(), resource),
     }
 }
@@ -73,23 +76,43 @@ pub fn is_definitely_absent(status: &Status, name: &str) -> bool {
     status.code == 404 && status.reason == "NotFound" && status.details.as_ref().is_some_and(|d| d.name == name)
 }
 
-/// Reads the metadata of one object.
+async fn read_live(
+    client: &ScopedClient,
+    object: &ObjectIdentity,
+    resource: &ApiResource,
+) -> Result<Scoped<LiveObject>, kube::Error> {
+    if is_read_whole(object) {
+        let found = read_whole(client, object, resource).await?;
+        return Ok(found.map(|(seen, whole)| LiveObject { whole, ..*seen.live }));
+    }
+    let request = Request::new(url(object, resource)).get_metadata(&object.name, &GetParams::default());
+    let found = client.read::<Seen>(object.namespace.as_deref(), with_managed_fields(request)?).await?;
+    Ok(found.map(|seen| *seen.live))
+}
+
+/// Reads an object: its decoded metadata, and all of it.
 ///
 /// # Errors
 /// The request failed.
-pub async fn read_metadata(client: &Client, api: &Api<DynamicObject>, name: &str) -> Result<Seen, kube::Error> {
-    send(client, Request::new(api.resource_url()).get_metadata(name, &GetParams::default())).await
+pub async fn read_whole(
+    client: &ScopedClient,
+    object: &ObjectIdentity,
+    resource: &ApiResource,
+) -> Result<Scoped<(Seen, Value)>, kube::Error> {
+    let request = Request::new(url(object, resource)).get(&object.name, &GetParams::default());
+    Ok(match client.read::<Value>(object.namespace.as_deref(), with_managed_fields(request)?).await? {
+        Scoped::InScope(whole) => Scoped::InScope((Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?, whole)),
+        Scoped::OutOfScope => Scoped::OutOfScope,
+        Scoped::Unknown => Scoped::Unknown,
+    })
 }
 
-async fn read_whole(client: &Client, api: &Api<DynamicObject>, name: &str) -> Result<Seen, kube::Error> {
-    let whole: serde_json::Value =
-        send(client, Request::new(api.resource_url()).get(name, &GetParams::default())).await?;
-    let mut seen = Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?;
-    seen.live.whole = whole;
-    Ok(seen)
+/// The path of the object's kind, in its namespace if it has one.
+pub fn url(object: &ObjectIdentity, resource: &ApiResource) -> String {
+    DynamicObject::url_path(resource, object.namespace.as_deref())
 }
 
-/// Sends a request, and keeps the `managedFields` in its response.
+/// Sends a write, and keeps the `managedFields` in its response.
 ///
 /// # Errors
 /// The request failed.
@@ -97,7 +120,13 @@ pub async fn send<T: DeserializeOwned>(
     client: &Client,
     request: Result<http::Request<Vec<u8>>, request::Error>,
 ) -> Result<T, kube::Error> {
+    client.request(with_managed_fields(request)?).await
+}
+
+fn with_managed_fields(
+    request: Result<http::Request<Vec<u8>>, request::Error>,
+) -> Result<http::Request<Vec<u8>>, kube::Error> {
     let mut request = request.map_err(kube::Error::BuildRequest)?;
     request.extensions_mut().insert(KeepManagedFields);
-    client.request(request).await
+    Ok(request)
 }

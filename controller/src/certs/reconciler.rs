@@ -14,7 +14,7 @@ use nsclass_certs::{
     fingerprint::Fingerprint,
     rotation::{Material, Published, Served, Step, Waiting, plan},
 };
-use nsclass_shared::config::Config;
+use nsclass_shared::{config::Config, runtime::Unscoped};
 use serde_json::Value;
 
 use super::{
@@ -225,7 +225,7 @@ impl Reconciler {
 }
 
 async fn template(client: &Client, config: &Config) -> Result<Option<Template>, CertsError> {
-    let maps: Api<ConfigMap> = Api::namespaced(client.clone(), &config.operator_namespace);
+    let maps: Api<ConfigMap> = Unscoped::OwnNamespace.api(client.clone(), &config.operator_namespace);
     let config_map = config.certificates.template_config_map();
     let map = match maps.get(&config_map).await {
         Ok(map) => map,

@@ -10,7 +10,10 @@ use futures::future::join_all;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::{Api, Client, api::ListParams};
 use nsclass_certs::{fingerprint::Fingerprint, rotation::Served};
-use nsclass_shared::{config::CertificatesConfig, runtime::served_certificate};
+use nsclass_shared::{
+    config::CertificatesConfig,
+    runtime::{Unscoped, served_certificate},
+};
 use rustls::pki_types::ServerName;
 use tokio::{net::TcpStream, time::timeout};
 
@@ -45,7 +48,7 @@ async fn replicas(client: &Client, namespace: &str, config: &CertificatesConfig)
     if !config.replicas.is_empty() {
         return Some(config.replicas.iter().map(|replica| (*replica, true)).collect());
     }
-    let slices: Api<EndpointSlice> = Api::namespaced(client.clone(), namespace);
+    let slices: Api<EndpointSlice> = Unscoped::OwnNamespace.api(client.clone(), namespace);
     let of_service = ListParams::default().labels(&format!("{SERVICE_LABEL}={}", config.service));
     match slices.list(&of_service).await {
         Ok(slices) => Some(slices.iter().flat_map(addresses).collect()),

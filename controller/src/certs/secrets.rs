@@ -11,7 +11,7 @@ use nsclass_certs::{
     pair::{CHAIN_FILE, KEY_FILE},
     rotation::{LeafInfo, Material, Policy},
 };
-use nsclass_shared::{config::CertificatesConfig, names};
+use nsclass_shared::{config::CertificatesConfig, names, runtime::Unscoped};
 
 use super::error::CertsError;
 use crate::api::requests::is_definitely_absent;
@@ -38,7 +38,7 @@ impl Secrets {
     /// # Errors
     /// A request failed, or an authority cannot be read.
     pub async fn read(client: Client, namespace: &str, config: &CertificatesConfig) -> Result<Self, CertsError> {
-        let api: Api<Secret> = Api::namespaced(client, namespace);
+        let api: Api<Secret> = Unscoped::OwnNamespace.api(client, namespace);
         let (serving_name, authority_name) = (config.serving_secret(), config.authority_secret());
         let serving = get(&api, &serving_name).await?;
         let authority = get(&api, &authority_name).await?;

@@ -9,7 +9,7 @@ use k8s_openapi::api::{
 use kube::{Api, Client, core::PartialObjectMeta, runtime::watcher};
 use nsclass_shared::{
     config::Settings,
-    runtime::{WATCH_SECONDS, watch_cluster, watch_own},
+    runtime::{Unscoped, WATCH_SECONDS, watch_cluster, watch_own},
 };
 
 /// The watched objects: the template and, once it exists, the objects created from it. Only metadata is watched, so
@@ -49,11 +49,13 @@ impl Changes {
         }
         let one =
             |name: &str| watcher::Config::default().timeout(WATCH_SECONDS).fields(&format!("metadata.name={name}"));
-        let maps: Api<PartialObjectMeta<ConfigMap>> = Api::namespaced(self.client.clone(), &subject.namespace);
+        let maps: Api<PartialObjectMeta<ConfigMap>> =
+            Unscoped::OwnNamespace.api(self.client.clone(), &subject.namespace);
         let mut streams = vec![watch_own(maps, one(&subject.config_map)).map(drop).boxed()];
         if let Some(name) = &subject.configuration {
             for secret in &subject.secrets {
-                let secrets: Api<PartialObjectMeta<Secret>> = Api::namespaced(self.client.clone(), &subject.namespace);
+                let secrets: Api<PartialObjectMeta<Secret>> =
+                    Unscoped::OwnNamespace.api(self.client.clone(), &subject.namespace);
                 streams.push(watch_own(secrets, one(secret)).map(drop).boxed());
             }
             let api: Api<PartialObjectMeta<ValidatingWebhookConfiguration>> = Api::all(self.client.clone());

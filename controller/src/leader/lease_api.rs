@@ -16,7 +16,7 @@ use kube::{
 use nsclass_shared::{
     lease::{Record, Write},
     names,
-    runtime::{WATCH_SECONDS, watch_own},
+    runtime::{Unscoped, WATCH_SECONDS, watch_own},
 };
 use serde_json::json;
 use thiserror::Error;
@@ -86,7 +86,7 @@ impl LeaseApi {
     /// these requests decide who leads.
     pub fn new(client: Client, namespace: &str, name: &str) -> Self {
         Self {
-            api: Api::namespaced(client, namespace),
+            api: Unscoped::OwnNamespace.api(client, namespace),
             namespace: namespace.to_owned(),
             name: name.to_owned(),
             wall: Arc::new(Timestamp::now),

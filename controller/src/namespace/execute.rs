@@ -17,6 +17,7 @@ use nsclass_shared::{
     names,
     plan::{ObjectRef, Outcome, Precondition, Refusal, Step},
     reason::Reason,
+    runtime::Scoped,
 };
 use serde_json::{Value, json};
 
@@ -47,8 +48,10 @@ async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
             let patch = json!({ "metadata": { "uid": uid, "labels": { names::PROTECTED_LABEL: value } } });
             patch_namespace(context, name, patch).await
         }
-        Step::Read(object) => match requests::read(&context.client, &context.kinds, object).await {
-            Ok(found) => {
+        Step::Read(object) => match requests::read(&context.scoped(), &context.kinds, object).await {
+            // The namespace left the scope or was deleted after this reconcile began.
+            Ok(Scoped::OutOfScope | Scoped::Unknown) => Outcome::Stale,
+            Ok(Scoped::InScope(found)) => {
                 if found.is_none() {
                     // The watch misses a deletion while it is down.
                     context.drift.unrecorded.remove(name, &object.identity);

@@ -74,7 +74,7 @@ pub async fn observe(
             context.licence.why_waiting(namespace.creation_timestamp().map(|time| time.0), has_class)
         });
     if binding.as_deref().and_then(damage).is_some() || context.retry_state.is_search_due(name) {
-        observed.search = Some(recover::search(context, name).await);
+        observed.search = Some(recover::search(context, name, namespace.is_none()).await);
     }
     (observed.suspects, observed.contested) = (drift.suspects, drift.contested);
     observed.coverage = context.drift.coverage(inventory);

@@ -3,24 +3,31 @@
 
 use std::collections::BTreeSet;
 
-use kube::{Api, ResourceExt, api::ListParams};
+use kube::{ResourceExt, api::ListParams};
 use nsclass_shared::{
     api::InventoryEntry,
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names,
     plan::{ObjectRef, Search},
-    runtime::PAGE,
+    runtime::{PAGE, Scoped, ScopedClient},
 };
 
 use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Context};
 
 /// All objects with our labels for this namespace, of every kind that a class or an inventory names. Others can copy
 /// these labels, so the plan then checks who owns each object.
-pub async fn search(context: &Context, namespace: &str) -> Search {
+///
+/// If the namespace `is_gone`, this finds the cluster-scoped objects for the clean-up, which does not depend on the scope
+/// (class.md C42).
+pub async fn search(context: &Context, namespace: &str, is_gone: bool) -> Search {
     let mut found = Vec::new();
     for gvk in kinds_in_use(context) {
-        let listed = list(context, namespace, &gvk, &mut found).await;
+        let listed = list(context, namespace, is_gone, &gvk, &mut found).await;
+        if matches!(listed, Ok(Scoped::OutOfScope | Scoped::Unknown)) {
+            context.retry_state.search(namespace);
+            return Search::Incomplete("the namespace is not in scope".to_owned());
+        }
         if let Err(kube::Error::Api(status)) = &listed {
             // Continue with the other kinds. The next reconcile searches again.
             let why = &status.message;
@@ -43,30 +50,34 @@ pub async fn search(context: &Context, namespace: &str) -> Search {
 async fn list(
     context: &Context,
     namespace: &str,
+    is_gone: bool,
     gvk: &Gvk,
     found: &mut Vec<(ObjectRef, nsclass_shared::plan::LiveObject)>,
-) -> Result<(), kube::Error> {
+) -> Result<Scoped<()>, kube::Error> {
     // If a kind is not served, its objects no longer exist.
     if context.kinds.resource_in_any_version(gvk).await?.is_none() {
-        return Ok(());
+        return Ok(Scoped::InScope(()));
     }
-    let Some((resource, scope)) = context.kinds.resource(gvk) else { return Ok(()) };
+    let Some((resource, scope)) = context.kinds.resource(gvk) else { return Ok(Scoped::InScope(())) };
     let place = (scope == Scope::Namespaced).then_some(namespace);
-    let api: Api<Seen> = match place {
-        Some(namespace) => Api::namespaced_with(metadata_only(&context.client), namespace, &resource),
-        None => Api::all_with(metadata_only(&context.client), &resource),
-    };
+    if is_gone && place.is_some() {
+        return Ok(Scoped::InScope(()));
+    }
+    let client = ScopedClient::new(metadata_only(&context.client), context.scope.handle().clone());
     let selector = format!("{}=true,{}={namespace}", names::MANAGED_LABEL, names::OBJECT_NAMESPACE_LABEL);
     let mut page = ListParams::default().labels(&selector).limit(PAGE);
     loop {
-        let list = api.list(&page).await?;
+        let list = match client.list::<Seen>(&resource, place, &page).await? {
+            Scoped::InScope(list) => list,
+            outside => return Ok(outside.map(drop)),
+        };
         for object in list.items {
             let identity = ObjectIdentity::new(&gvk.group_kind(), place, &object.name_any());
             found.push((ObjectRef { identity, version: gvk.version.clone() }, *object.live));
         }
         match list.metadata.continue_.filter(|token| !token.is_empty()) {
             Some(token) => page = page.continue_token(&token),
-            None => return Ok(()),
+            None => return Ok(Scoped::InScope(())),
         }
     }
 }

@@ -8,7 +8,10 @@ use kube::{
     Api, ResourceExt,
     api::{ListParams, Patch, PatchParams},
 };
-use nsclass_shared::names::{FIELD_MANAGER, controller_lease, installation_label};
+use nsclass_shared::{
+    names::{FIELD_MANAGER, controller_lease, installation_label},
+    runtime::Unscoped,
+};
 use serde_json::json;
 use thiserror::Error;
 
@@ -79,7 +82,8 @@ async fn duplicate_of(context: &Context) -> Result<Option<DuplicateInstance>, ku
         if namespace == *home {
             continue;
         }
-        let found = Api::<Lease>::namespaced(context.client.clone(), &namespace).get_opt(&lease).await?;
+        let found =
+            Unscoped::OtherInstallation.api::<Lease>(context.client.clone(), &namespace).get_opt(&lease).await?;
         let holder = found.and_then(|lease| lease.spec?.holder_identity).filter(|holder| !holder.is_empty());
         if let Some(holder) = holder {
             return Ok(Some(DuplicateInstance::Leads { instance: instance.clone(), namespace, holder, lease }));

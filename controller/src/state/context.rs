@@ -8,7 +8,7 @@ use kube::{Client, ResourceExt, core::PartialObjectMeta};
 use nsclass_shared::{
     config::Settings,
     names,
-    runtime::{Latch, Scope, ServedKinds},
+    runtime::{Latch, Scope, ScopedClient, ServedKinds},
 };
 
 use crate::{
@@ -96,6 +96,11 @@ impl Context {
     /// A namespace as the watch last reported it.
     pub fn namespace(&self, name: &str) -> Option<Arc<WatchedNamespace>> {
         self.scope.handle().load().namespace(name).cloned()
+    }
+
+    /// The client for reads in managed namespaces.
+    pub fn scoped(&self) -> ScopedClient {
+        ScopedClient::new(self.client.clone(), self.scope.handle().clone())
     }
 
     /// The current settings. Load them once per reconcile.

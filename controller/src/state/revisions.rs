@@ -17,6 +17,7 @@ use nsclass_shared::{
     api::Revision,
     mutex::lock,
     names::{FIELD_MANAGER, MANAGED_BY_LABEL, REVISION_LABEL},
+    runtime::Unscoped,
     wanted::{Parts, parse_revision},
 };
 use serde_json::{Value, json};
@@ -98,6 +99,6 @@ impl Revisions {
     }
 
     fn api(&self, namespace: &str) -> Api<ControllerRevision> {
-        Api::namespaced(self.client.clone(), namespace)
+        Unscoped::OwnNamespace.api(self.client.clone(), namespace)
     }
 }

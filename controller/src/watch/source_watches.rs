@@ -13,7 +13,7 @@ use kube::{
 use nsclass_shared::{
     class::copy::{Content, Source},
     reason::Reason,
-    runtime::{WATCH_SECONDS, watch_cluster},
+    runtime::{Unscoped, WATCH_SECONDS, watch_cluster},
 };
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -61,7 +61,7 @@ pub async fn run(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::
 /// Watches one source, and enqueues the namespaces with copies of it when its content changes.
 async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
     let resource = Source::resource_of(&source.kind);
-    let api: Api<DynamicObject> = Api::namespaced_with(context.client.clone(), &source.namespace, &resource);
+    let api: Api<DynamicObject> = Unscoped::SourceOfCopy.api_with(context.client.clone(), &source.namespace, &resource);
     let config = watcher::Config::default().fields(&format!("metadata.name={}", source.name)).timeout(WATCH_SECONDS);
     let stream = watch_cluster(api, config);
     pin_mut!(stream);

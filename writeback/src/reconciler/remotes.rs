@@ -8,8 +8,11 @@ use std::{
 
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::Secret;
-use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::GitProvider;
+use kube::ResourceExt;
+use nsclass_shared::{
+    api::GitProvider,
+    runtime::{Scoped, ScopedClient},
+};
 use tokio::time::{Instant, timeout};
 
 use crate::change::Remote;
@@ -43,7 +46,7 @@ struct Cached {
 impl Remotes {
     /// Reads the Secrets of new and changed providers, and of those whose cache entry has expired. Removes all other
     /// providers.
-    pub(super) async fn refresh(&mut self, client: &Client, providers: &[Arc<GitProvider>], allow_local: bool) {
+    pub(super) async fn refresh(&mut self, client: &ScopedClient, providers: &[Arc<GitProvider>], allow_local: bool) {
         let names: HashSet<Name> = providers.iter().map(name).collect();
         self.0.retain(|name, _| names.contains(name));
         let now = Instant::now();
@@ -67,6 +70,10 @@ impl Remotes {
                 Err(ReadError::Missing(fault)) => Err(fault),
                 // Keep the cached Secret if the API server cannot be reached.
                 Err(ReadError::NoAnswer) => continue,
+                Err(ReadError::OutOfScope) => {
+                    self.0.remove(&name(&provider));
+                    continue;
+                }
             };
             let (uid, generation) = (provider.uid(), provider.metadata.generation);
             self.0.insert(name(&provider), Cached { uid, generation, remote, until: now + TTL });
@@ -90,14 +97,16 @@ impl Remotes {
 enum ReadError {
     Missing(Fault),
     NoAnswer,
+    /// The namespace left the scope after this reconcile began.
+    OutOfScope,
 }
 
 /// Reads the Secret of a provider, or returns `None` if it has none.
-async fn secret(client: &Client, provider: &GitProvider) -> Result<Option<BTreeMap<String, Vec<u8>>>, ReadError> {
+async fn secret(client: &ScopedClient, provider: &GitProvider) -> Result<Option<BTreeMap<String, Vec<u8>>>, ReadError> {
     let Some(reference) = &provider.spec.secret_ref else { return Ok(None) };
-    let secrets: Api<Secret> = Api::namespaced(client.clone(), &provider.namespace().unwrap_or_default());
-    match secrets.get(&reference.name).await {
-        Ok(secret) => {
+    match client.get::<Secret>(&provider.namespace().unwrap_or_default(), &reference.name).await {
+        Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(ReadError::OutOfScope),
+        Ok(Scoped::InScope(secret)) => {
             Ok(Some(secret.data.unwrap_or_default().into_iter().map(|(key, value)| (key, value.0)).collect()))
         }
         Err(kube::Error::Api(status)) if status.code == 404 => Err(ReadError::Missing(fault(

@@ -11,6 +11,7 @@ use kube::{
 use nsclass_shared::{
     api::{get_condition, set_condition},
     names,
+    runtime::Unscoped,
 };
 use serde_json::{Value, json};
 
@@ -111,7 +112,7 @@ impl Due {
     pub(super) async fn write(&self, client: &Client) -> Result<(), kube::Error> {
         let (name, namespace) = (self.about.name.clone().unwrap_or_default(), self.about.namespace.as_deref());
         let api: Api<DynamicObject> = match namespace {
-            Some(namespace) => Api::namespaced_with(client.clone(), namespace, &self.resource),
+            Some(namespace) => Unscoped::Write.api_with(client.clone(), namespace, &self.resource),
             None => Api::all_with(client.clone(), &self.resource),
         };
         let params = PatchParams { field_manager: Some(names::STATUS_MANAGER.into()), ..PatchParams::default() };

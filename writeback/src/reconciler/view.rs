@@ -18,6 +18,7 @@ use nsclass_shared::{
         Assessment, ClusterWatchRule, ExistingFiles, FileStyle, GitProvider, GitTarget, Permission, Prune as PruneSpec,
         WatchRule,
     },
+    runtime::ScopedClient,
     scope::Verdict,
 };
 use serde_json::{Value, json};
@@ -62,7 +63,8 @@ impl Reconciler {
         let in_scope =
             |provider: &&Arc<GitProvider>| scope.verdict(&provider.namespace().unwrap_or_default()) == Verdict::InScope;
         let used: Vec<_> = seen.providers.iter().filter(in_scope).cloned().collect();
-        self.remotes.refresh(&self.parts.process.client, &used, allow_local).await;
+        let client = ScopedClient::new(self.parts.process.client.clone(), self.parts.process.scope.handle().clone());
+        self.remotes.refresh(&client, &used, allow_local).await;
         let answers = self.readers.answers();
         let evaluation = evaluate(&World {
             providers: &seen.providers,

@@ -7,7 +7,7 @@
 
 use http::Request as HttpRequest;
 use kube::{
-    api::{ApiResource, GetParams, Patch, PatchParams, Request, ValidationDirective},
+    api::{ApiResource, Patch, PatchParams, Request, ValidationDirective},
     core::request::Error as RequestError,
 };
 use nsclass_shared::{
@@ -19,8 +19,8 @@ use nsclass_shared::{
         fields::{changed_by, merge_patch},
     },
     reason::Reason,
+    runtime::Scoped,
 };
-use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
@@ -77,11 +77,10 @@ async fn read(context: &Context, object: &ObjectRef) -> Result<Found, Outcome> {
         Ok(resource) => resource.ok_or(Outcome::Read(None))?,
         Err(error) => return Err(api_errors::no_response(&error, Action::Read)),
     };
-    let url = requests::api(&context.client, &object.identity, &resource).resource_url().to_owned();
-    let request = Request::new(&url).get(&object.identity.name, &GetParams::default());
-    let found = requests::send::<Value>(&context.client, request).await;
-    match found.and_then(|found| Ok((Seen::deserialize(&found).map_err(kube::Error::SerdeError)?, found))) {
-        Ok((seen, mut found)) => {
+    let url = requests::url(&object.identity, &resource);
+    match requests::read_whole(&context.scoped(), &object.identity, &resource).await {
+        Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(Outcome::Stale),
+        Ok(Scoped::InScope((seen, mut found))) => {
             let metadata = found["metadata"].take();
             Ok(Found { resource, url, seen, metadata, content: content(&found) })
         }
