@@ -1253,7 +1253,8 @@ spec:
                   hashes of the last applied manifest and of the fields we then owned;
                   `onDelete`, if the item sets it; `from`, the class that set it instead;
                   `class`, the previous class of an object that waits to be removed;
-                  and `recreate`, if a guarded key gave a role binding another role.
+                  `renewed`, if it was in an earlier namespace with this name; and
+                  `recreate`, if a guarded key gave a role binding another role.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:
@@ -1450,7 +1451,7 @@ spec:
                 description: |-
                   Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values cannot contain variables. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
 
-                  If another field manager already set one of the keys to another value, none of them is applied, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
+                  If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
                 properties:
                   annotations:
                     additionalProperties:

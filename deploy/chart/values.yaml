@@ -52,7 +52,7 @@ controller:
   namespaceFinalizer: WhenOwed
   # The log filter, such as `info,nsclass_controller=debug`. By default, that of the program.
   log: ""
-  # Measured: 42 MB at 1,000 namespaces with 5 objects each, 108 MB at 10,000. See docs/monitoring.md.
+  # docs/performance.md says how to size it.
   resources:
     requests: { cpu: 50m, memory: 96Mi }
     limits: { memory: 384Mi }
@@ -86,7 +86,7 @@ webhook:
   # networkPolicy.admissionFrom instead.
   clientCAConfigMap: ""
   log: ""
-  # Measured: 23 MB at 10,000 namespaces. The rest is reserved for very large requests.
+  # Most of the limit is reserved for very large requests. See docs/performance.md.
   resources:
     requests: { cpu: 50m, memory: 48Mi }
     limits: { memory: 128Mi }

@@ -113,7 +113,7 @@ spec:
                 description: |-
                   Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values cannot contain variables. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
 
-                  If another field manager already set one of the keys to another value, none of them is applied, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
+                  If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
                 type: object
                 properties:
                   annotations:

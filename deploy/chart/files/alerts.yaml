@@ -158,7 +158,7 @@ groups:
       description: For 15 minutes, {{ $value }} namespaces have not been ready, with the reason {{ $labels.reason }}.
       runbook: >-
         kubectl get nscb lists the namespaces with their reasons. The condition Ready of each binding names the object and the
-        remedy. All reasons are in the section Troubleshooting. kubectl get nsc shows the affected classes.
+        remedy. All reasons are in docs/conditions.md. kubectl get nsc shows the affected classes.
       runbook_section: docs/monitoring.md#nsclassnamespacesfailing
   - alert: NsclassRemovalsWaiting
     expr: max by (namespace, app_kubernetes_io_instance) (nsclass_removals_waiting) > 0
@@ -230,7 +230,7 @@ groups:
         configuration.
       runbook: >-
         The log of the pod says what is wrong. Correct the values and run helm upgrade. The pods read the file again within
-        seconds after it changes. Changes of controller, webhook and leaderElection need new pods, which helm upgrade creates.
+        seconds after it changes. Changes of controller, webhook, writeback and leaderElection need new pods, which helm upgrade creates.
       runbook_section: docs/monitoring.md#nsclassconfigurationrefused
   - alert: NsclassLicenceNearEnd
     expr: |

@@ -81,7 +81,7 @@ pub struct ClassSpec {
     /// `pod-security.kubernetes.io/enforce`. Values cannot contain variables. In the namespace, only users with the verb
     /// `manage` on its binding can change these keys. They are removed with the objects of the class.
     ///
-    /// If another field manager already set one of the keys to another value, none of them is applied, and the binding
+    /// If another field manager already set one of the keys to another value, that key is not set, and the binding
     /// names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys
     /// and labels that the operator's scope selects by are refused.
     #[serde(default, skip_serializing_if = "NamespaceMetadata::is_empty")]

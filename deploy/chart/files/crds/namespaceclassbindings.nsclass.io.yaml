@@ -111,8 +111,9 @@ spec:
                   and `name`. It can also have `uid`, absent until the object is known to exist;
                   `applied`, hashes of the last applied manifest and of the fields we then owned;
                   `onDelete`, if the item sets it; `from`, the class that set it instead; `class`,
-                  the previous class of an object that waits to be removed; and `recreate`, if a
-                  guarded key gave a role binding another role.
+                  the previous class of an object that waits to be removed; `renewed`, if it was in
+                  an earlier namespace with this name; and `recreate`, if a guarded key gave a role
+                  binding another role.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:

@@ -1,4 +1,4 @@
-//! A controller that cannot work ends with one sentence that says why (issue 9, bad input).
+//! A controller that cannot work ends with one sentence that says why.
 
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::api::crds;
