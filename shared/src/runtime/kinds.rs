@@ -89,6 +89,11 @@ impl ServedKinds {
         self.known.load().preferred(resource).map(|kind| kind.resource.clone())
     }
 
+    /// The scope of a resource in the last list. Unlike [`Kinds::scope`], a missing one causes no new list.
+    pub fn listed_scope(&self, resource: &GroupResource) -> Scope {
+        self.known.load().scope_of_watched(resource)
+    }
+
     /// All served kinds in all versions, with the preferred version first.
     pub fn all(&self) -> Vec<(ApiResource, Scope)> {
         self.known.load().all().map(|kind| (kind.resource.clone(), kind.scope)).collect()
@@ -159,7 +164,7 @@ impl Kinds for ServedKinds {
 /// Kinds that cannot be listed and watched are [`Scope::NotServed`].
 impl Kinds<GroupResource> for ServedKinds {
     fn scope(&self, resource: &GroupResource) -> Scope {
-        self.note_missed(self.known.load().scope_of_watched(resource))
+        self.note_missed(self.listed_scope(resource))
     }
 }
 

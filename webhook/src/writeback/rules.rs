@@ -1,6 +1,6 @@
 //! Validates `WatchRule`s and `ClusterWatchRule`s: the selected kinds, the author, and the author's permissions.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use futures::{FutureExt, future::BoxFuture};
 use k8s_openapi::api::authentication::v1::UserInfo;
@@ -79,24 +79,25 @@ impl<S: RuleSpec> Rules<S> {
         faults.extend(check_author(spec.author(), &user));
         // Check permissions only if the selection is valid, which also limits the number of requests.
         if is_named_well {
-            faults.extend(self.unfit(&spec, &request.namespace));
-            faults.extend(self.authors.may_read(questions(&spec, &request.namespace)).await?);
+            let kinds = kinds::selected(spec.rules(), &*self.served);
+            faults.extend(self.unfit(&kinds, &request.namespace));
+            faults.extend(self.authors.may_read(questions(spec.author(), kinds, &request.namespace)).await?);
         }
         Ok(Answer::of_findings(faults.into_iter().map(finding).collect()))
     }
 
     /// Faults about kinds that cannot be used in this rule.
-    fn unfit(&self, spec: &S, namespace: &str) -> Vec<Fault> {
+    fn unfit(&self, kinds: &BTreeSet<GroupResource>, namespace: &str) -> Vec<Fault> {
         let check = |kind: &GroupResource| served::check(kind, self.served.scope(kind), namespace.is_empty());
-        kinds::named(spec.rules()).iter().filter_map(check).collect()
+        kinds.iter().filter_map(check).collect()
     }
 }
 
 /// The permissions that the author must have.
-fn questions<S: RuleSpec>(spec: &S, namespace: &str) -> Vec<Question> {
+fn questions(author: &Author, kinds: BTreeSet<GroupResource>, namespace: &str) -> Vec<Question> {
     let namespace = Some(namespace.to_owned()).filter(|namespace| !namespace.is_empty());
-    let question = |kind| Question { author: spec.author().clone(), kind, namespace: namespace.clone() };
-    kinds::named(spec.rules()).into_iter().map(question).collect()
+    let question = |kind| Question { author: author.clone(), kind, namespace: namespace.clone() };
+    kinds.into_iter().map(question).collect()
 }
 
 impl<S: RuleSpec> Validator for Rules<S> {

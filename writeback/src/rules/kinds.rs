@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::fault::{Fault, Reason};
 use nsclass_shared::api::KindRule;
 use nsclass_shared::identity::GroupResource;
+use nsclass_shared::kinds::{Kinds, Scope};
 use nsclass_shared::names::GROUP;
 use nsclass_shared::scope::Selector;
 use nsclass_shared::validity;
@@ -18,6 +19,21 @@ const MAX_PAIRS: usize = 32 * 16 * 16;
 /// The distinct kinds in a rule, in a stable order.
 pub fn named(rules: &[KindRule]) -> BTreeSet<GroupResource> {
     rules.iter().flat_map(of_entry).collect()
+}
+
+/// The kinds that a rule selects: each resource in those groups of its entry that have it. A resource that none of
+/// them has is selected in all of them, so that the rule reports it and waits for its CRD.
+pub fn selected(rules: &[KindRule], served: &dyn Kinds<GroupResource>) -> BTreeSet<GroupResource> {
+    let mut selected = BTreeSet::new();
+    for rule in rules {
+        for resource in &rule.resources {
+            let kinds =
+                rule.api_groups.iter().map(|group| GroupResource { group: group.clone(), resource: resource.clone() });
+            let (missing, found): (Vec<_>, Vec<_>) = kinds.partition(|kind| served.scope(kind) == Scope::NotServed);
+            selected.extend(if found.is_empty() { missing } else { found });
+        }
+    }
+    selected
 }
 
 /// The kinds in one entry: each resource in each group.
@@ -104,6 +120,21 @@ mod tests {
 
     fn text(rules: &[KindRule]) -> String {
         check(rules).iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    }
+
+    #[test]
+    fn a_resource_is_selected_in_the_groups_that_have_it() {
+        let served = |kind: &GroupResource| match kind.to_string().as_str() {
+            "services" | "services.knative.dev" | "deployments.apps" => Scope::Namespaced,
+            "services.away.io" => Scope::Unreachable,
+            _ => Scope::NotServed,
+        };
+        let names = |rules: &[KindRule]| selected(rules, &served).iter().map(ToString::to_string).collect::<Vec<_>>();
+        assert_eq!(names(&[rule(&["", "apps"], &["services", "deployments"])]), ["services", "deployments.apps"]);
+        assert_eq!(names(&[rule(&["", "knative.dev"], &["services"])]), ["services", "services.knative.dev"]);
+        assert_eq!(names(&[rule(&["", "away.io"], &["services"])]), ["services", "services.away.io"]);
+        assert_eq!(names(&[rule(&["", "apps"], &["typos"])]), ["typos", "typos.apps"]);
+        assert_eq!(names(&[rule(&[""], &["services"]), rule(&["apps"], &["services"])]), ["services", "services.apps"]);
     }
 
     #[test]

@@ -75,7 +75,7 @@ pub(super) fn expand(world: &World<'_>, evaluation: &mut Evaluation) {
             judged.waits = Some(invalid(&judged.target, fault));
             continue;
         }
-        for kind in kinds::named(rule.rules) {
+        for kind in kinds::selected(rule.rules, world.served) {
             let stream = StreamId { kind: kind.clone(), namespace: rule.id.namespace().map(str::to_owned) };
             let question =
                 Question { author: rule.author.clone(), kind: kind.clone(), namespace: stream.namespace.clone() };
