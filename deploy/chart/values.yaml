@@ -144,8 +144,8 @@ usage:
 
 # Write-back: live objects are written back to Git, as GitProvider, GitTarget and WatchRule objects say. While it is disabled, these objects can be
 # created but have no effect. While it is enabled, the controller may read the Secrets that GitProviders name, in every namespace. For the kinds
-# that rules name, it needs `get, list, watch` from a ClusterRole with the label rbac.nsclass.io/aggregate-to-controller. The image must have `git`
-# and `ssh` on its PATH, and `kustomize` for overlays; see docs/writeback.md.
+# that rules name, it needs `get, list, watch` from a ClusterRole with the label rbac.nsclass.io/aggregate-to-controller. It also needs the image that
+# the Dockerfile's target `writeback` builds; see docs/writeback.md.
 writeback:
   enabled: false
   # How often each branch is fetched while there is nothing to write, in seconds.
@@ -154,6 +154,20 @@ writeback:
   repositoryMegabytes: 1024
   # The age recipients (age1…) that Secrets are encrypted for, with the program `sops` in the image. If empty, Secrets are refused and counted.
   encryptTo: []
+  # Whether a GitProvider can name a file:/// path, or a loopback, link-local or metadata address. Users who can write a GitProvider can then make
+  # the controller send requests to services that only its node can reach.
+  allowLocal: false
+  # Receives the API server's audit events through a Service, so that each commit has the author of its change.
+  audit:
+    enabled: false
+    # The name of a Secret in the operator's namespace, with `tls.crt`, `tls.key`, and the `token` that the API server sends.
+    secret: nsclass-audit
+    # The port of the controller and of the Service.
+    port: 9444
+    # A fixed address for the Service, because most API servers cannot resolve the names of Services.
+    clusterIP: ""
+    # How long a change waits for its audit event. It should be more than --audit-webhook-batch-max-wait of the API server.
+    waitSeconds: 35
 
 # Leader election between the replicas of the controller.
 leaderElection:
@@ -223,7 +237,7 @@ metrics:
 
 networkPolicy:
   enabled: true
-  # The sources of the API server's requests to the webhook, as a list of NetworkPolicyPeer, such as { ipBlock: { cidr:
+  # The sources of the API server's requests to the webhook and the audit port, as a list of NetworkPolicyPeer, such as { ipBlock: { cidr:
   # 10.0.0.0/28 } }. By default, all pods can reach the webhook. If the addresses are wrong, classes cannot be written.
   admissionFrom: []
   # Who can read metrics and /debug/scope, as a list of NetworkPolicyPeer. By default, all pods can.

@@ -46,7 +46,7 @@ pub async fn set_up(
     let config = (process.settings)().config.writeback.clone();
     let metrics = WritebackMetrics::new(&process.registry)?;
     let audit = match &config.audit {
-        Some(audit) => Some(listen(audit, &metrics, tasks, shutdown).await?),
+        Some(audit) => Some(listen(audit, &process, &metrics, tasks, shutdown).await?),
         None => None,
     };
     let reports = Arc::new(LatestReports::default());
@@ -104,6 +104,7 @@ fn table(kinds: &ServedKinds) -> KindTable {
 /// Starts the endpoint for the API server's audit webhook.
 async fn listen(
     config: &AuditConfig,
+    process: &Process,
     metrics: &WritebackMetrics,
     tasks: &mut Supervisor,
     shutdown: &CancellationToken,
@@ -123,7 +124,8 @@ async fn listen(
     let pair = Arc::new(ServingPair::default());
     let tls = pair.server_config()?;
     tracing::info!(address = %listener.local_addr()?, "listening for the API server's audit webhook");
-    let receiver = Arc::new(Receiver::new(audit.clone(), token, metrics.clone()));
+    let receiver =
+        Arc::new(Receiver::new(audit.clone(), token, metrics.clone()).only_as_leader(process.leadership.clone()));
     tasks.spawn("certificate of the audit port", pair.follow(config.certificate_directory.clone(), shutdown.clone()));
     tasks.spawn("audit port", serve(listener, tls, receiver, shutdown.clone()));
     Ok(audit)

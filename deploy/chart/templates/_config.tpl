@@ -20,6 +20,21 @@ writeback:
   pollSeconds: {{ .Values.writeback.pollSeconds | int64 }}
   repositoryMegabytes: {{ .Values.writeback.repositoryMegabytes | int64 }}
   encryptTo: {{ toJson .Values.writeback.encryptTo }}
+  {{- if .Values.writeback.allowLocal }}
+  allowLocal: true
+  {{- end }}
+  {{- if include "nsclass.audits" . }}
+  audit:
+    address: 0.0.0.0:{{ .Values.writeback.audit.port }}
+    certificateDirectory: /etc/nsclass/audit
+    tokenFile: /etc/nsclass/audit/token
+    waitSeconds: {{ .Values.writeback.audit.waitSeconds }}
+  {{- end }}
+{{- end -}}
+
+{{- /* Not empty if the controller receives audit events. */ -}}
+{{- define "nsclass.audits" -}}
+{{- if and (.Values.writeback).enabled ((.Values.writeback).audit).enabled }}true{{ end -}}
 {{- end -}}
 
 {{- /* The configuration file of both processes. */ -}}

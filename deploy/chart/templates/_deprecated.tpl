@@ -8,6 +8,7 @@ nothing. Every template that reads one of the translated values includes it firs
 
 {{- /* With `helm upgrade --reuse-values`, values that the installed chart did not have get no defaults. */ -}}
 {{- $_ := merge .Values (dict "removals" (dict "pacePercent" 10) "policies" (dict "protectFirst" "Off")) -}}
+{{- $_ := merge .Values (dict "writeback" (dict "audit" (dict "secret" "nsclass-audit" "port" 9444 "waitSeconds" 35))) -}}
 
 {{- with .Values.git -}}
 {{- $writeback := $.Values.writeback | default dict -}}

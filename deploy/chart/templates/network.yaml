@@ -27,6 +27,12 @@ spec:
         matchLabels: {{- include "nsclass.selector" (list $ "controller") | nindent 10 }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+  {{- else if include "nsclass.audits" $ }}
+  - ports:
+    - { port: audit }
+    {{- with $.Values.networkPolicy.admissionFrom }}
+    from: {{- toYaml . | nindent 4 }}
+    {{- end }}
   {{- end }}
   - ports:
     - { port: admin }

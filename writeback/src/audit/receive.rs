@@ -5,7 +5,11 @@
 
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
-use axum::{Router, extract::Request};
+use axum::{
+    Router,
+    extract::Request,
+    response::{IntoResponse, Response},
+};
 use http::{Method, StatusCode, header};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
@@ -22,6 +26,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Audit;
 use crate::metrics::WritebackMetrics;
+use crate::report::Leadership;
 use crate::rules::author::AuditEvents;
 
 /// The maximum size of a batch in bytes, which is more than the default of `--audit-webhook-truncate-max-batch-size`.
@@ -42,18 +47,29 @@ pub struct Receiver {
     metrics: WritebackMetrics,
     /// Limits how many batches are read at the same time.
     permits: Semaphore,
+    leadership: Option<Arc<dyn Leadership>>,
 }
 
 impl Receiver {
     /// Creates a receiver that accepts only requests with this token in the `Authorization: Bearer` header.
     pub fn new(audit: Arc<Audit>, token: String, metrics: WritebackMetrics) -> Self {
-        Self { audit, token, metrics, permits: Semaphore::new(MAX_CONCURRENT_BATCHES) }
+        Self { audit, token, metrics, permits: Semaphore::new(MAX_CONCURRENT_BATCHES), leadership: None }
     }
 
-    async fn respond(&self, request: Request) -> StatusCode {
+    /// Accepts events only while this replica is the leader, because only the leader writes commits.
+    #[must_use]
+    pub fn only_as_leader(self, leadership: Arc<dyn Leadership>) -> Self {
+        Self { leadership: Some(leadership), ..self }
+    }
+
+    async fn respond(&self, request: Request) -> Response {
         let (status, result) = self.handle(request).await;
         self.metrics.audited(result);
-        status
+        if status == StatusCode::SERVICE_UNAVAILABLE {
+            // The API server repeats the request on a new connection, until the Service picks the leader.
+            return (status, [(header::RETRY_AFTER, "0"), (header::CONNECTION, "close")]).into_response();
+        }
+        status.into_response()
     }
 
     async fn handle(&self, request: Request) -> (StatusCode, &'static str) {
@@ -73,6 +89,9 @@ impl Receiver {
             Ok(Err(_)) => return (StatusCode::BAD_REQUEST, "broken"),
             Ok(Ok(body)) => body.to_bytes(),
         };
+        if self.leadership.as_ref().is_some_and(|leadership| leadership.begin().is_none()) {
+            return (StatusCode::SERVICE_UNAVAILABLE, "refused");
+        }
         match serde_json::from_slice::<AuditEvents>(&body) {
             Ok(events) => {
                 self.audit.add(&events);

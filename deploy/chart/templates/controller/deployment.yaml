@@ -46,6 +46,9 @@ spec:
         {{- end }}
         ports:
         - { name: admin, containerPort: 8080 }
+        {{- if include "nsclass.audits" . }}
+        - { name: audit, containerPort: {{ .Values.writeback.audit.port }} }
+        {{- end }}
         {{- include "nsclass.probes" . | nindent 8 }}
         resources: {{- toYaml .Values.controller.resources | nindent 10 }}
         securityContext: {{- include "nsclass.containerSecurity" . | nindent 10 }}
@@ -54,10 +57,17 @@ spec:
         {{- if .Values.writeback.enabled }}
         - { name: writeback, mountPath: /var/lib/nsclass/writeback }
         {{- end }}
+        {{- if include "nsclass.audits" . }}
+        - { name: audit, mountPath: /etc/nsclass/audit, readOnly: true }
+        {{- end }}
       volumes:
       - name: config
         configMap: { name: {{ include "nsclass.fullname" . }}-config }
       {{- if .Values.writeback.enabled }}
       - name: writeback
         emptyDir: {}
+      {{- end }}
+      {{- if include "nsclass.audits" . }}
+      - name: audit
+        secret: { secretName: {{ quote .Values.writeback.audit.secret }} }
       {{- end }}

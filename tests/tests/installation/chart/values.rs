@@ -63,6 +63,7 @@ pub(crate) const COMBINATIONS: &[Combination] = &[
             "certificates.certManager.issuerRef={\"kind\":\"ClusterIssuer\",\"name\":\"internal\"}",
         ],
     ),
+    ("audit events", &["writeback.enabled=true", "writeback.allowLocal=true", "writeback.audit.enabled=true"]),
     ("files", &["certificates.source=\"Files\"", FILES]),
     ("a webhook by URL", &["webhook.url=\"https://hook.example:8443\""]),
     ("no webhook replica", &["webhook.replicas=0", "webhook.failurePolicy=\"Ignore\""]),
