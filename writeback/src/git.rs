@@ -21,6 +21,7 @@ pub mod listing;
 pub mod repository;
 pub mod source;
 pub mod transfer;
+mod user;
 
 pub use commit::NewCommit;
 pub use error::GitError;

@@ -12,6 +12,7 @@ use std::{
 use super::{
     GitError,
     environment::{CONFIGURATION, protocol},
+    user::{self, User},
 };
 use crate::change::Remote;
 use crate::rules::{redact::percent_encoded, url::Transport};
@@ -92,9 +93,16 @@ impl Keys {
         self.file("known_hosts", &identity.known_hosts)?;
         let path = |name| format!("'{}'", self.dir.join(name).display().to_string().replace('\'', r"'\''"));
         let (identity, known_hosts) = (path("identity"), path("known_hosts"));
+        let mut ssh = "ssh".to_owned();
+        if let Some(User { library, passwd, group }) = user::substitute() {
+            self.file("passwd", &passwd)?;
+            self.file("group", &group)?;
+            let (passwd, group) = (path("passwd"), path("group"));
+            ssh = format!("LD_PRELOAD={library} NSS_WRAPPER_PASSWD={passwd} NSS_WRAPPER_GROUP={group} ssh");
+        }
         self.ssh = Some(
             format!(
-                "ssh -F /dev/null -i {identity} -o UserKnownHostsFile={known_hosts} -o GlobalKnownHostsFile=/dev/null \
+                "{ssh} -F /dev/null -i {identity} -o UserKnownHostsFile={known_hosts} -o GlobalKnownHostsFile=/dev/null \
                  -o StrictHostKeyChecking=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o BatchMode=yes \
                  -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no -o ForwardAgent=no -o UpdateHostKeys=no \
                  -o PermitLocalCommand=no -o ControlPath=none -o ConnectTimeout=15 -o ServerAliveInterval=10 \

@@ -1,4 +1,4 @@
-//! The local copy of a repository: a bare, shallow clone that can be deleted at any time without losing anything.
+//! The local copy of a repository: a bare clone that can be deleted at any time without losing anything.
 
 use std::{
     ffi::OsString,
@@ -19,6 +19,7 @@ use super::{
     call::{Call, Ended, Group, missing},
     environment::variables,
     keys::Keys,
+    user,
 };
 use crate::change::Remote;
 use crate::rules::{failure::Failure, redact::redact};
@@ -221,6 +222,9 @@ impl Repository {
 /// server. It is only logged and not part of the error: users who may choose the server must not see in a status how it
 /// answers the operator.
 pub(super) fn failed(ended: &Ended, remote: Option<&Remote>) -> GitError {
+    if ended.stderr.starts_with(user::MISSING) {
+        return GitError::new(Failure::ProgramMissing, user::REMEDY);
+    }
     let failure = if ended.code == Some(127) { Failure::ProgramMissing } else { Failure::of(&ended.stderr) };
     let Some(remote) = remote else { return GitError::new(failure, redact(&ended.stderr, [])) };
     let output = redact(&ended.stderr, remote.credentials.secrets());
