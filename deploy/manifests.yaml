@@ -487,8 +487,8 @@ spec:
                       type: object
                     resources:
                       description: The plural names of resources, such as `configmaps`.
-                        Each resource is looked up in each of the groups. A rule can
-                        select at most 64 kinds.
+                        Each resource is watched in those of the groups that have
+                        it. A rule can name at most 64 pairs of group and resource.
                       items:
                         maxLength: 63
                         minLength: 1
@@ -663,6 +663,24 @@ spec:
             description: The address of the repository, and how commits are made in
               it.
             properties:
+              baseBranches:
+                description: The branches that GitTargets can name as `baseBranch`.
+                  The branch of such a target is created when it is needed, also without
+                  `createBranches`.
+                items:
+                  maxLength: 200
+                  minLength: 1
+                  type: string
+                  x-kubernetes-validations:
+                  - message: is not a valid branch name; use letters, digits and .
+                      _ - + between slashes, such as main or team/prod
+                    rule: self.matches('^[A-Za-z0-9_][A-Za-z0-9._+-]*(/[A-Za-z0-9_][A-Za-z0-9._+-]*)*$')
+                      && !self.contains('..') && !self.endsWith('.') && !self.endsWith('.lock')
+                      && !self.contains('.lock/') && !self.contains('./') && self
+                      != 'HEAD'
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: set
               branches:
                 default:
                 - main
@@ -728,6 +746,17 @@ spec:
                 description: Whether the first push creates a branch of that list
                   if it does not exist.
                 type: boolean
+              pushOptions:
+                description: Options that are sent with each push of live changes,
+                  as with `git push --push-option`. For example, `merge_request.create`
+                  lets GitLab open a merge request. The server must support push options.
+                items:
+                  maxLength: 1024
+                  minLength: 1
+                  pattern: ^[^\x00-\x1f\x7f]+$
+                  type: string
+                maxItems: 16
+                type: array
               secretRef:
                 description: 'The Secret in this namespace with the credentials of
                   the repository. For HTTPS: `token`, or `username` and `password`;
@@ -918,6 +947,21 @@ spec:
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: set
+              baseBranch:
+                description: The branch that `branch` starts from and follows, such
+                  as a protected `main`. The GitProvider must list it in `baseBranches`.
+                  Its new commits are merged into `branch`, and it wins in a merge
+                  conflict. It is never written.
+                maxLength: 200
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: is not a valid branch name; use letters, digits and . _
+                    - + between slashes, such as main or team/prod
+                  rule: self.matches('^[A-Za-z0-9_][A-Za-z0-9._+-]*(/[A-Za-z0-9_][A-Za-z0-9._+-]*)*$')
+                    && !self.contains('..') && !self.endsWith('.') && !self.endsWith('.lock')
+                    && !self.contains('.lock/') && !self.contains('./') && self !=
+                    'HEAD'
               branch:
                 description: The branch, which the GitProvider must allow. This field
                   is immutable.
@@ -1978,8 +2022,8 @@ spec:
                       type: object
                     resources:
                       description: The plural names of resources, such as `configmaps`.
-                        Each resource is looked up in each of the groups. A rule can
-                        select at most 64 kinds.
+                        Each resource is watched in those of the groups that have
+                        it. A rule can name at most 64 pairs of group and resource.
                       items:
                         maxLength: 63
                         minLength: 1

@@ -5,6 +5,7 @@
 //! on the new tip, which finds nothing to do if a change is already there. The same applies after a rejected push, a
 //! rewritten branch or a restart.
 
+mod base;
 mod flush;
 mod intake;
 mod refresh;
@@ -26,7 +27,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     batch::{Author, Batch, Step},
-    change::{Message, Remote, RepositoryKey, TargetKey},
+    change::{Message, RepositoryKey, TargetKey},
     git::{GitError, Repository},
     report::RepositoryReport,
     target_state::TargetState,
@@ -36,6 +37,7 @@ use crate::rules::{
     failure::Failure,
     window::{Limits, Window},
 };
+pub(crate) use base::BranchRemote;
 use intake::Waiting;
 pub use settings::Settings;
 
@@ -70,8 +72,8 @@ impl Tip {
 pub(super) struct Worker {
     pub(super) key: RepositoryKey,
     pub(super) settings: Arc<Settings>,
-    remotes: watch::Receiver<Arc<Remote>>,
-    remote: Arc<Remote>,
+    remotes: watch::Receiver<Arc<BranchRemote>>,
+    remote: Arc<BranchRemote>,
     messages: mpsc::Receiver<Message>,
     repository: Option<Repository>,
     targets: BTreeMap<TargetKey, TargetState>,
@@ -98,7 +100,7 @@ impl Worker {
     pub(super) fn new(
         key: RepositoryKey,
         settings: Arc<Settings>,
-        mut remotes: watch::Receiver<Arc<Remote>>,
+        mut remotes: watch::Receiver<Arc<BranchRemote>>,
         messages: mpsc::Receiver<Message>,
     ) -> Self {
         let remote = remotes.borrow_and_update().clone();

@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 pub use super::worker::Settings;
 use super::{
     change::{Message, Remote, RepositoryKey},
-    worker::Worker as Task,
+    worker::{BranchRemote, Worker as Task},
 };
 
 /// The length of a worker's message queue. If it is full, senders wait.
@@ -36,7 +36,7 @@ struct Inner {
 }
 
 struct Open {
-    remote: watch::Sender<Arc<Remote>>,
+    remote: watch::Sender<Arc<BranchRemote>>,
     messages: mpsc::Sender<Message>,
 }
 
@@ -74,6 +74,11 @@ impl Workers {
 
     /// Returns the worker of a repository, and starts it if necessary. It uses `remote` from now on.
     pub fn repository(&self, key: &RepositoryKey, remote: Remote) -> Worker {
+        self.branch(key, BranchRemote { remote, base: None, push_options: Vec::new() })
+    }
+
+    /// As [`Self::repository`], with a base branch and push options.
+    pub(crate) fn branch(&self, key: &RepositoryKey, remote: BranchRemote) -> Worker {
         let mut open = lock(&self.0.open);
         if let Some(known) = open.get(key).filter(|known| !known.messages.is_closed()) {
             known.remote.send_replace(Arc::new(remote));

@@ -76,6 +76,16 @@ pub struct GitProviderSpec {
     /// Whether the first push creates a branch of that list if it does not exist.
     #[serde(default)]
     pub create_branches: bool,
+    /// The branches that GitTargets can name as `baseBranch`. The branch of such a target is created when it is needed,
+    /// also without `createBranches`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16), extend("x-kubernetes-list-type" = "set"))]
+    pub base_branches: Vec<BranchName>,
+    /// Options that are sent with each push of live changes, as with `git push --push-option`. For example,
+    /// `merge_request.create` lets GitLab open a merge request. The server must support push options.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16), inner(length(min = 1, max = 1024), regex(pattern = r"^[^\x00-\x1f\x7f]+$")))]
+    pub push_options: Vec<String>,
     /// How commits are made.
     #[serde(default)]
     pub commit: CommitSpec,

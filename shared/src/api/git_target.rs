@@ -68,6 +68,10 @@ pub struct GitTargetSpec {
         "is immutable, because commits that wait to be pushed belong to this branch; create another GitTarget"
     ))]
     pub branch: BranchName,
+    /// The branch that `branch` starts from and follows, such as a protected `main`. The GitProvider must list it in
+    /// `baseBranches`. Its new commits are merged into `branch`, and it wins in a merge conflict. It is never written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub base_branch: Option<BranchName>,
     /// The path of the folder from the root of the repository; `.` is the whole repository. The folders of two
     /// GitTargets on one branch cannot overlap. This field is immutable.
     #[schemars(length(min = 1, max = 512))]

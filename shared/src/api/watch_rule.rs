@@ -133,8 +133,8 @@ pub struct KindRule {
     /// The names of API groups. `""` is the core group.
     #[schemars(length(min = 1, max = 16), inner(length(max = 253)), extend("x-kubernetes-list-type" = "set"))]
     pub api_groups: Vec<String>,
-    /// The plural names of resources, such as `configmaps`. Each resource is looked up in each of the groups. A rule
-    /// can select at most 64 kinds.
+    /// The plural names of resources, such as `configmaps`. Each resource is watched in those of the groups that have
+    /// it. A rule can name at most 64 pairs of group and resource.
     #[schemars(length(min = 1, max = 64), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub resources: Vec<String>,
     /// Selects objects by their labels. By default, all objects are selected.

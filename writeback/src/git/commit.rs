@@ -9,7 +9,7 @@ use super::{GitError, Repository};
 use crate::rules::{failure::Failure, person::Person};
 
 /// The local reference to new commits until they are pushed.
-const NEW: &str = "refs/nsclass/new";
+pub(super) const NEW: &str = "refs/nsclass/new";
 
 /// The mode and contents of a file, or `None` to delete it.
 pub type NewFile = Option<(u32, Arc<[u8]>)>;

@@ -11,6 +11,8 @@ use crate::rules::{
 
 /// The local reference to the fetched tip.
 pub(super) const TIP: &str = "refs/nsclass/tip";
+/// The local reference to the fetched base branch.
+const BASE: &str = "refs/nsclass/base";
 /// How much history is fetched once we have a tip. Within this history we can tell whether our tip is still part of the
 /// branch.
 const DEPTH: &str = "--depth=64";
@@ -39,15 +41,20 @@ impl Repository {
     /// # Errors
     /// If the server cannot be read.
     pub async fn tips(&self, remote: &Remote, branch: &str) -> Result<Tips, GitError> {
+        self.tips_with(remote, branch, "HEAD").await
+    }
+
+    /// As [`Self::tips`], with the reference `head` in place of the default branch.
+    pub(crate) async fn tips_with(&self, remote: &Remote, branch: &str, head: &str) -> Result<Tips, GitError> {
         let name = format!("refs/heads/{branch}");
-        let args = ["ls-remote", "--quiet", "--", remote.url.as_str(), &name, "HEAD"].map(OsString::from);
+        let args = ["ls-remote", "--quiet", "--", remote.url.as_str(), &name, head].map(OsString::from);
         let ended = self.run(Some(remote), args.into(), Vec::new(), self.budget.transfer).await?;
         let printed = String::from_utf8_lossy(&ended.stdout);
         let find = |wanted: &str| {
             let lines = printed.lines().filter_map(|line| line.split_once('\t'));
             lines.into_iter().find(|(_, name)| *name == wanted).map(|(object, _)| object.to_owned())
         };
-        Ok(Tips { branch: find(&name), head: find("HEAD") })
+        Ok(Tips { branch: find(&name), head: find(head) })
     }
 
     /// Fetches a branch, or the default branch for `None`, and returns its tip.
@@ -60,21 +67,37 @@ impl Repository {
         let depth = if is_first { "--depth=1" } else { DEPTH };
         // The `+` lets our own reference follow a branch whose history was rewritten.
         let refspec = format!("+{from}:{TIP}");
-        let args = [
-            "fetch",
-            "--quiet",
-            "--no-tags",
-            "--no-write-fetch-head",
-            "--no-auto-maintenance",
-            "--update-shallow",
-            depth,
-            "--",
-            remote.url.as_str(),
-            &refspec,
-        ];
-        self.run(Some(remote), args.map(OsString::from).into(), Vec::new(), self.budget.transfer).await?;
+        self.fetch_references(remote, Some(depth), &[refspec]).await?;
         let tip = self.kept_tip().await?;
         tip.ok_or_else(|| GitError::new(Failure::CopyBroken, "the fetched commit is missing"))
+    }
+
+    /// Fetches a base branch and the branch that follows it, if that exists. A merge needs their whole history.
+    pub(crate) async fn fetch_history(
+        &self,
+        remote: &Remote,
+        base: &str,
+        branch: Option<&str>,
+    ) -> Result<(), GitError> {
+        let mut refspecs = vec![format!("+refs/heads/{base}:{BASE}")];
+        refspecs.extend(branch.map(|branch| format!("+refs/heads/{branch}:{TIP}")));
+        let depth = self.git_dir().join("shallow").exists().then_some("--unshallow");
+        self.fetch_references(remote, depth, &refspecs).await?;
+        if self.size() > self.budget.repository { Err(GitError::new(Failure::TooLarge, "")) } else { Ok(()) }
+    }
+
+    async fn fetch_references(
+        &self,
+        remote: &Remote,
+        depth: Option<&str>,
+        refspecs: &[String],
+    ) -> Result<(), GitError> {
+        let fetch =
+            ["fetch", "--quiet", "--no-tags", "--no-write-fetch-head", "--no-auto-maintenance", "--update-shallow"];
+        let mut args: Vec<_> =
+            fetch.into_iter().chain(depth).chain(["--", remote.url.as_str()]).map(OsString::from).collect();
+        args.extend(refspecs.iter().map(OsString::from));
+        self.run(Some(remote), args, Vec::new(), self.budget.transfer).await.map(drop)
     }
 
     /// The tip in the local copy.
@@ -115,21 +138,24 @@ impl Repository {
     /// # Errors
     /// If the server refuses the push, or if it is unknown whether it accepted the commits.
     pub async fn push(&self, remote: &Remote, branch: &str, old: Option<&str>, new: &str) -> Result<Pushed, GitError> {
+        self.push_with(remote, branch, old, new, &[]).await
+    }
+
+    /// As [`Self::push`], with push options for the server.
+    pub(crate) async fn push_with(
+        &self,
+        remote: &Remote,
+        branch: &str,
+        old: Option<&str>,
+        new: &str,
+        options: &[String],
+    ) -> Result<Pushed, GitError> {
         let lease = format!("--force-with-lease=refs/heads/{branch}:{}", old.unwrap_or_default());
         let refspec = format!("{new}:refs/heads/{branch}");
-        let args = [
-            "push",
-            "--quiet",
-            "--porcelain",
-            "--no-verify",
-            "--no-signed",
-            "--recurse-submodules=no",
-            &lease,
-            "--",
-            remote.url.as_str(),
-            &refspec,
-        ];
-        let args = args.map(OsString::from).into();
+        let args = ["push", "--quiet", "--porcelain", "--no-verify", "--no-signed", "--recurse-submodules=no", &lease];
+        let mut args = args.map(OsString::from).to_vec();
+        args.extend(options.iter().map(|option| format!("--push-option={option}").into()));
+        args.extend(["--", remote.url.as_str(), &refspec].map(OsString::from));
         let ended = self.try_run(Some(remote), args, Vec::new(), self.budget.transfer).await?;
         match PushAnswer::of(&String::from_utf8_lossy(&ended.stdout)) {
             PushAnswer::Accepted => Ok(Pushed::Accepted),
@@ -139,6 +165,10 @@ impl Repository {
             PushAnswer::Refused(summary) => {
                 let output = format!("{summary} {}", ended.stderr);
                 Err(GitError::new(Failure::PushRefused, redact(&output, remote.credentials.secrets())))
+            }
+            PushAnswer::Unknown if ended.stderr.contains("does not support push options") => {
+                let detail = "the server does not support push options; remove spec.pushOptions from the GitProvider";
+                Err(GitError::new(Failure::PushRefused, detail))
             }
             PushAnswer::Unknown => Err(failed(&ended, Some(remote))),
         }

@@ -9,14 +9,15 @@ use tokio::task::JoinSet;
 
 use super::Done;
 use crate::{
-    change::{Message, Remote, RepositoryKey, Target, TargetKey},
+    change::{Message, RepositoryKey, Target, TargetKey},
+    worker::BranchRemote,
     workers::{Worker, Workers},
 };
 
 /// Which worker has which targets.
 pub(super) struct Assignments {
     workers: Workers,
-    open: BTreeMap<RepositoryKey, (Remote, Worker)>,
+    open: BTreeMap<RepositoryKey, (BranchRemote, Worker)>,
     targets: BTreeMap<TargetKey, Entry>,
 }
 
@@ -33,7 +34,7 @@ pub(super) struct Wanted {
     /// The branch.
     pub repository: RepositoryKey,
     /// How to access the repository.
-    pub remote: Remote,
+    pub remote: BranchRemote,
     /// The target.
     pub target: Target,
 }
@@ -98,11 +99,11 @@ impl Assignments {
         }
     }
 
-    fn open(&mut self, key: RepositoryKey, remote: Remote) -> Worker {
+    fn open(&mut self, key: RepositoryKey, remote: BranchRemote) -> Worker {
         match self.open.get(&key) {
             Some((before, worker)) if *before == remote => worker.clone(),
             _ => {
-                let worker = self.workers.repository(&key, remote.clone());
+                let worker = self.workers.branch(&key, remote.clone());
                 self.open.insert(key, (remote, worker.clone()));
                 worker
             }

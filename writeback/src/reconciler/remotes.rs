@@ -15,7 +15,6 @@ use nsclass_shared::{
 };
 use tokio::time::{Instant, timeout};
 
-use crate::change::Remote;
 use crate::rules::{
     credentials::Credentials,
     fault::{Fault, Reason},
@@ -24,6 +23,7 @@ use crate::rules::{
     url::RepositoryUrl,
     world::Name,
 };
+use crate::{change::Remote, worker::BranchRemote};
 
 /// How long the contents of a Secret are cached.
 const TTL: Duration = Duration::from_secs(15);
@@ -40,6 +40,7 @@ struct Cached {
     uid: Option<String>,
     generation: Option<i64>,
     remote: Result<Remote, Fault>,
+    push_options: Vec<String>,
     until: Instant,
 }
 
@@ -76,7 +77,8 @@ impl Remotes {
                 }
             };
             let (uid, generation) = (provider.uid(), provider.metadata.generation);
-            self.0.insert(name(&provider), Cached { uid, generation, remote, until: now + TTL });
+            let push_options = provider.spec.push_options.clone();
+            self.0.insert(name(&provider), Cached { uid, generation, remote, push_options, until: now + TTL });
         }
     }
 
@@ -87,9 +89,14 @@ impl Remotes {
         faults.filter(|(_, fault)| fault.reason == Reason::SecretInvalid).collect()
     }
 
-    /// The access data of a provider, if it is valid.
-    pub(super) fn of(&self, provider: &Name) -> Option<&Remote> {
-        self.0.get(provider)?.remote.as_ref().ok()
+    /// The access data of a provider, if it is valid, for a branch with this base.
+    pub(super) fn of(&self, provider: &Name, base: Option<&str>) -> Option<BranchRemote> {
+        let Cached { remote, push_options, .. } = self.0.get(provider)?;
+        Some(BranchRemote {
+            remote: remote.clone().ok()?,
+            base: base.map(Arc::from),
+            push_options: push_options.clone(),
+        })
     }
 }
 

@@ -29,7 +29,7 @@ use super::{
 };
 use crate::rules::{
     status::{self, Progress, TargetFacts},
-    world::{Evaluation, Name, RuleId, StreamId, World, evaluate},
+    world::{Evaluation, KindState, Name, RuleId, StreamId, World, evaluate},
 };
 use crate::{
     change::{ObjectKey, Prune, RepositoryKey, Target, TargetKey},
@@ -74,9 +74,14 @@ impl Reconciler {
             cluster_rules: &seen.cluster_rules,
             scope: &scope,
             allow_local,
-            served: &self.parts.process.kinds,
+            served: &|kind: &_| self.parts.process.kinds.listed_scope(kind),
             access: &answers,
         });
+        // Only a kind that a rule waits for is worth a new discovery, not each group that lacks a resource.
+        let mut states = evaluation.rules.values().flat_map(|rule| rule.kinds.values());
+        if states.any(|state| matches!(state, KindState::Waits(_) | KindState::Asking)) {
+            self.parts.process.kinds.list_again();
+        }
         let used = answers.used();
         let due = self.readers.due(used, tokio::time::Instant::now());
         self.ask(due);
@@ -93,10 +98,10 @@ impl Reconciler {
                 continue;
             };
             let provider = Name { namespace: name.namespace.clone(), name: object.spec.provider_ref.name.clone() };
-            let Some(remote) = self.remotes.of(&provider) else { continue };
+            let Some(remote) = self.remotes.of(&provider, object.spec.base_branch.as_deref()) else { continue };
             let Some(target) = target(object, &judged.bound) else { continue };
             let repository = RepositoryKey { provider: key(&provider), branch: object.spec.branch.0.as_str().into() };
-            wanted.insert(key(&name), assignments::Wanted { repository, remote: remote.clone(), target });
+            wanted.insert(key(&name), assignments::Wanted { repository, remote, target });
         }
         for gone in self.assignments.update(wanted, &mut self.tasks) {
             self.parts.reports.forget_repository(&gone);

@@ -2,7 +2,7 @@
 
 use super::branch::is_branch;
 use super::fault::{Fault, Reason};
-use super::path;
+use super::{base, path};
 use nsclass_shared::api::{GitProvider, GitTargetSpec};
 use nsclass_shared::validity::is_dns_label;
 
@@ -35,7 +35,7 @@ pub fn check_provider(spec: &GitTargetSpec, provider: Option<&GitProvider>) -> O
         return Some(Fault::new(Reason::ProviderNotFound, "spec.providerRef", what, "create it, or correct the name"));
     };
     if provider.spec.branches.contains(&spec.branch) {
-        return None;
+        return base::check(spec, &provider.spec);
     }
     let allowed: Vec<&str> = provider.spec.branches.iter().map(|branch| &**branch).collect();
     Some(Fault::new(

@@ -26,6 +26,8 @@ pub fn provider(namespace: &str, name: &str) -> GitProvider {
         secret_ref: None,
         branches: vec![BranchName("main".to_owned())],
         create_branches: false,
+        base_branches: vec![],
+        push_options: vec![],
         commit: CommitSpec::default(),
     };
     GitProvider { metadata: meta(namespace, name), spec, status: None }
@@ -35,6 +37,7 @@ pub fn target(namespace: &str, name: &str, branch: &str, path: &str) -> GitTarge
     let spec = GitTargetSpec {
         provider_ref: LocalRef { name: "origin".to_owned() },
         branch: BranchName(branch.to_owned()),
+        base_branch: None,
         path: path.to_owned(),
         prune: nsclass_shared::api::Prune::default(),
         new_files: nsclass_shared::api::FileStyle::default(),

@@ -137,7 +137,7 @@ impl Worker {
         let made = repository.commit(self.tip.commit(), &round.commits).await?;
         let Some(new) = made.last() else { return Ok(Some(made)) };
         let old = if let Tip::At(commit) = &self.tip { Some(commit.as_str()) } else { None };
-        match repository.push(&self.remote, &self.key.branch, old, new).await? {
+        match repository.push_with(&self.remote, &self.key.branch, old, new, &self.remote.push_options).await? {
             Pushed::Moved => Ok(None),
             Pushed::Accepted => {
                 // The push has succeeded. If the next step fails, the next fetch corrects it.

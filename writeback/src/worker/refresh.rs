@@ -44,8 +44,11 @@ impl Worker {
         self.repository.as_ref().ok_or_else(missing)
     }
 
-    /// Reads the current tip from the server.
+    /// Reads the current tip from the server. A branch with a base is brought up to date first.
     pub(super) async fn read_tip(&self) -> Result<Tip, GitError> {
+        if let Some(base) = &self.remote.base {
+            return self.follow(base).await;
+        }
         let tips = self.copy()?.tips(&self.remote, &self.key.branch).await?;
         Ok(match tips.branch {
             Some(commit) => Tip::At(commit),
@@ -68,6 +71,10 @@ impl Worker {
                 }
                 tip = if branch.is_some() { Tip::At(fetched) } else { Tip::Missing(Some(fetched)) };
             }
+        }
+        if self.remote.base.is_some() && matches!(tip, Tip::Missing(_)) {
+            // It is usual to delete the branch after a merge.
+            self.last_seen = None;
         }
         let is_rewritten = self.is_rewritten(&tip).await?;
         if let Tip::At(commit) = &tip {
@@ -107,10 +114,8 @@ impl Worker {
                 && Arc::ptr_eq(&judged.served, &served)
                 && !listing.is_not_directory
         });
-        let may_create = self.remote.creates_branches;
-        if matches!(&self.tip, Tip::Missing(Some(_))) && !may_create {
-            let branch = self.key.branch.clone();
-            self.refuse(key, verdict::no_branch(&branch));
+        if let Some(missing) = self.missing_branch() {
+            self.refuse(key, missing);
             return Ok(());
         }
         if listing.is_not_directory {

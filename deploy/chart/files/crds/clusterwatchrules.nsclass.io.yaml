@@ -147,8 +147,9 @@ spec:
                             type: string
                     resources:
                       description: >-
-                        The plural names of resources, such as `configmaps`. Each resource is looked up
-                        in each of the groups. A rule can select at most 64 kinds.
+                        The plural names of resources, such as `configmaps`. Each resource is watched
+                        in those of the groups that have it. A rule can name at most 64 pairs of group and
+                        resource.
                       type: array
                       maxItems: 64
                       minItems: 1

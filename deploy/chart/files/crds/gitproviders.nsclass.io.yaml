@@ -49,6 +49,25 @@ spec:
             required:
             - url
             properties:
+              baseBranches:
+                description: >-
+                  The branches that GitTargets can name as `baseBranch`. The branch of such a
+                  target is created when it is needed, also without `createBranches`.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: set
+                items:
+                  type: string
+                  maxLength: 200
+                  minLength: 1
+                  x-kubernetes-validations:
+                  - message: >-
+                      is not a valid branch name; use letters, digits and . _ - + between slashes,
+                      such as main or team/prod
+                    rule: >-
+                      self.matches('^[A-Za-z0-9_][A-Za-z0-9._+-]*(/[A-Za-z0-9_][A-Za-z0-9._+-]*)*$')
+                      && !self.contains('..') && !self.endsWith('.') && !self.endsWith('.lock') &&
+                      !self.contains('.lock/') && !self.contains('./') && self != 'HEAD'
               branches:
                 description: The branches that GitTargets can write to.
                 type: array
@@ -115,6 +134,18 @@ spec:
                 description: Whether the first push creates a branch of that list if it does not exist.
                 type: boolean
                 default: false
+              pushOptions:
+                description: >-
+                  Options that are sent with each push of live changes, as with `git push
+                  --push-option`. For example, `merge_request.create` lets GitLab open a merge request.
+                  The server must support push options.
+                type: array
+                maxItems: 16
+                items:
+                  type: string
+                  maxLength: 1024
+                  minLength: 1
+                  pattern: ^[^\x00-\x1f\x7f]+$
               secretRef:
                 description: "The Secret in this namespace with the credentials of the repository. For HTTPS: `token`, or `username` and `password`; add `ca.crt` for a private CA. For SSH: `identity` (a private key without a passphrase) and `known_hosts`."
                 type: object

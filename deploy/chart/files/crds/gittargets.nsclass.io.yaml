@@ -83,6 +83,22 @@ spec:
                   type: string
                   maxLength: 63
                   minLength: 1
+              baseBranch:
+                description: >-
+                  The branch that `branch` starts from and follows, such as a protected `main`.
+                  The GitProvider must list it in `baseBranches`. Its new commits are merged into
+                  `branch`, and it wins in a merge conflict. It is never written.
+                type: string
+                maxLength: 200
+                minLength: 1
+                x-kubernetes-validations:
+                - message: >-
+                    is not a valid branch name; use letters, digits and . _ - + between slashes,
+                    such as main or team/prod
+                  rule: >-
+                    self.matches('^[A-Za-z0-9_][A-Za-z0-9._+-]*(/[A-Za-z0-9_][A-Za-z0-9._+-]*)*$')
+                    && !self.contains('..') && !self.endsWith('.') && !self.endsWith('.lock') &&
+                    !self.contains('.lock/') && !self.contains('./') && self != 'HEAD'
               branch:
                 description: The branch, which the GitProvider must allow. This field is immutable.
                 type: string

@@ -10,7 +10,7 @@ use super::{Evaluation, Name, ProviderEvaluation, TargetEvaluation, World};
 use crate::rules::fault::{Fault, Reason};
 use crate::rules::overlap::{Claim, conflicts};
 use crate::rules::url::RepositoryUrl;
-use crate::rules::{fixed, provider, target};
+use crate::rules::{base, fixed, provider, target};
 use nsclass_shared::api::{GitProvider, GitTarget};
 use nsclass_shared::scope::Verdict;
 
@@ -33,6 +33,7 @@ pub(super) fn judge(world: &World<'_>, evaluation: &mut Evaluation) {
     }
     let mut claims = Vec::new();
     let mut claimed = Vec::new();
+    let mut bases = Vec::new();
     for object in world.targets {
         let Some(name) = managed(world, &**object) else { continue };
         let mut faults = target::check(&object.spec);
@@ -47,13 +48,14 @@ pub(super) fn judge(world: &World<'_>, evaluation: &mut Evaluation) {
             && let Some(claim) = provider.and_then(|provider| claim(world, provider, object, &name))
         {
             claims.push(claim);
+            bases.push(object.spec.base_branch.as_deref());
             claimed.push(name.clone());
         }
         evaluation.targets.insert(name, TargetEvaluation { faults, ..TargetEvaluation::default() });
     }
-    for (name, conflict) in claimed.iter().zip(conflicts(&claims)) {
+    for ((name, folder), base) in claimed.iter().zip(conflicts(&claims)).zip(base::conflicts(&claims, &bases)) {
         if let Some(target) = evaluation.targets.get_mut(name) {
-            target.faults.extend(conflict);
+            target.faults.extend(folder.or(base));
         }
     }
 }
