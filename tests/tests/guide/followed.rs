@@ -113,7 +113,7 @@ impl Reader {
 }
 
 /// The contents of the code blocks in this language, without the indentation that they have in a list.
-fn blocks(markdown: &str, language: &str) -> Vec<String> {
+pub(crate) fn blocks(markdown: &str, language: &str) -> Vec<String> {
     let (mut blocks, mut open) = (Vec::new(), None::<(usize, bool, String)>);
     for line in markdown.lines() {
         let fence = line.trim_start().strip_prefix("```");

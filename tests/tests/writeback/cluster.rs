@@ -2,9 +2,12 @@
 //! as a process between them.
 
 mod admission;
+mod branches;
 mod faults;
 mod folder;
+mod guide;
 mod readers;
 mod rights;
 mod scope;
 mod stage;
+mod standby;
