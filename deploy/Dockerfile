@@ -4,6 +4,10 @@
 #   docker build -f deploy/Dockerfile -t nsclass .                                             # podman and buildah take it too
 #   docker buildx build --platform linux/amd64,linux/arm64 -f deploy/Dockerfile -t nsclass .   # each built where it runs, or emulated
 #
+# Write-back needs other programs too. The target `writeback` has git, ssh, CA roots, sops and kustomize, on Debian:
+#
+#   docker build -f deploy/Dockerfile --target writeback -t nsclass:writeback .
+#
 # The same source, builder and SOURCE_DATE_EPOCH give the same files: paths of the build are mapped away, dates are fixed. For the same
 # digest fix the dates of the image's own record too: `buildah build --timestamp N`, or `docker buildx build
 # --output type=image,rewrite-timestamp=true` with SOURCE_DATE_EPOCH set. `cargo smoke` builds this very file, with a builder made
@@ -13,6 +17,9 @@
 ARG BUILDER=docker.io/library/rust:1.95.0-bookworm
 # What it is put on: nothing, or a base that your house asks for.
 ARG BASE=scratch
+# For the target `writeback`: what compiles sops and kustomize, and its base.
+ARG GO_BUILDER=docker.io/library/golang:1.26-bookworm
+ARG WRITEBACK_BASE=docker.io/library/debian:bookworm-slim
 
 FROM ${BUILDER} AS build
 WORKDIR /src
@@ -37,6 +44,31 @@ RUN set -eu; \
     chmod 0755 /out/*; \
     touch -d "@$SOURCE_DATE_EPOCH" /out/*
 
+# The versions and checksums are those that the tests run with.
+FROM ${GO_BUILDER} AS tools
+COPY testkit/control-plane/ /src/
+RUN set -eu; \
+    export CGO_ENABLED=0; \
+    go build -C /src/sops -ldflags='-s -w' -o /out/sops github.com/getsops/sops/v3/cmd/sops; \
+    go build -C /src/kustomize -ldflags='-s -w' -o /out/kustomize sigs.k8s.io/kustomize/kustomize/v5
+
+FROM ${WRITEBACK_BASE} AS writeback-base
+# Set it to nothing for a base that has these already. With nss_wrapper, ssh runs under a UID that /etc/passwd lacks.
+ARG PACKAGES="ca-certificates git libnss-wrapper openssh-client"
+RUN set -eu; \
+    if [ -n "${PACKAGES:-}" ]; then \
+        apt-get update; \
+        DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $PACKAGES; \
+        rm -rf /var/lib/apt/lists/*; \
+    fi
+
+FROM writeback-base AS writeback
+COPY --from=tools /out/ /usr/local/bin/
+COPY --from=build /out/ /
+USER 65532:65532
+CMD ["/nsclass", "--help"]
+
+# The last stage is the default.
 FROM ${BASE}
 COPY --from=build /out/ /
 # A number: Kubernetes cannot tell of a name whether it is root.

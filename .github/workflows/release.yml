@@ -25,7 +25,7 @@ jobs:
       - uses: ./.github/actions/tools
       # Both use the same compiled programs, so the image that is tested is the one that is released.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run smoke --profile dist --compile-twice
-      - run: sudo --preserve-env env "PATH=$PATH" cargo dist-files
+      - run: sudo --preserve-env env "PATH=$PATH" cargo dist-files -- --writeback
       # The caches are saved without root.
       - run: sudo chown -R "$USER" target ~/.cache ~/.cargo ~/go
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes dist/*

@@ -17,7 +17,7 @@ use anyhow::Result;
 
 pub(crate) use cache::cache_dir;
 pub(crate) use debian::install;
-pub use debian::{AGE, BROWSER, Installed, PROMETHEUS, Package, SSHD, find_debian, find_installed};
+pub use debian::{AGE, BROWSER, Installed, NSS_WRAPPER, PROMETHEUS, Package, SSHD, find_debian, find_installed};
 use machine::{Machine, Source};
 
 /// Where Go modules are listed, relative to this crate.

@@ -30,6 +30,14 @@ pub static PROMETHEUS: Package =
 pub static SSHD: Package =
     Package { name: "openssh-server", programs: &["sshd"], directory: "usr/sbin", libraries: &["libwrap0"] };
 
+/// The library that gives `ssh` a user.
+pub static NSS_WRAPPER: Package = Package {
+    name: "libnss-wrapper",
+    programs: &["libnss_wrapper.so"],
+    directory: if cfg!(target_arch = "aarch64") { "usr/lib/aarch64-linux-gnu" } else { "usr/lib/x86_64-linux-gnu" },
+    libraries: &[],
+};
+
 /// The encryption that `sops` uses here, and its keys.
 pub static AGE: Package =
     Package { name: "age", programs: &["age", "age-keygen"], directory: "usr/bin", libraries: &[] };

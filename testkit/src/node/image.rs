@@ -1,4 +1,6 @@
-//! Images, built by buildah without pulling any: the operator's image and the pause image.
+//! Images, built by buildah: the operator's images and the pause image. Only [`Base::Debian`] pulls anything.
+
+mod writeback;
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -11,6 +13,8 @@ use super::programs;
 use crate::process::{Launch, Process, ScratchDir};
 use crate::program::WORKSPACE;
 use crate::progress;
+
+pub use writeback::Base;
 
 /// The pause image.
 pub const PAUSE: &str = "localhost/pause:1";
@@ -78,6 +82,11 @@ impl Images {
     /// # Errors
     /// When the build fails; with the end of its output.
     pub fn operator(&self, tag: &str, to: &Path) -> Result<Image> {
+        self.operator_with(tag, Vec::new(), to)
+    }
+
+    /// As [`Self::operator`], with further arguments for buildah.
+    fn operator_with(&self, tag: &str, mut args: Vec<String>, to: &Path) -> Result<Image> {
         let workspace = Path::new(WORKSPACE).canonicalize()?;
         let toolchain = output(Command::new("rustc").args(["--print", "sysroot"]).current_dir(&workspace))?;
         let cargo = std::env::var_os("CARGO_HOME").map(PathBuf::from);
@@ -90,7 +99,7 @@ impl Images {
             (cargo.display().to_string(), "/cargo"),
             (self.target.display().to_string(), "/target"),
         ];
-        let mut args = vec![format!("--build-arg=BUILDER={BUILDER}"), format!("--build-arg=SOURCE_DATE_EPOCH={EPOCH}")];
+        args.extend([format!("--build-arg=BUILDER={BUILDER}"), format!("--build-arg=SOURCE_DATE_EPOCH={EPOCH}")]);
         args.push(format!("--build-arg=PROFILE={}", self.profile));
         args.extend(mounts.map(|(from, to)| format!("--volume={from}:{to}")));
         args.push(format!("--file={}", workspace.join("deploy/Dockerfile").display()));

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use clap::Parser;
 use nsclass_testkit::ScratchDir;
 use nsclass_testkit::helm::Helm;
-use nsclass_testkit::node::image::Images;
+use nsclass_testkit::node::image::{Base, Images};
 
 const DIST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../dist");
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -20,10 +20,14 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The image and the tool are for the architecture of this machine. Needs Go 1.26, Rust and buildah.
 #[derive(Parser)]
 #[command(name = "dist-files", bin_name = "cargo dist-files --", about, long_about)]
-struct Args {}
+struct Args {
+    /// Also build the image for write-back. This downloads Debian's image and packages
+    #[arg(long)]
+    writeback: bool,
+}
 
 fn main() -> Result<()> {
-    Args::parse();
+    let args = Args::parse();
     // Otherwise files of an earlier version would be released again.
     if Path::new(DIST).exists() {
         fs::remove_dir_all(DIST)?;
@@ -35,6 +39,11 @@ fn main() -> Result<()> {
     let (images, scratch) = (Images::new()?, ScratchDir::new("nsclass-dist-")?);
     images.operator(VERSION, scratch.path())?;
     images.save_oci(VERSION, &dist.join(format!("nsclass-image-{VERSION}-{OS}-{ARCH}.tar")))?;
+    if args.writeback {
+        let tag = format!("{VERSION}-writeback");
+        images.writeback(Base::Debian, &tag, scratch.path())?;
+        images.save_oci(&tag, &dist.join(format!("nsclass-image-{tag}-{OS}-{ARCH}.tar")))?;
+    }
     fs::copy(images.command_line_tool()?, dist.join(format!("nsclass-{VERSION}-{OS}-{ARCH}")))?;
     write_checksums(&dist)?;
 

@@ -13,6 +13,8 @@ pub struct Inputs {
     pub image: PathBuf,
     pub next_image: PathBuf,
     pub pause: PathBuf,
+    /// The archive of the image for write-back.
+    pub writeback_image: PathBuf,
     /// The hash of the operator's image, from two builds.
     pub ids: [String; 2],
     /// Whether the second build compiled the programs again.

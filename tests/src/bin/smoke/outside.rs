@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Result;
-use nsclass_testkit::node::image::{Image, Images};
+use nsclass_testkit::node::image::{Base, Image, Images};
 use nsclass_testkit::node::{isolation, programs};
 use nsclass_testkit::{ScratchDir, assets, program};
 use tokio::task::spawn_blocking;
@@ -21,6 +21,8 @@ pub const REGISTRY: &str = "localhost";
 /// Tags of the operator's image: the chart's own to install, and one to upgrade to.
 pub const TAG: &str = env!("CARGO_PKG_VERSION");
 pub const NEXT_TAG: &str = "smoke-next";
+/// The tag of the image for write-back.
+pub const WRITEBACK_TAG: &str = "writeback";
 
 pub async fn run(args: &Args) -> Result<ExitCode> {
     if let Err(why) = spawn_blocking(programs::ensure_all).await? {
@@ -42,6 +44,7 @@ fn prepare(dir: &Path, args: &Args) -> Result<Inputs> {
     assets::find(&assets::CONTROL_PLANE)?;
     assets::find(&assets::NODE)?;
     assets::find_debian(&assets::PROMETHEUS)?;
+    assets::find_debian(&assets::SSHD)?;
     let helm = assets::find(&assets::HELM)?.join("helm");
     let mut images = Images::new()?.with_profile(&args.profile);
     let Image { archive: image, id } = images.operator(TAG, dir)?;
@@ -49,6 +52,7 @@ fn prepare(dir: &Path, args: &Args) -> Result<Inputs> {
         images.forget_compiled()?;
     }
     let next = images.operator(NEXT_TAG, dir)?;
+    let writeback_image = images.writeback(Base::Local, WRITEBACK_TAG, dir)?.archive;
     let pause = images.pause(dir)?.archive;
     let home = env::var_os("HOME").map(PathBuf::from);
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize()?;
@@ -58,6 +62,7 @@ fn prepare(dir: &Path, args: &Args) -> Result<Inputs> {
         image,
         next_image: next.archive,
         pause,
+        writeback_image,
         ids: [id, next.id],
         compiled_twice: args.compile_twice,
         paths_of_the_build,

@@ -41,7 +41,7 @@ impl<'a> Stage<'a> {
     /// When it does not get ready.
     pub async fn set(screen: &'a Screen, inputs: Inputs, dir: &Path) -> Result<Self> {
         screen.step("A node", "kubelet, containerd, kube-proxy and a control plane, in isolated namespaces.");
-        let images = [&*inputs.image, &inputs.next_image, &inputs.pause];
+        let images = [&*inputs.image, &inputs.next_image, &inputs.writeback_image, &inputs.pause];
         let node = screen.while_waiting("starting the node", String::new, Node::start(&images)).await?;
         screen.tick("the node is ready");
         let kubeconfig = node.plane().kubeconfig("admin", &Identity::Admin)?;

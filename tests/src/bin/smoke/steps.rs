@@ -14,6 +14,7 @@ mod takeover;
 mod tenant;
 mod uninstall;
 mod upgrade;
+mod writeback;
 
 use anyhow::Result;
 
@@ -37,6 +38,7 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
     upgrade::play(stage).await?;
     uninstall::play(stage).await?;
     rights::play(stage).await?;
+    writeback::play(stage).await?;
     stage.screen.end_step();
     let (steps, checks, seconds) = stage.screen.count();
     stage.screen.say(&format!("{steps} steps, {checks} checks passed, {seconds:.0} s."));
