@@ -142,6 +142,9 @@ Examples:
         namespace: Option<String>,
         #[command(flatten)]
         write: Write,
+        /// Allow an overlay to get a patch in a new file, which deletes an object that comes from a base
+        #[arg(long)]
+        new_patches: bool,
     },
 }
 
@@ -183,7 +186,7 @@ pub(crate) struct Write {
 pub(crate) enum NewFilesArg {
     /// With their namespace, in a file that no kustomization has to list
     Explicit,
-    /// Without it, in a file that is listed in the kustomization that assigns the namespace
+    /// In a file that a kustomization lists, and without the namespace if the context supplies it
     Contextual,
 }
 

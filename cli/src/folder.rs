@@ -24,8 +24,8 @@ pub(crate) fn run(command: FolderCommand, out: &mut Output) -> Result<ExitCode> 
             let policy = put::policy(new_files, existing, new_patches);
             put::run(&target, &file, &write, policy, out)
         }
-        FolderCommand::Delete { target, object, namespace, write } => {
-            delete::run(&target, &object, namespace.as_deref(), &write, out)
+        FolderCommand::Delete { target, object, namespace, write, new_patches } => {
+            delete::run(&target, &object, namespace.as_deref(), &write, new_patches, out)
         }
     }
 }

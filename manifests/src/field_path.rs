@@ -50,6 +50,11 @@ impl FieldPath {
         &self.0
     }
 
+    /// The keys, without the indexes of lists.
+    pub(crate) fn names(&self) -> Vec<&str> {
+        self.0.iter().filter_map(|step| if let Step::Key(key) = step { Some(&**key) } else { None }).collect()
+    }
+
     /// The value at this path, if there is one.
     pub fn find<'v>(&self, value: &'v Value) -> Option<&'v Value> {
         self.0.iter().try_fold(value, |value, step| match step {

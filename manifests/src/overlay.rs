@@ -13,6 +13,8 @@ mod repository;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use serde_json::Value;
+
 pub use program::Kustomize;
 pub(crate) use render::{Objects, Rendered, identity};
 pub(crate) use repository::Application;
@@ -24,8 +26,9 @@ use crate::limits::Limits;
 use crate::path::FolderPath;
 use crate::record::{FileRecord, Interner};
 use crate::scan::Tree;
-use crate::source::Source;
+use crate::source::{EntryKind, Source};
 use crate::verdict::{Finding, Reason, what_and_remedy};
+use crate::yaml::{self, Reader};
 
 /// The files of a repository by path, as far as they are needed.
 pub type Files = BTreeMap<FolderPath, Arc<[u8]>>;
@@ -40,6 +43,8 @@ pub struct Overlay {
     pub(crate) neighbours: Arc<Vec<Result<Application, Finding>>>,
     /// Its objects.
     pub(crate) objects: Arc<Objects>,
+    /// What else is in its directory: directories, and files that are not in `files`.
+    unused: Arc<BTreeMap<FolderPath, EntryKind>>,
     kustomize: Arc<Kustomize>,
 }
 
@@ -63,7 +68,8 @@ impl Overlay {
         let paths: BTreeSet<&FolderPath> = own.files.iter().chain(others).collect();
         let files = repository::read(source, limits, paths.into_iter())?;
         let (own, neighbours) = (Arc::new(own), Arc::new(neighbours));
-        let overlay = Self { files, own, neighbours, objects: Arc::default(), kustomize };
+        let unused = Arc::new(repository.below(directory).filter(|(path, _)| !files.contains_key(path)).collect());
+        let overlay = Self { files, own, neighbours, unused, objects: Arc::default(), kustomize };
         let objects = overlay.render(&overlay.own).map_err(|error| {
             let remedy = "run `kustomize build` in this directory, and correct what it reports";
             let (what, remedy) = what_and_remedy(&error, remedy);
@@ -75,6 +81,25 @@ impl Overlay {
     /// Its directory in the repository. Only files below it are edited.
     pub(crate) fn directory(&self) -> &FolderPath {
         &self.own.directory
+    }
+
+    /// The contents of a file, if it is text.
+    pub(crate) fn text(&self, file: &FolderPath) -> Option<&str> {
+        std::str::from_utf8(self.files.get(file)?).ok()
+    }
+
+    /// The readable documents of a file.
+    pub(crate) fn documents(&self, file: &FolderPath) -> Vec<Value> {
+        let file = self.files.get(file).and_then(|bytes| yaml::parse(bytes).ok());
+        let documents = file.iter().flat_map(|file| &file.documents);
+        documents.filter_map(|document| document.to_value(Reader::Kustomize).ok()).collect()
+    }
+
+    /// Whether a new file can have this path: nothing is there, and only directories are above it.
+    pub(crate) fn is_free(&self, file: &FolderPath) -> bool {
+        let others = self.unused.iter().filter(|(_, kind)| **kind != EntryKind::Directory).map(|(path, _)| path);
+        !self.unused.contains_key(file)
+            && !others.chain(self.files.keys()).any(|path| file == path || file.is_within(path))
     }
 
     /// Its objects as documents, in the files that they come from.

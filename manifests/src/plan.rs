@@ -9,6 +9,7 @@ mod put;
 mod refusal;
 mod same;
 mod sealed;
+mod variables;
 mod wanted;
 
 use std::collections::{BTreeMap, HashSet};
@@ -44,7 +45,7 @@ pub enum NewFiles {
     /// With their namespace, in a file that no kustomization has to list.
     #[default]
     Explicit,
-    /// Without it, if exactly one kustomization assigns that namespace.
+    /// In a file that a kustomization lists, and without the namespace if their context supplies it.
     Contextual,
 }
 

@@ -18,22 +18,28 @@ pub(crate) fn keeps_variables(text: &str, live: &Value) -> bool {
 
 /// Whether replacing the variables can turn the text into the live value. False for a text without variables.
 pub(crate) fn can_become(text: &str, live: &Value) -> bool {
+    values(text, live).is_some()
+}
+
+/// The values of the variables that turn the text into the live value, if there are such values.
+pub(crate) fn values(text: &str, live: &Value) -> Option<Vec<String>> {
     let live = match live {
         Value::String(live) => live.clone(),
         Value::Null => String::new(),
         Value::Bool(_) | Value::Number(_) => live.to_string(),
-        Value::Object(_) | Value::Array(_) => return false,
+        Value::Object(_) | Value::Array(_) => return None,
     };
-    let (mut rest, mut from) = (live.as_str(), None);
+    let (mut rest, mut from, mut values) = (live.as_str(), None, Vec::new());
     for range in variables(text) {
         let fixed = &text[from.unwrap_or_default()..range.start];
         // The text before the first variable is at the beginning. The rest is found as early as possible.
-        let at = if from.is_none() { rest.starts_with(fixed).then_some(0) } else { rest.find(fixed) };
-        let Some(at) = at else { return false };
+        let at = if from.is_none() { rest.starts_with(fixed).then_some(0) } else { rest.find(fixed) }?;
+        values.extend(from.map(|_| rest[..at].to_owned()));
         rest = &rest[at + fixed.len()..];
         from = Some(range.end);
     }
-    from.is_some_and(|from| rest.ends_with(&text[from..]))
+    values.push(rest.strip_suffix(&text[from?..])?.to_owned());
+    Some(values)
 }
 
 /// The ranges of the variables, which do not overlap. Each has all dollar signs before it, because `$${NAME}` is an escaped

@@ -16,11 +16,12 @@ pub(super) fn run(
     object: &str,
     namespace: Option<&str>,
     write: &Write,
+    new_patches: bool,
     out: &mut Output,
 ) -> Result<ExitCode> {
     let loaded = load::load(target)?;
     let live = find(&loaded.folder, object, namespace)?;
-    write::run(target, &loaded, Policy::default(), &[Change::Delete(live)], write, out)
+    write::run(target, &loaded, Policy { new_patches, ..Policy::default() }, &[Change::Delete(live)], write, out)
 }
 
 /// Finds the object that the arguments describe.

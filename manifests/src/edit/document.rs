@@ -145,6 +145,12 @@ pub fn new_file(value: &Value) -> String {
     })
 }
 
+/// As [`new_file`], but a list, such as a JSON patch, is in block style too.
+pub(crate) fn new_document(value: &Value) -> String {
+    let Value::Array(items) = value else { return new_file(value) };
+    items.iter().map(|item| emit::item(item, 0, Formatting::default()) + "\n").collect()
+}
+
 pub(super) fn document<'f, 'a>(file: &'f File<'a>, number: usize) -> Result<&'f Document<'a>, Refused> {
     number.checked_sub(1).and_then(|index| file.documents.get(index)).ok_or_else(|| whole(Reason::NoDocument(number)))
 }

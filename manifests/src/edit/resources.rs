@@ -40,6 +40,17 @@ pub fn add_resource(file: &File<'_>, entry: &str) -> Result<String, Refused> {
     checked(file, edited, |entries| entries.push(Value::from(entry)))
 }
 
+/// As [`add_resource`], but a kustomization without `resources` gets that key.
+pub(crate) fn list_resource(file: &File<'_>, entry: &str) -> Result<String, Refused> {
+    match document(file, 1)?.to_value(Reader::Kustomize) {
+        Ok(mut wanted) if wanted.is_object() && wanted["resources"].is_null() => {
+            wanted["resources"] = vec![entry].into();
+            rewritten(file, &wanted)
+        }
+        _ => add_resource(file, entry),
+    }
+}
+
 /// Returns the kustomization without the line of `entry` and its comments. Without the last entry, the list becomes
 /// `[]`, which kustomize accepts.
 ///
@@ -62,7 +73,11 @@ fn by_value(file: &File<'_>, change: impl FnOnce(&mut Vec<Value>)) -> Result<Str
         Some(Value::Array(entries)) => change(entries),
         _ => return Err(whole(Reason::NoResources)),
     }
-    let edited = edit(file, 1, &wanted, Reader::Kustomize)?;
+    rewritten(file, &wanted)
+}
+
+fn rewritten(file: &File<'_>, wanted: &Value) -> Result<String, Refused> {
+    let edited = edit(file, 1, wanted, Reader::Kustomize)?;
     match edited.refused.first() {
         Some(refused) => Err(refused.clone()),
         None => Ok(edited.text),

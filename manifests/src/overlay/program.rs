@@ -156,7 +156,13 @@ fn explain(status: ExitStatus, printed: &str, scratch: &Path) -> String {
     }
     // The outer parts of the message only tell the way to the kustomization with the error.
     let inner = text.rsplit("recursed accumulation of path '").next().unwrap_or(text);
-    format!("kustomize refuses {}", inner.replacen("': ", ": ", 1).replace("; ", ", "))
+    let inner = inner.replacen("': ", ": ", 1).replace("; ", ", ");
+    // The next lines have the entry of the patch, and then its contents, which do not belong into a status.
+    if let Some((place, _)) = inner.split_once("trouble configuring builtin PatchTransformer") {
+        let file = printed.lines().find_map(|line| line.strip_prefix("path: ")).unwrap_or("an entry of patches");
+        return format!("kustomize refuses {place}{file} cannot be read as a patch");
+    }
+    format!("kustomize refuses {inner}")
 }
 
 /// A directory that is removed when this value is dropped.

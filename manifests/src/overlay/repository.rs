@@ -173,6 +173,11 @@ impl Repository {
         users
     }
 
+    /// Everything in a directory, at any depth.
+    pub(super) fn below(&self, directory: &FolderPath) -> impl Iterator<Item = (FolderPath, EntryKind)> {
+        self.listing.iter().filter(|(path, _)| path.is_within(directory)).map(|(path, kind)| (path.clone(), *kind))
+    }
+
     /// Whether the directory has a kustomization.
     pub fn has(&self, directory: &FolderPath) -> bool {
         self.parts.contains_key(directory)

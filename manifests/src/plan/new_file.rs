@@ -3,7 +3,7 @@ use serde_json::Value;
 use super::{Draft, Inputs, NewFiles, Refusal, sealed};
 use crate::edit;
 use crate::field_path::FieldPath;
-use crate::graph::NodeId;
+use crate::graph::{Node, NodeId};
 use crate::identity::LiveId;
 use crate::live;
 use crate::path::FolderPath;
@@ -22,17 +22,17 @@ pub(super) fn put(inputs: &Inputs<'_>, draft: &mut Draft, id: LiveId, live: &Val
     // The message authentication code of an encrypted Secret covers all of its fields, so they must stay.
     let is_sealed = sealed::stamp(live).is_some();
     let cleaned = if is_sealed { live::clean(live, None) } else { live::for_document(live, None) };
-    let context = match (inputs.policy.new_files, &id.namespace) {
-        (NewFiles::Contextual, Some(namespace)) => context(inputs, namespace),
-        _ => None,
-    };
+    let context = if inputs.policy.new_files == NewFiles::Contextual { context(inputs, &id) } else { None };
     let path = place(inputs, draft, context, &id)?;
     let mut value = cleaned.clone();
     if let Some(context) = context {
-        if !is_sealed {
+        let graph = &inputs.folder.graph;
+        let nearest = graph.nearest(&path.parent()).unwrap_or(context);
+        let is_assigned = !graph.node(nearest).context.namespaces.is_empty();
+        if !is_sealed && (is_assigned || is_implied(inputs, &id)) {
             FieldPath::keys(&["metadata", "namespace"]).remove(&mut value);
         }
-        register(inputs, draft, context, &path)?;
+        register(inputs, draft, nearest, &id, &path)?;
     } else if let Some(near) = near(inputs, &path) {
         let what = format!("{id} is written to this file, but {near} does not list the file and does not deploy it");
         draft.notes.push(Finding::new(
@@ -54,23 +54,37 @@ fn near(inputs: &Inputs<'_>, path: &FolderPath) -> Option<FolderPath> {
     Some(graph.path(id).clone())
 }
 
-/// The kustomization that assigns the namespace, if there is exactly one and it has a list of resources.
-fn context(inputs: &Inputs<'_>, namespace: &str) -> Option<NodeId> {
-    let graph = &inputs.folder.graph;
-    let ids = (0..graph.nodes.len()).map(|index| NodeId(u32::try_from(index).unwrap_or(u32::MAX)));
-    let mut assigning = ids.filter(|id| graph.node(*id).namespace().is_some_and(|own| **own == *namespace));
-    let only = assigning
-        .next()
-        .filter(|id| graph.node(*id).record.parsed.as_ref().is_ok_and(|parsed| parsed.has_resources_list))?;
-    assigning.next().is_none().then_some(only)
+/// Whether the target's `namespaceContext` supplies the namespace, and no other document states it.
+pub(super) fn is_implied(inputs: &Inputs<'_>, id: &LiveId) -> bool {
+    inputs.options.fixed == id.namespace
+        && inputs.folder.documents.iter().all(|placed| placed.record().namespace != id.namespace)
 }
 
-/// The path of the new file.
-fn place(inputs: &Inputs<'_>, draft: &Draft, context: Option<NodeId>, id: &LiveId) -> Result<FolderPath, Refusal> {
+/// Whether the object keeps its namespace in this kustomization.
+fn fits(inputs: &Inputs<'_>, node: NodeId, id: &LiveId) -> bool {
+    let assigned = &inputs.folder.graph.node(node).context.namespaces;
+    id.namespace.as_ref().is_none_or(|namespace| assigned.iter().all(|(own, _)| own == namespace))
+}
+
+/// The kustomization for a new object: the only one that assigns its namespace, or else that of the folder itself, or
+/// else the only outermost one in which it keeps its namespace.
+fn context(inputs: &Inputs<'_>, id: &LiveId) -> Option<NodeId> {
+    let graph = &inputs.folder.graph;
+    let only = |test: &dyn Fn(&Node) -> bool| {
+        let all = (0..).map(NodeId).zip(&graph.nodes);
+        let mut found = all.filter(|(at, node)| test(node) && fits(inputs, *at, id)).map(|(at, _)| at);
+        found.next().filter(|_| found.next().is_none())
+    };
+    only(&|node| id.namespace.is_some() && node.namespace().is_some())
+        .or_else(|| only(&|node| node.directory.is_root()))
+        .or_else(|| only(&|node| node.parents.is_empty()))
+}
+
+/// The path of the file for a new object.
+pub(super) fn path(directory: FolderPath, id: &LiveId) -> Result<FolderPath, Refusal> {
     let group = if id.group.is_empty() { "core" } else { &id.group };
     let file = format!("{}.yaml", id.name);
     let namespace = id.namespace.as_deref().unwrap_or("_cluster");
-    let directory = context.map_or_else(FolderPath::root, |id| inputs.folder.graph.node(id).directory.clone());
     let mut path = directory;
     for part in [namespace, group, &*id.resource, &*file] {
         let is_odd = part.starts_with('.') || part.contains(['/', '\\', '%']) || part.len() > MAX_COMPONENT;
@@ -80,10 +94,20 @@ fn place(inputs: &Inputs<'_>, draft: &Draft, context: Option<NodeId>, id: &LiveI
             what: format!("{part:?} cannot be part of a path; write the document by hand"),
         })?;
     }
+    Ok(path)
+}
+
+/// The refusal for a path that is in use.
+pub(super) fn taken(path: FolderPath, id: &LiveId) -> Refusal {
+    Refusal::NewFile { path, what: format!("this path is needed for {id}, but it already exists; move what is there") }
+}
+
+/// The path of the new file, if it is free and would be scanned.
+fn place(inputs: &Inputs<'_>, draft: &Draft, context: Option<NodeId>, id: &LiveId) -> Result<FolderPath, Refusal> {
+    let path = path(context.map_or_else(FolderPath::root, |id| inputs.folder.graph.node(id).directory.clone()), id)?;
     let is_taken = draft.current(inputs.folder, &path).is_some() || inputs.folder.tree().listing.contains_key(&path);
     if is_taken {
-        let what = format!("this path is needed for {id}, but it already exists; move what is there");
-        return Err(Refusal::NewFile { path, what });
+        return Err(taken(path, id));
     }
     if !inputs.folder.tree().would_scan(&path) {
         let what = format!(
@@ -95,11 +119,16 @@ fn place(inputs: &Inputs<'_>, draft: &Draft, context: Option<NodeId>, id: &LiveI
 }
 
 /// Adds a new file to the nearest kustomization.
-fn register(inputs: &Inputs<'_>, draft: &mut Draft, context: NodeId, path: &FolderPath) -> Result<(), Refusal> {
+fn register(
+    inputs: &Inputs<'_>,
+    draft: &mut Draft,
+    nearest: NodeId,
+    id: &LiveId,
+    path: &FolderPath,
+) -> Result<(), Refusal> {
     let graph = &inputs.folder.graph;
     let refused = |what: String| Refusal::NewFile { path: path.clone(), what };
-    let nearest = graph.nearest(&path.parent()).unwrap_or(context);
-    if graph.node(nearest).context.namespaces != graph.node(context).context.namespaces {
+    if !fits(inputs, nearest, id) {
         return Err(refused(format!(
             "{} is nearer and assigns another namespace; list the file by hand",
             graph.path(nearest)
@@ -110,7 +139,7 @@ fn register(inputs: &Inputs<'_>, draft: &mut Draft, context: NodeId, path: &Fold
         path.below(&record.directory()).ok_or_else(|| refused("there is no kustomization above it".to_owned()))?;
     let bytes = draft.current(inputs.folder, &record.path).unwrap_or_default();
     let file = yaml::parse(&bytes).map_err(|error| refused(error.to_string()))?;
-    let text = edit::add_resource(&file, entry).map_err(|reason| refused(format!("{}: {reason}", record.path)))?;
+    let text = edit::list_resource(&file, entry).map_err(|reason| refused(format!("{}: {reason}", record.path)))?;
     draft.files.insert(record.path.clone(), Some(text.into_bytes().into()));
     Ok(())
 }

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use super::wanted::{Own, wanted};
-use super::{Draft, Existing, Inputs, Refusal, new_file, sealed};
+use super::{Draft, Existing, Inputs, Refusal, new_file, sealed, variables};
 use crate::edit::{self, Edited};
 use crate::field_path::FieldPath;
 use crate::identity::{LiveId, NamespaceSource};
@@ -144,6 +144,10 @@ fn document(inputs: &Inputs<'_>, draft: &mut Draft, file: &File<'_>, put: &Put<'
     let is_explicit = inputs.policy.existing == Existing::Explicit;
     if is_explicit && !edited.changes.is_empty() && writes_namespace(&mut wanted, &supplied) {
         edited = edit(file, number, &wanted, reader, &refused)?;
+    }
+    if !edited.changes.is_empty() {
+        // The editor keeps each variable in its field, but its value can have moved to another one.
+        variables::restore(&title, &value, wanted)?;
     }
     draft.kept.extend(edited.refused.iter().map(|kept| (put.at, refused(kept.clone()))));
     Ok(Written { changes: edited.changes, live })

@@ -11,7 +11,7 @@ pub(super) fn difference(render: &Value, live: &Value) -> Option<String> {
 /// The fields in which a rendered document differs from the live object. As for the API server, null equals an absent
 /// field, and empty annotations and labels equal absent ones. A text with `${NAME}` equals every value that it can
 /// become. Lists of different lengths differ as a whole.
-pub(super) fn differences(render: &Value, live: &Value) -> Vec<FieldPath> {
+fn differences(render: &Value, live: &Value) -> Vec<FieldPath> {
     let mut found = Vec::new();
     compare(render, live, &mut Vec::new(), &mut found);
     found

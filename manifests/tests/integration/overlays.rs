@@ -1,4 +1,8 @@
-//! Tests writing live objects into overlays, with the real kustomize (folders.md F70-F76).
+//! Tests writing live objects into overlays, with the real kustomize (folders.md F70-F78).
+
+mod fields;
+mod objects;
+mod prod;
 
 use std::sync::Arc;
 
@@ -176,6 +180,14 @@ fn f70_without_kustomize_an_overlay_is_refused_with_that_reason() {
     let [finding] = folder.verdict().refusals() else { panic!("{:?}", folder.verdict()) };
     assert_eq!(finding.reason, Reason::RenderFailed);
     assert!(finding.to_string().contains("kustomize is not installed"), "{finding}");
+}
+
+#[test]
+fn f70_a_patch_that_kustomize_cannot_read_is_named() {
+    let mut files = repository();
+    files.insert("apps/prod/web.patch.yaml".to_owned(), PATCH.replace("  ", "\t").into_bytes());
+    let message = evaluated(&files, "apps/prod", kustomize::find().to_str().unwrap()).verdict().message();
+    assert!(message.contains("apps/prod: web.patch.yaml cannot be read as a patch"), "{message}");
 }
 
 #[test]

@@ -192,6 +192,34 @@ fn f35_contextual_files_omit_the_namespace_and_are_added_to_the_kustomization() 
 }
 
 #[test]
+fn f35_contextual_files_are_listed_in_a_kustomization_that_sets_no_namespace() {
+    let policy = Policy { new_files: NewFiles::Contextual, ..Policy::default() };
+    let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "s", "namespace": "a"}});
+    let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "a"}});
+    for (live, fixed, path, states_namespace) in [
+        (&map, None, "a/core/configmaps/s.yaml", true),
+        (&map, Some("a".into()), "a/core/configmaps/s.yaml", false),
+        (&namespace, None, "_cluster/core/namespaces/a.yaml", false),
+    ] {
+        let files = files(&[("kustomization.yaml", "bases: [b]\n"), ("b/kustomization.yaml", "resources: []\n")]);
+        let options = Options { fixed, ..Options::default() };
+        let after = applied(&files, &planned_with(&files, &options, policy, &[Change::Put(live.clone())]).unwrap());
+        let text = |path: &str| str::from_utf8(&after[path]).unwrap();
+        assert_eq!(text("kustomization.yaml"), format!("bases: [b]\nresources:\n- {path}\n"));
+        assert_eq!(text(path).contains("namespace: a"), states_namespace);
+    }
+}
+
+#[test]
+fn f42_a_substituted_value_that_moves_in_its_list_is_not_written() {
+    let files =
+        files(&[("w.yaml", "apiVersion: a.io/v1\nkind: W\nmetadata: {name: w, namespace: a}\nargs: ['${PIN}']\n")]);
+    let live = json!({"apiVersion": "a.io/v1", "kind": "W", "metadata": {"name": "w", "namespace": "a"}, "args": ["-v", "1234"]});
+    let plan = planned(&files, Policy::default(), &[Change::Put(live)]).unwrap();
+    assert!(plan.is_empty() && plan.refused[0].1.to_string().contains("substituted value of args[0]"), "{plan:?}");
+}
+
+#[test]
 fn f35_existing_explicit_adds_the_namespace_with_the_next_update_only() {
     let policy = Policy { existing: Existing::Explicit, ..Policy::default() };
     let files = files(&[("kustomization.yaml", CONTEXT), ("web.yaml", WEB)]);

@@ -3,11 +3,12 @@
 
 use serde_json::Value;
 
+use super::Changes;
+use super::difference::Difference;
 use super::parts::{Part, Parts};
-use super::{Changes, Wanted};
+use super::wanted::Wanted;
 use crate::edit;
 use crate::field_path::{FieldPath, Step};
-use crate::overlay::Overlay;
 
 /// Markers for numbers begin here, far above real ones.
 const FIRST_NUMBER: u64 = 7_000_000_000_000;
@@ -23,36 +24,30 @@ struct Candidate {
     prefix: String,
 }
 
-/// Changes the values that supply the wanted fields. Returns these fields, each with the index of its object.
-pub(super) fn set(overlay: &Overlay, parts: &mut Parts<'_>, wanted: &[Wanted<'_>]) -> Vec<(usize, FieldPath)> {
-    let fields = wanted.iter().flat_map(|one| one.differences.iter().map(|path| (path, &one.rendered.value)));
-    let old: Vec<_> = fields.filter_map(|(path, value)| Some((key(path)?, text(path.find(value)?)?))).collect();
+/// Changes the values that supply the fields, and removes these from `open`.
+pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Difference)>) {
+    let fields = open.iter().filter(|(_, field)| field.value().is_some());
+    let old: Vec<_> = fields
+        .filter_map(|(one, field)| Some((key(&field.path)?, text(field.path.find(&one.rendered.value)?)?)))
+        .collect();
     let mut candidates = candidates(&parts.all, &old);
     candidates.retain(|candidate| parts.sees_all || !parts.all[candidate.part].is_kustomization());
     if candidates.is_empty() {
-        return Vec::new();
+        return;
     }
     // With a marker in an unexpected place kustomize can fail. Then no value is found.
-    let Ok(marked) = overlay.with(&marked(&parts.all, &candidates)).render(&overlay.own) else { return Vec::new() };
-    let mut supplied = Vec::new();
-    for (at, one) in wanted.iter().enumerate() {
-        let (Some(value), Some(marked)) = (&one.value, marked.get(&one.identity)) else { continue };
-        for path in &one.differences {
-            let (Some(new), Some(marked)) = (path.find(value), path.find(&marked.value)) else { continue };
-            let Some(values) = solve(marked, new) else { continue };
-            for (number, new) in values {
-                let Some(Candidate { part, path, prefix }) = candidates.get(number) else { continue };
-                let new = if prefix.is_empty() {
-                    new
-                } else {
-                    Value::from(format!("{prefix}{}", text(&new).unwrap_or_default()))
-                };
-                parts.all[*part].set(path, Some(&new));
-            }
-            supplied.push((at, path.clone()));
+    let Ok(marked) = parts.overlay.with(&marked(&parts.all, &candidates)).render(&parts.overlay.own) else { return };
+    open.retain(|(one, field)| {
+        let marked = marked.get(&one.identity).and_then(|marked| field.path.find(&marked.value));
+        let Some(values) = marked.and_then(|marked| solve(marked, field.value()?)) else { return true };
+        for (number, new) in values {
+            let Some(Candidate { part, path, prefix }) = candidates.get(number) else { continue };
+            let new =
+                if prefix.is_empty() { new } else { format!("{prefix}{}", text(&new).unwrap_or_default()).into() };
+            parts.all[*part].set(path, Some(&new));
         }
-    }
-    supplied
+        false
+    });
 }
 
 /// A scalar as text.
@@ -64,14 +59,9 @@ fn text(value: &Value) -> Option<String> {
     }
 }
 
-/// The keys of a path, without the indexes of lists.
-fn keys(path: &FieldPath) -> Vec<&str> {
-    path.steps().iter().filter_map(|step| if let Step::Key(key) = step { Some(&**key) } else { None }).collect()
-}
-
 /// The last key of a path.
 fn key(path: &FieldPath) -> Option<&str> {
-    keys(path).pop()
+    path.names().pop()
 }
 
 /// The scalars that can supply one of the old values, which come with their keys. In a document or a patch they have the
@@ -113,7 +103,7 @@ fn scalars(value: &Value, at: &FieldPath, found: &mut impl FnMut(&FieldPath, &Va
 
 /// Whether a field supplies values of objects, and does not select or name them.
 fn is_editable(part: &Part, path: &FieldPath) -> bool {
-    let keys = keys(path);
+    let keys = path.names();
     if part.is_kustomization() {
         return matches!(
             keys[..],
@@ -121,7 +111,8 @@ fn is_editable(part: &Part, path: &FieldPath) -> bool {
         );
     }
     if part.value.is_array() {
-        return keys.first() == Some(&"value");
+        let is_test = matches!(path.steps(), [Step::Index(at), ..] if part.value[*at]["op"] == "test");
+        return keys.first() == Some(&"value") && !is_test;
     }
     !matches!(keys[..], ["apiVersion" | "kind"] | ["metadata", "name" | "namespace"])
         && !keys.iter().any(|key| key.starts_with('$'))

@@ -1,18 +1,19 @@
 //! The documents that an edit of an overlay can change: those in its files, and the patches that are written as text in
 //! a kustomization.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::{Changes, Wanted};
-use crate::edit::{self, matching};
+use super::wanted::Wanted;
 use crate::field_path::{FieldPath, Step};
 use crate::kustomization::FILE_NAMES;
 use crate::overlay::Overlay;
 use crate::path::FolderPath;
-use crate::plan::Refusal;
 use crate::yaml::{self, Reader};
+
+/// The keys of a kustomization that list patches, in the order in which kustomize applies them.
+pub(super) const PATCHES: [&str; 3] = ["patchesStrategicMerge", "patches", "patchesJson6902"];
 
 /// One document with its wanted value.
 #[derive(Debug, Clone)]
@@ -24,9 +25,16 @@ pub(super) struct Part {
     pub(super) number: Option<usize>,
     pub(super) value: Value,
     pub(super) is_changed: bool,
+    pub(super) is_removed: bool,
+    /// The entries that a kustomization loses, by list and index. They stay in `value`, so that indexes hold.
+    pub(super) unlisted: BTreeSet<(String, usize)>,
 }
 
 impl Part {
+    fn new(file: FolderPath, text: Option<FieldPath>, number: Option<usize>, value: Value) -> Self {
+        Self { file, text, number, value, is_changed: number.is_none(), is_removed: false, unlisted: BTreeSet::new() }
+    }
+
     pub(super) fn is_kustomization(&self) -> bool {
         self.text.is_none() && FILE_NAMES.contains(&self.file.name())
     }
@@ -40,14 +48,26 @@ impl Part {
         self.is_changed |= is_done;
         is_done
     }
+
+    pub(super) fn unlist(&mut self, list: &str, index: usize) {
+        self.unlisted.insert((list.to_owned(), index));
+        self.is_changed = true;
+    }
+
+    fn entries(&self, list: &str) -> impl Iterator<Item = (usize, &Value)> + use<'_> {
+        self.value[list].as_array().into_iter().flatten().enumerate()
+    }
 }
 
 /// The documents of an overlay that can be edited.
+#[derive(Clone)]
 pub(super) struct Parts<'o> {
-    overlay: &'o Overlay,
+    pub(super) overlay: &'o Overlay,
     /// Whether kustomize renders all objects. If not, nothing is edited that could change an object that we do not see.
     pub(super) sees_all: bool,
     pub(super) all: Vec<Part>,
+    /// The new contents of files that generators read.
+    pub(super) texts: BTreeMap<FolderPath, String>,
 }
 
 impl<'o> Parts<'o> {
@@ -55,142 +75,142 @@ impl<'o> Parts<'o> {
     pub(super) fn read(overlay: &'o Overlay) -> Self {
         let mut all = Vec::new();
         for file in overlay.own.editable() {
-            let text = overlay.files.get(file).map(|bytes| &**bytes).unwrap_or_default();
-            documents(file, None, text, &mut all);
+            documents(file, None, overlay.text(file).unwrap_or_default(), &mut all);
         }
-        let sees_all = overlay.own.hidden.is_empty();
-        if !sees_all {
-            let selecting: Vec<_> = all.iter().filter(|part| part.is_kustomization()).flat_map(selecting).collect();
-            all.retain(|part| !selecting.contains(&(part.file.clone(), part.text.clone())));
-        }
-        Self { overlay, sees_all, all }
-    }
-
-    /// Changes a field in the document that the object comes from, if that says what is rendered.
-    pub(super) fn set_in_document(&mut self, one: &Wanted<'_>, path: &FieldPath, new: Option<&Value>) -> bool {
-        let rendered = &one.rendered.value;
-        let own = self.all.iter_mut().filter(|part| Some(&part.file) == one.rendered.origin.as_ref());
-        for part in own.filter(|part| one.is_described_by(&part.value)) {
-            let Some(there) = translate(path, &part.value, rendered) else { continue };
-            let old = path.find(rendered).filter(|old| !old.is_null());
-            if there.find(&part.value).filter(|own| !own.is_null()) == old && part.set(&there, new) {
-                return true;
+        let mut parts = Self { overlay, sees_all: overlay.own.hidden.is_empty(), all, texts: BTreeMap::new() };
+        if !parts.sees_all {
+            let selecting = parts.listed().into_iter().filter(|(_, target)| target.is_some_and(selects_several));
+            let selecting: BTreeSet<usize> = selecting.map(|(at, _)| at).collect();
+            for at in selecting.into_iter().rev() {
+                parts.all.remove(at);
             }
         }
-        false
+        parts
     }
 
-    /// Writes the changed documents in place.
-    pub(super) fn write(mut self) -> Result<Changes, Refusal> {
-        let refused = |part: &Part, reason| Refusal::Edit { document: part.file.to_string(), reason };
-        // Texts in kustomizations come first, because they are fields of other documents.
-        let inner: Vec<Part> = self.all.iter().filter(|part| part.is_changed && part.text.is_some()).cloned().collect();
-        for part in inner {
-            let (Some(path), Some(number)) = (&part.text, part.number) else { continue };
-            let outer = self.all.iter_mut().find(|outer| outer.file == part.file && outer.text.is_none());
-            let Some(outer) = outer else { continue };
-            let text = path.find(&outer.value).and_then(Value::as_str).unwrap_or_default().to_owned();
-            let text = in_place(&text, number, &part.value).map_err(|reason| refused(&part, reason))?;
-            outer.set(path, Some(&Value::from(text)));
+    /// The contents of a file that may be edited.
+    pub(super) fn text(&self, file: &FolderPath) -> Option<&str> {
+        let text = self.texts.get(file).map(String::as_str).or_else(|| self.overlay.text(file));
+        text.filter(|_| file.is_within(self.overlay.directory()))
+    }
+
+    /// The kustomizations, the overlay's own one first.
+    fn kustomizations(&self) -> Vec<usize> {
+        let mut found: Vec<usize> = (0..self.all.len()).filter(|at| self.all[*at].is_kustomization()).collect();
+        found.sort_by_key(|at| self.all[*at].file.components().count());
+        found
+    }
+
+    /// A text in the overlay's own kustomization. Empty if it is not set.
+    pub(super) fn setting(&self, key: &str) -> &str {
+        self.kustomizations().first().and_then(|at| self.all[*at].value[key].as_str()).unwrap_or_default()
+    }
+
+    /// The entries of a list in all kustomizations, each with its document and index.
+    pub(super) fn entries(&self, list: &str) -> Vec<(usize, usize, &Value)> {
+        let of = |at: usize| self.all[at].entries(list).map(move |(index, entry)| (at, index, entry));
+        self.kustomizations().into_iter().flat_map(of).collect()
+    }
+
+    /// Removes entries of a list from all kustomizations.
+    pub(super) fn unlist(&mut self, list: &str, is_it: impl Fn(&Part, &Value) -> bool) {
+        let found = self.entries(list).into_iter().filter(|(at, _, entry)| is_it(&self.all[*at], entry));
+        let found: Vec<_> = found.map(|(at, index, _)| (at, index)).collect();
+        for (at, index) in found {
+            self.all[at].unlist(list, index);
         }
-        let mut texts: BTreeMap<&FolderPath, String> = BTreeMap::new();
-        for part in self.all.iter().filter(|part| part.is_changed && part.text.is_none()) {
-            let Some(number) = part.number else {
-                texts.insert(&part.file, edit::new_file(&part.value));
-                continue;
-            };
-            let text = match texts.remove(&part.file) {
-                Some(text) => text,
-                None => String::from_utf8_lossy(&self.overlay.files[&part.file]).into_owned(),
-            };
-            let text = in_place(&text, number, &part.value).map_err(|reason| refused(part, reason))?;
-            texts.insert(&part.file, text);
+    }
+
+    /// The document that the object comes from, if it is the overlay's own.
+    pub(super) fn document(&self, one: &Wanted<'_>) -> Option<usize> {
+        let origin = one.rendered.origin.as_ref()?;
+        self.all.iter().position(|part| part.file == *origin && one.is_described_by(&part.value))
+    }
+
+    /// The patches for this object and no other one, in the order in which they apply.
+    pub(super) fn patches(&self, one: &Wanted<'_>) -> Vec<usize> {
+        let is_for_it = |(at, target): &(usize, Option<&Value>)| match target {
+            Some(target) if target.get("name").is_some() && target.get("kind").is_some() => {
+                target["kind"] == *one.identity.kind && one.is_named_by(target)
+            }
+            _ => one.is_described_by(&self.all[*at].value),
+        };
+        let (own, others): (Vec<_>, Vec<_>) = self.listed().into_iter().partition(is_for_it);
+        let is_usable = |at: &usize| !self.all[*at].is_removed && others.iter().all(|(other, _)| other != at);
+        own.into_iter().map(|(at, _)| at).filter(is_usable).collect()
+    }
+
+    /// All patches with their targets, in the order in which they apply.
+    fn listed(&self) -> Vec<(usize, Option<&Value>)> {
+        let mut found = Vec::new();
+        for outer in self.kustomizations().into_iter().rev().map(|at| &self.all[at]) {
+            for (text, entry) in patches(outer) {
+                let file = file_of(outer, entry);
+                let is_it = |at: &usize| match &self.all[*at] {
+                    Part { text: Some(own), file, .. } => *own == text && *file == outer.file,
+                    part => Some(&part.file) == file.as_ref(),
+                };
+                found.extend((0..self.all.len()).filter(is_it).map(|at| (at, entry.get("target"))));
+            }
         }
-        let changed = texts
-            .into_iter()
-            .filter(|(path, text)| self.overlay.files.get(*path).is_none_or(|before| **before != *text.as_bytes()));
-        Ok(changed.map(|(path, text)| (path.clone(), Some(text.into_bytes().into()))).collect())
+        found
+    }
+
+    /// Whether a new file can have this path.
+    pub(super) fn is_free(&self, file: &FolderPath) -> bool {
+        self.overlay.is_free(file) && self.all.iter().all(|part| part.file != *file)
+    }
+
+    /// Adds a file, and its entry to a list of the overlay's own kustomization. Returns the index of its document.
+    pub(super) fn add(&mut self, file: FolderPath, value: Value, list: &str, entry: Value) -> Option<usize> {
+        let at = *self.kustomizations().first()?;
+        let own = &mut self.all[at];
+        match own.value.as_object_mut()?.entry(list).or_insert(Value::Null) {
+            Value::Array(entries) => entries.push(entry),
+            other => *other = json!([entry]),
+        }
+        own.is_changed = true;
+        self.all.push(Part::new(file, None, None, value));
+        Some(self.all.len() - 1)
     }
 }
 
-/// Gives a document its new value and keeps the rest of the text.
-fn in_place(text: &str, number: usize, value: &Value) -> Result<String, edit::Refused> {
-    let whole = |reason| edit::Refused { path: String::new(), position: None, reason };
-    let file = yaml::parse(text.as_bytes()).map_err(|_| whole(edit::Reason::Mismatch))?;
-    let edited = edit::edit(&file, number, value, Reader::Kustomize)?;
-    edited.refused.first().map_or(Ok(edited.text), |refused| Err(refused.clone()))
+/// The file that an entry of a kustomization names.
+pub(super) fn file_of(kustomization: &Part, entry: &Value) -> Option<FolderPath> {
+    kustomization.file.parent().join(entry.get("path").unwrap_or(entry).as_str()?).ok()
 }
 
 /// Reads the documents of a file or text, and of the texts in a kustomization.
-fn documents(file: &FolderPath, text: Option<&FieldPath>, bytes: &[u8], all: &mut Vec<Part>) {
-    // What is not YAML, such as a file of settings, cannot be edited.
-    let Ok(parsed) = yaml::parse(bytes) else { return };
+fn documents(file: &FolderPath, text: Option<&FieldPath>, content: &str, all: &mut Vec<Part>) {
+    // What is not YAML, such as a file of settings, has no documents.
+    let Ok(parsed) = yaml::parse(content.as_bytes()) else { return };
     for document in parsed.documents.iter().filter(|document| !document.is_empty()) {
         let Ok(value) = document.to_value(Reader::Kustomize) else { continue };
         if !value.is_object() && !value.is_array() {
             continue;
         }
-        let part =
-            Part { file: file.clone(), text: text.cloned(), number: Some(document.number), value, is_changed: false };
+        let part = Part::new(file.clone(), text.cloned(), Some(document.number), value);
         if part.is_kustomization() {
-            for (path, text) in patches(&part.value) {
-                documents(file, Some(&path), text.as_bytes(), all);
+            for (path, _) in patches(&part) {
+                documents(file, Some(&path), path.find(&part.value).and_then(Value::as_str).unwrap_or_default(), all);
             }
         }
         all.push(part);
     }
 }
 
-/// The patches that a kustomization has as text.
-fn patches(kustomization: &Value) -> Vec<(FieldPath, &str)> {
-    let mut found = Vec::new();
-    for (list, key) in [("patches", Some("patch")), ("patchesJson6902", Some("patch")), ("patchesStrategicMerge", None)]
-    {
-        let items = kustomization.get(list).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
-        for index in 0..items.len() {
+/// The entries of patches in a kustomization, each with the field that can have the patch as text.
+fn patches(kustomization: &Part) -> impl Iterator<Item = (FieldPath, &Value)> {
+    PATCHES.into_iter().flat_map(|list| {
+        kustomization.entries(list).map(move |(index, entry)| {
             let item = FieldPath::keys(&[list]).then(Step::Index(index));
-            let path = key.map_or(item.clone(), |key| item.key(key));
-            let text = path.find(kustomization).and_then(Value::as_str);
-            found.extend(text.map(|text| (path, text)));
-        }
-    }
-    found
+            (if entry.is_string() { item } else { item.key("patch") }, entry)
+        })
+    })
 }
 
-/// The patches of a kustomization that select their objects, and so can have several: their files and texts.
-fn selecting(kustomization: &Part) -> Vec<(FolderPath, Option<FieldPath>)> {
-    let mut found = Vec::new();
-    for list in ["patches", "patchesJson6902"] {
-        let items = kustomization.value.get(list).and_then(Value::as_array).into_iter().flatten().enumerate();
-        for (index, item) in items.filter(|(_, item)| item.get("target").is_some()) {
-            let path = item.get("path").and_then(Value::as_str);
-            found.extend(path.and_then(|path| Some((kustomization.file.parent().join(path).ok()?, None))));
-            let text = FieldPath::keys(&[list]).then(Step::Index(index)).key("patch");
-            found.push((kustomization.file.clone(), Some(text)));
-        }
-    }
-    found
-}
-
-/// The path of the same field in another form of the object, whose lists can have fewer or other items. The last step
-/// need not exist there.
-fn translate(path: &FieldPath, document: &Value, rendered: &Value) -> Option<FieldPath> {
-    let (mut there, mut document, mut rendered) = (FieldPath::default(), Some(document), Some(rendered));
-    for step in path.steps() {
-        // Only the last step may be missing.
-        let (own, all) = (document?, rendered?);
-        let step = match step {
-            Step::Key(key) => {
-                (document, rendered) = (own.get(&**key), all.get(&**key));
-                step.clone()
-            }
-            Step::Index(index) => {
-                let matched = (*matching(own.as_array()?, all.as_array()?).get(*index)?)?;
-                (document, rendered) = (own.get(matched), all.get(*index));
-                Step::Index(matched)
-            }
-        };
-        there = there.then(step);
-    }
-    Some(there)
+/// Whether the target of a patch lacks a kind or a name, or has a pattern for one.
+fn selects_several(target: &Value) -> bool {
+    let is_plain = |text: &str| !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "-.:".contains(c));
+    !["kind", "name"].into_iter().all(|key| target[key].as_str().is_some_and(is_plain))
 }

@@ -1,108 +1,104 @@
-//! Writes a field into a patch of the overlay (folders.md F74), because its value comes from a base or from nowhere.
+//! Finds or creates the patch for a field whose value comes from a base or from nowhere (folders.md F74, F75).
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-use super::parts::{Part, Parts};
-use super::{Place, Wanted};
-use crate::field_path::{FieldPath, Step};
-use crate::kustomization::FILE_NAMES;
-use crate::overlay::Overlay;
-use crate::plan::{Inputs, Refusal};
+use super::difference::Difference;
+use super::parts::Parts;
+use super::wanted::Wanted;
+use super::{merge, operations};
+use crate::plan::{Policy, Refusal};
 
-/// The fields by which kustomize merges the items of lists, the most specific ones first.
-const MERGE_KEYS: [&str; 6] = ["mountPath", "containerPort", "port", "topologyKey", "ip", "name"];
+/// The longest part of a file name that is taken from an object, in characters.
+const MAX_STEM: usize = 200;
 
-/// Sets a field in the patch for an object, or removes it with `null`. Creates the patch if that is allowed.
+/// How a patch states a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    /// A strategic merge patch. kustomize moves the items that it names to the front of their list.
+    Merge,
+    /// As `Ordered`, but a JSON patch appends items. It need not name the others.
+    Append,
+    /// A strategic merge patch that also names the items before a changed one, to keep their order.
+    Ordered,
+    /// A JSON patch, for lists that kustomize does not merge.
+    Operations,
+}
+
+/// Writes a difference into a patch for the object. Creates the patch if that is allowed.
 pub(super) fn set(
-    inputs: &Inputs<'_>,
-    overlay: &Overlay,
+    policy: Policy,
     parts: &mut Parts<'_>,
     one: &Wanted<'_>,
-    path: &FieldPath,
-    place: Place,
+    field: &Difference,
+    form: Form,
 ) -> Result<(), Refusal> {
-    let is_list = |step: &Step| matches!(step, Step::Index(_));
-    let list = path.steps().iter().position(is_list).filter(|_| place == Place::WholeList);
-    let path: FieldPath = path.steps()[..list.unwrap_or(path.steps().len())].iter().cloned().collect();
-    let new = one.value.as_ref().and_then(|value| path.find(value)).cloned().unwrap_or_default();
-    let is_patch = |part: &Part| one.is_described_by(&part.value) && Some(&part.file) != one.rendered.origin.as_ref();
+    let (rendered, path) = (&one.rendered.value, &field.path);
+    let is_json = form == Form::Operations || (form == Form::Append && field.appends(rendered));
+    let patches = parts.patches(one);
     // The last patch has the last word.
-    let at = match parts.all.iter().rposition(is_patch) {
-        Some(at) => at,
-        None => create(inputs, overlay, parts, one, &path)?,
+    let at = match patches.iter().rfind(|at| parts.all[**at].value.is_array() == is_json) {
+        Some(at) => *at,
+        None if !policy.new_patches => {
+            let (source, kind) = (source(one), if patches.is_empty() { "patch" } else { "JSON patch" });
+            return Err(one.refuse(format!(
+                "{path} comes from {source}, which can have other users, and the overlay has no {kind} for this \
+                 object; add one, or allow new patches"
+            )));
+        }
+        None if is_json => create(parts, one, "json.patch", json!([]))?,
+        None => create(parts, one, "patch", head(one))?,
     };
     let part = &mut parts.all[at];
-    let field = merge(&mut part.value, &one.rendered.value, path.steps(), new);
     part.is_changed = true;
-    field.ok_or_else(|| one.refuse(format!("a patch cannot express the change of {path}; make it by hand")))
+    if let Value::Array(patch) = &mut part.value {
+        operations::add(patch, rendered, field);
+        return Ok(());
+    }
+    merge::add(&mut part.value, rendered, field, form != Form::Merge)
+        .ok_or_else(|| one.refuse(format!("a patch cannot express the change of {path}; make it by hand")))
 }
 
-/// Sets a field of a partial object. List items are identified by their merge key.
-fn merge(patch: &mut Value, rendered: &Value, steps: &[Step], new: Value) -> Option<()> {
-    let Some((step, rest)) = steps.split_first() else {
-        *patch = new;
-        return Some(());
-    };
-    match step {
-        Step::Key(key) => {
-            if patch.is_null() {
-                *patch = Value::Object(Map::new());
-            }
-            let inner = patch.as_object_mut()?.entry(key.clone().into_owned()).or_insert(Value::Null);
-            merge(inner, rendered.get(&**key).unwrap_or(&Value::Null), rest, new)
-        }
-        Step::Index(index) => {
-            let item = rendered.get(index)?;
-            let (key, value) = MERGE_KEYS.iter().find_map(|key| Some((*key, item.get(key)?)))?;
-            if patch.is_null() {
-                *patch = Value::Array(Vec::new());
-            }
-            let items = patch.as_array_mut()?;
-            let known = items.iter().position(|item| item.get(key) == Some(value));
-            let at = known.unwrap_or_else(|| {
-                items.push(json!({ key: value }));
-                items.len() - 1
-            });
-            merge(&mut items[at], item, rest, new)
-        }
+/// Adds a patch that deletes the object. Its other patches stay, for the case that it comes back.
+pub(super) fn delete(policy: Policy, parts: &mut Parts<'_>, one: &Wanted<'_>) -> Result<(), Refusal> {
+    if !policy.new_patches {
+        let source = source(one);
+        return Err(one.refuse(format!("it comes from a base ({source}); remove it by hand, or allow new patches")));
     }
+    let mut value = head(one);
+    value["$patch"] = "delete".into();
+    create(parts, one, "delete.patch", value).map(drop)
 }
 
-/// Adds a patch in a new file, and lists it in the kustomization.
-fn create(
-    inputs: &Inputs<'_>,
-    overlay: &Overlay,
-    parts: &mut Parts<'_>,
-    one: &Wanted<'_>,
-    path: &FieldPath,
-) -> Result<usize, Refusal> {
-    let Some(source) = &one.rendered.origin else {
-        return Err(one.refuse("it is generated, and its name contains a hash of its content; edit its source by hand"));
-    };
-    if !inputs.policy.new_patches {
-        return Err(one.refuse(format!(
-            "{path} comes from {source}, which can have other users, and the overlay has no patch for this object; \
-             add one, or allow new patches"
-        )));
-    }
+fn source<'w>(one: &'w Wanted<'_>) -> &'w str {
+    one.rendered.origin.as_ref().map_or("a generator", |origin| origin.as_str())
+}
+
+/// A strategic merge patch that changes nothing.
+fn head(one: &Wanted<'_>) -> Value {
     let own = &one.written;
     let mut value = json!({"apiVersion": &*own.api_version, "kind": &*own.kind, "metadata": {"name": &*own.name}});
     if let Some(namespace) = &own.namespace {
         value["metadata"]["namespace"] = Value::from(&**namespace);
     }
-    let name = format!("{}-{}.patch.yaml", own.kind.to_lowercase(), own.name);
-    let file = overlay.directory().child(&name).ok().filter(|file| !overlay.files.contains_key(file));
-    let file = file.ok_or_else(|| one.refuse(format!("the patch {name} cannot be created; write it by hand")))?;
-    let is_own = |part: &&mut Part| part.is_kustomization() && part.file.parent() == *overlay.directory();
-    let kustomization = parts.all.iter_mut().find(is_own);
-    let kustomization =
-        kustomization.ok_or_else(|| one.refuse(format!("{} cannot be edited; add a patch by hand", FILE_NAMES[0])))?;
-    let entry = json!({ "path": name });
-    match kustomization.value.get_mut("patches") {
-        Some(Value::Array(patches)) => patches.push(entry),
-        _ => kustomization.value["patches"] = json!([entry]),
+    value
+}
+
+/// Adds a patch in a new file, and lists it in the kustomization.
+fn create(parts: &mut Parts<'_>, one: &Wanted<'_>, suffix: &str, value: Value) -> Result<usize, Refusal> {
+    let own = &one.written;
+    let stem: String = format!("{}-{}", own.kind.to_lowercase(), own.name).chars().take(MAX_STEM).collect();
+    let numbers = std::iter::once(String::new()).chain((2..100).map(|number| format!("-{number}")));
+    let directory = parts.overlay.directory();
+    let mut files = numbers.filter_map(|number| directory.child(&format!("{stem}{number}.{suffix}.yaml")).ok());
+    let refused = || one.refuse(format!("the patch {stem}.{suffix}.yaml cannot be created; write it by hand"));
+    let file = files.find(|file| parts.is_free(file)).ok_or_else(refused)?;
+    let mut entry = json!({"path": file.name()});
+    if value.is_array() {
+        entry["target"] = head(one)["metadata"].take();
+        entry["target"]["kind"] = Value::from(&*own.kind);
+        if let Some((group, _)) = own.api_version.split_once('/') {
+            entry["target"]["group"] = group.into();
+        }
     }
-    kustomization.is_changed = true;
-    parts.all.push(Part { file, text: None, number: None, value, is_changed: true });
-    Ok(parts.all.len() - 1)
+    parts.add(file, value, "patches", entry).ok_or_else(refused)
 }

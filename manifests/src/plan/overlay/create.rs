@@ -1,0 +1,153 @@
+//! Adds objects to an overlay (folders.md F78): with a new file, or by removing the patch that deleted them.
+
+use serde_json::Value;
+
+use super::generator::without_hash;
+use super::parts::Parts;
+use super::wanted::{Missing, Need, is_encrypted, need};
+use super::{compare, write};
+use crate::field_path::FieldPath;
+use crate::folder::Folder;
+use crate::judge::judge_overlay;
+use crate::live;
+use crate::overlay::Overlay;
+use crate::plan::{Change, Inputs, NewFiles, Refusal, new_file, variables};
+use crate::substitution::{can_become, has_variable};
+
+const NOT_ALLOWED: &str =
+    "the overlay does not render this object; add it by hand, or set newFiles to Contextual (--new-files contextual)";
+
+/// Refuses what needs no attempt. Above all, an object may only look new: a file for it would be a duplicate, with the
+/// substituted values of the original.
+pub(super) fn admit(inputs: &Inputs<'_>, overlay: &Overlay, new: &Missing<'_>) -> Result<(), Refusal> {
+    for placed in inputs.folder.documents().iter().filter(|placed| &*placed.record().kind == new.kind) {
+        let name = placed.record().name.as_deref().unwrap_or_default();
+        let is_unknown = placed.live.is_none()
+            || has_variable(name)
+            || placed.record().namespace.as_deref().is_some_and(has_variable);
+        if is_unknown && can_name(name, new) {
+            let file = &placed.file.path;
+            return Err(
+                new.refuse(format!("it can come from {file}, where its name or namespace is unknown; edit it there"))
+            );
+        }
+        if without_hash(name).is_some_and(|stem| without_hash(&new.id.name) == Some(stem)) {
+            return Err(new.refuse(format!("it is another version of the generated {name}; edit its source by hand")));
+        }
+    }
+    let has_deletion = |file| overlay.text(file).is_some_and(|text| text.contains("$patch"));
+    if inputs.policy.new_patches
+        && overlay.own.editable().any(has_deletion)
+        && deletion(&Parts::read(overlay), new).is_some()
+    {
+        return Ok(());
+    }
+    if let Some(hidden) = overlay.own.hidden.first() {
+        return Err(
+            new.refuse(format!("it can come from a part that is not rendered ({hidden}); if not, add it by hand"))
+        );
+    }
+    if inputs.policy.new_files != NewFiles::Contextual {
+        return Err(new.refuse(NOT_ALLOWED));
+    }
+    inputs.kinds.find(&new.id.group, new.kind).map(drop).ok_or_else(|| Refusal::UnknownKind(new.kind.to_owned()))
+}
+
+fn can_name(name: &str, new: &Missing<'_>) -> bool {
+    name == &*new.id.name || can_become(name, &new.live["metadata"]["name"])
+}
+
+/// Returns the folder and its overlay with all of these objects. One that comes back from a base can still differ.
+pub(super) fn add(
+    inputs: &Inputs<'_>,
+    overlay: &Overlay,
+    missing: &[Missing<'_>],
+) -> Result<(Folder, Overlay), Refusal> {
+    let mut parts = Parts::read(overlay);
+    let mut has_file = Vec::new();
+    for new in missing {
+        let deletion = deletion(&parts, new);
+        match deletion {
+            Some(at) if inputs.policy.new_patches => parts.all[at].is_removed = true,
+            Some(at) => {
+                let file = &parts.all[at].file;
+                return Err(new.refuse(format!("a patch in {file} deletes it; remove that, or allow new patches")));
+            }
+            None => add_file(inputs, &mut parts, new)?,
+        }
+        has_file.push(deletion.is_none());
+    }
+    let object = missing.iter().map(|new| new.id.to_string()).collect::<Vec<_>>().join(", ");
+    let refuse = |what| Refusal::Overlay { object: object.clone(), what };
+    let files = write::write(parts)?;
+    let after = compare::rendered(overlay, &files).map_err(refuse)?;
+    let folder = judge_overlay(after.clone(), inputs.kinds, inputs.options);
+    if !folder.verdict().is_valid() {
+        return Err(refuse(format!("the folder would no longer be valid: {}", folder.verdict().message())));
+    }
+    let mut expected = compare::Expected::new();
+    for (new, has_file) in missing.iter().zip(has_file) {
+        let found = folder.find(&new.id).and_then(|placed| after.objects.get_key_value(&placed.raw()?));
+        let (identity, rendered) =
+            found.ok_or_else(|| new.refuse("the overlay would give it another name or namespace; add it by hand"))?;
+        expected.insert(identity, Some(&rendered.value));
+        if has_file
+            && let Need::Edit(one) =
+                need(&Inputs { folder: &folder, ..*inputs }, &after, &Change::Put(new.live.clone()))?
+            && let Some(field) = one.differences.first()
+        {
+            let path = &field.path;
+            return Err(new.refuse(format!("the overlay would change its {path}; set that in the live object too")));
+        }
+    }
+    compare::verify(overlay, &after, &files, &expected).map_err(refuse)?;
+    Ok((folder, after))
+}
+
+/// The patch that deletes the object.
+fn deletion(parts: &Parts<'_>, new: &Missing<'_>) -> Option<usize> {
+    let names = [Some(&*new.id.name), written_name(parts, new)];
+    let names = [names, names.map(|name| without_hash(name?))].concat();
+    let deletions = parts.all.iter().map(|part| &part.value).enumerate().filter(|(_, patch)| {
+        let is_named = patch["metadata"]["name"].as_str().is_some_and(|name| names.contains(&Some(name)));
+        patch["$patch"] == "delete" && patch["kind"] == new.kind && is_named
+    });
+    let nearest =
+        deletions.max_by_key(|(_, patch)| patch["metadata"]["namespace"].as_str() == new.id.namespace.as_deref());
+    nearest.map(|(at, _)| at)
+}
+
+/// The name without the prefix and suffix of the overlay, if it has them.
+fn written_name<'n>(parts: &Parts<'_>, new: &'n Missing<'_>) -> Option<&'n str> {
+    new.id.name.strip_prefix(parts.setting("namePrefix"))?.strip_suffix(parts.setting("nameSuffix"))
+}
+
+fn add_file(inputs: &Inputs<'_>, parts: &mut Parts<'_>, new: &Missing<'_>) -> Result<(), Refusal> {
+    let overlay = parts.overlay;
+    // A document that the overlay deletes or renames can still be the source of the live object.
+    let hides = |text: &str| has_variable(text) || is_encrypted(text);
+    let is_source = |document: &Value| {
+        let name = document["metadata"]["name"].as_str().unwrap_or_default();
+        let is_named = can_name(name, new) || new.id.name.contains(name);
+        let is_rendered = overlay.objects.keys().any(|known| &*known.kind == new.kind && &*known.name == name);
+        document["kind"] == new.kind
+            && (name == &*new.id.name || (is_named && !is_rendered))
+            && variables::any_text(document, &hides)
+    };
+    let mut files = overlay.own.files.iter().filter(|file| overlay.text(file).is_some_and(hides));
+    if let Some(file) = files.find(|file| overlay.documents(file).iter().any(is_source)) {
+        return Err(new.refuse(format!("it can have substituted or decrypted values of {file}; add it by hand")));
+    }
+    let mut value = live::for_document(new.live, None);
+    value["metadata"]["name"] = written_name(parts, new).unwrap_or(&new.id.name).into();
+    if new.id.namespace.as_deref() == Some(parts.setting("namespace")) || new_file::is_implied(inputs, &new.id) {
+        FieldPath::keys(&["metadata", "namespace"]).remove(&mut value);
+    }
+    let file = new_file::path(overlay.directory().clone(), &new.id)?;
+    if !parts.is_free(&file) {
+        return Err(new_file::taken(file, &new.id));
+    }
+    let entry = file.below(overlay.directory()).into();
+    let added = parts.add(file, value, "resources", entry);
+    added.map(drop).ok_or_else(|| new.refuse("the kustomization cannot be edited; add the object by hand"))
+}

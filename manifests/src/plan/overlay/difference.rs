@@ -1,0 +1,123 @@
+//! The smallest changes that turn a rendered object into the wanted one. Edits are built from these alone, so they
+//! cannot copy a value that stays (folders.md F77).
+
+use serde_json::{Map, Value};
+
+use crate::edit::matching;
+use crate::field_path::{FieldPath, Step};
+
+/// The fields by which kustomize merges the items of lists, the most specific ones first.
+const MERGE_KEYS: [&str; 7] = ["mountPath", "devicePath", "containerPort", "port", "topologyKey", "ip", "name"];
+
+/// One change.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Difference {
+    /// The field, with the indexes of the rendered object.
+    pub(super) path: FieldPath,
+    pub(super) edit: Edit,
+}
+
+/// What happens to a field.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Edit {
+    /// It gets this value, or is removed.
+    Field(Option<Value>),
+    /// The list gets these items.
+    Items(Vec<Item>),
+}
+
+/// An item of a changed list.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Item {
+    /// The one that has this index now.
+    Old(usize),
+    New(Value),
+}
+
+impl Difference {
+    /// The new value of a field.
+    pub(super) fn value(&self) -> Option<&Value> {
+        if let Edit::Field(new) = &self.edit { new.as_ref() } else { None }
+    }
+
+    /// The items of the list before the change.
+    pub(super) fn old_items<'r>(&self, rendered: &'r Value) -> &'r [Value] {
+        self.path.find(rendered).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+    }
+
+    /// Whether it only adds items at the end of a list.
+    pub(super) fn appends(&self, rendered: &Value) -> bool {
+        let Edit::Items(items) = &self.edit else { return false };
+        (0..self.old_items(rendered).len()).all(|index| items.get(index) == Some(&Item::Old(index)))
+    }
+}
+
+/// The indexes of the items that a list of this length loses.
+pub(super) fn removed(items: &[Item], length: usize) -> Vec<usize> {
+    (0..length).filter(|index| !items.contains(&Item::Old(*index))).collect()
+}
+
+/// The field that identifies an item of a list.
+pub(super) fn merge_key(item: &Value) -> Option<&'static str> {
+    MERGE_KEYS.into_iter().find(|key| item.get(key).is_some())
+}
+
+/// The differences. Those inside the items of a list come before that of the list, so that their indexes hold. As for
+/// the API server, null equals an absent field, and empty annotations and labels equal absent ones.
+pub(super) fn differences(rendered: &Value, wanted: &Value) -> Vec<Difference> {
+    let mut found = Vec::new();
+    compare(FieldPath::default(), rendered, wanted, &mut found);
+    found
+}
+
+fn compare(path: FieldPath, old: &Value, new: &Value, found: &mut Vec<Difference>) {
+    let is_labels = || matches!(path.names()[..], ["metadata", "annotations" | "labels"]);
+    match (old, new) {
+        _ if old == new => {}
+        (Value::Number(old), Value::Number(new)) if old.as_f64() == new.as_f64() => {}
+        (Value::Null, Value::Object(map)) | (Value::Object(map), Value::Null) if map.is_empty() && is_labels() => {}
+        (Value::Object(before), Value::Object(after)) => {
+            for key in before.keys().chain(after.keys().filter(|key| !before.contains_key(*key))) {
+                compare(path.then(Step::Key(key.clone().into())), &old[key], &new[key], found);
+            }
+        }
+        // Only these labels are removed, not those that the base gets later.
+        (Value::Object(_), Value::Null) if is_labels() => compare(path, old, &Map::new().into(), found),
+        (Value::Array(old), Value::Array(new)) => {
+            let mut items = Vec::new();
+            for (new, index) in new.iter().zip(pair(old, new)) {
+                if let Some(index) = index {
+                    compare(path.then(Step::Index(index)), &old[index], new, found);
+                }
+                items.push(index.map_or_else(|| Item::New(new.clone()), Item::Old));
+            }
+            if !items.iter().cloned().eq((0..old.len()).map(Item::Old)) {
+                found.push(Difference { path, edit: Edit::Items(items) });
+            }
+        }
+        _ => found.push(Difference { path, edit: Edit::Field((!new.is_null()).then(|| new.clone())) }),
+    }
+}
+
+/// For each new item, the index of the old one. Equal items are paired first, wherever they are.
+fn pair(old: &[Value], new: &[Value]) -> Vec<Option<usize>> {
+    let mut paired: Vec<_> = (0..new.len()).map(|at| (old.get(at) == new.get(at)).then_some(at)).collect();
+    let mut free: Vec<usize> = (0..old.len()).filter(|at| old.get(*at) != new.get(*at)).collect();
+    for (index, new) in paired.iter_mut().zip(new).filter(|(index, _)| index.is_none()) {
+        *index = free.iter().position(|index| old[*index] == *new).map(|at| free.remove(at));
+    }
+    let open: Vec<usize> = (0..new.len()).filter(|at| paired[*at].is_none()).collect();
+    let pick = |all: &[Value], some: &[usize]| some.iter().map(|at| all[*at].clone()).collect::<Vec<_>>();
+    for (at, index) in open.iter().zip(matching(&pick(old, &free), &pick(new, &open))) {
+        paired[*at] = index.map(|index| free[index]).filter(|index| is_related(&old[*index], &new[*at], index == at));
+    }
+    paired
+}
+
+/// Whether an item was edited, and not replaced by another one.
+fn is_related(old: &Value, new: &Value, is_in_place: bool) -> bool {
+    match old {
+        Value::Object(fields) => merge_key(old).is_none() || fields.iter().any(|(key, old)| new[key] == *old),
+        _ => is_in_place,
+    }
+}

@@ -1,0 +1,85 @@
+//! States a difference in a JSON patch (folders.md F77). Such a patch finds items by position, so it tests them first:
+//! if the base moves an item, kustomize fails and does not change another one.
+
+use serde_json::{Value, json};
+
+use super::difference::{Difference, Edit, Item, merge_key, removed};
+use crate::field_path::{FieldPath, Step};
+
+/// Adds the operations for the difference to the patch.
+pub(super) fn add(operations: &mut Vec<Value>, rendered: &Value, field: &Difference) {
+    let old = field.path.find(rendered);
+    let mut at = FieldPath::default();
+    for step in field.path.steps() {
+        at = at.then(step.clone());
+        let (Step::Index(_), Some(item)) = (step, at.find(rendered)) else { continue };
+        match old {
+            // An item without a name is recognized by the value that changes.
+            Some(old) if merge_key(item).is_none() && !old.is_array() => test(operations, &field.path, old),
+            _ => test(operations, &at, item),
+        }
+    }
+    let path = pointer(&field.path);
+    match &field.edit {
+        Edit::Field(None) => operations.push(json!({"op": "remove", "path": path})),
+        Edit::Field(Some(new)) => {
+            let op = if old.is_some_and(|old| !old.is_null()) { "replace" } else { "add" };
+            operations.push(json!({"op": op, "path": path, "value": new}));
+        }
+        Edit::Items(items) => set_items(operations, &field.path, field.old_items(rendered), items),
+    }
+}
+
+fn set_items(operations: &mut Vec<Value>, list: &FieldPath, old: &[Value], items: &[Item]) {
+    let at = |index| list.then(Step::Index(index));
+    // The old items that are not in their place yet.
+    let mut rest: Vec<usize> = (0..old.len()).collect();
+    for index in removed(items, old.len()).into_iter().rev() {
+        if merge_key(&old[index]).is_some() {
+            test(operations, &at(index), &old[index]);
+        } else {
+            operations.push(json!({"op": "test", "path": pointer(&at(index)), "value": old[index]}));
+        }
+        operations.push(json!({"op": "remove", "path": pointer(&at(index))}));
+        rest.remove(index);
+    }
+    for (position, item) in items.iter().enumerate() {
+        let path = pointer(&if rest.is_empty() { list.key("-") } else { at(position) });
+        match item {
+            Item::New(new) => operations.push(json!({"op": "add", "path": path, "value": new})),
+            Item::Old(index) => {
+                let distance = rest.iter().take_while(|other| *other != index).count();
+                rest.retain(|other| other != index);
+                if distance > 0 {
+                    let from = at(position + distance);
+                    test(operations, &from, &old[*index]);
+                    operations.push(json!({"op": "move", "from": pointer(&from), "path": path}));
+                }
+            }
+        }
+    }
+}
+
+/// Tests one scalar of a value: its name, or else its first one.
+fn test(operations: &mut Vec<Value>, at: &FieldPath, value: &Value) {
+    let first = || value.as_object()?.keys().next().map(String::as_str);
+    if let Some(key) = merge_key(value).or_else(first) {
+        return test(operations, &at.then(Step::Key(key.to_owned().into())), &value[key]);
+    }
+    if let Some(item) = value.get(0) {
+        return test(operations, &at.then(Step::Index(0)), item);
+    }
+    let operation = json!({"op": "test", "path": pointer(at), "value": value});
+    if !operations.contains(&operation) {
+        operations.push(operation);
+    }
+}
+
+/// The path as a JSON pointer.
+pub(super) fn pointer(path: &FieldPath) -> String {
+    let step = |step: &Step| match step {
+        Step::Key(key) => format!("/{}", key.replace('~', "~0").replace('/', "~1")),
+        Step::Index(index) => format!("/{index}"),
+    };
+    path.steps().iter().map(step).collect()
+}

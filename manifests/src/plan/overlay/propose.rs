@@ -1,0 +1,88 @@
+//! Tries the ways to express a change, from the most natural one to the most general one.
+
+use super::compare::{self, Expected};
+use super::difference::Difference;
+use super::parts::Parts;
+use super::patch::{self, Form};
+use super::wanted::Wanted;
+use super::{Changes, generator, images, in_place, markers, remove, write};
+use crate::overlay::Overlay;
+use crate::plan::{Policy, Refusal};
+
+/// An edit that is under way.
+#[derive(Clone)]
+struct Proposal<'o> {
+    parts: Parts<'o>,
+    /// The differences that have no place yet.
+    open: Vec<(&'o Wanted<'o>, &'o Difference)>,
+    /// The deleted objects that are still there.
+    deleted: Vec<&'o Wanted<'o>>,
+}
+
+impl Proposal<'_> {
+    /// Changes the values that supply the fields.
+    fn with_supplied(mut self) -> Self {
+        let parts = &mut self.parts;
+        self.open.retain(|(one, field)| !generator::set(parts, one, field));
+        images::set(parts, &mut self.open);
+        markers::set(parts, &mut self.open);
+        self
+    }
+
+    /// Adds to the overlay's own documents, and removes from them.
+    fn with_documents(mut self) -> Self {
+        self.open.retain(|(one, field)| !in_place::set(&mut self.parts, one, field));
+        self.deleted.retain(|one| !remove::source(&mut self.parts, one));
+        self
+    }
+
+    /// Writes the rest into patches.
+    fn finish(mut self, policy: Policy, form: Form) -> Result<Changes, Refusal> {
+        for (one, field) in self.open {
+            patch::set(policy, &mut self.parts, one, field, form)?;
+        }
+        for one in self.deleted {
+            remove::replicas(&mut self.parts, one);
+            patch::delete(policy, &mut self.parts, one)?;
+        }
+        write::write(self.parts)
+    }
+}
+
+/// Returns the overlay with the first edit that gives the objects their wanted values. Several objects get only one
+/// attempt, because the form that one needs would be a poor one for the others.
+pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> Result<Overlay, Refusal> {
+    wanted.iter().try_for_each(generator::keeps_name)?;
+    let untouched = Proposal {
+        parts: Parts::read(overlay),
+        open: wanted.iter().flat_map(|one| one.differences.iter().map(move |field| (one, field))).collect(),
+        deleted: wanted.iter().filter(|one| one.value.is_none()).collect(),
+    };
+    let supplied = untouched.clone().with_supplied();
+    let nearest = supplied.clone().with_documents();
+    let expected: Expected<'_> = wanted.iter().map(|one| (&one.identity, one.value.as_ref())).collect();
+    let object = expected.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    let mut failed: Vec<(Changes, Refusal)> = Vec::new();
+    let mut attempt = |proposal: &Proposal<'_>, form| {
+        let files = proposal.clone().finish(policy, form)?;
+        if let Some((_, refusal)) = failed.iter().find(|(known, _)| *known == files) {
+            return Err(refusal.clone());
+        }
+        compare::rendered(overlay, &files)
+            .and_then(|after| compare::verify(overlay, &after, &files, &expected).map(|()| after))
+            .map_err(|what| Refusal::Overlay { object: object.clone(), what })
+            .inspect_err(|refusal| failed.push((files, refusal.clone())))
+    };
+    if wanted.len() > 1 {
+        return attempt(&nearest, Form::Merge);
+    }
+    let mut in_any_form = |proposal| {
+        let others = [Form::Append, Form::Ordered, Form::Operations];
+        others
+            .into_iter()
+            .fold(attempt(proposal, Form::Merge), |result, form| result.or_else(|_| attempt(proposal, form)))
+    };
+    // The error of the most general form in the most natural place explains most.
+    in_any_form(&nearest)
+        .or_else(|first| in_any_form(&supplied).or_else(|_| in_any_form(&untouched)).map_err(|_| first))
+}

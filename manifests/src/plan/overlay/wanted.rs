@@ -1,0 +1,157 @@
+//! Compares a live object with what the overlay renders for it.
+
+use serde_json::Value;
+
+use super::difference::{Difference, differences};
+use crate::edit;
+use crate::field_path::FieldPath;
+use crate::identity::{Identity, LiveId};
+use crate::kustomization::FILE_NAMES;
+use crate::live;
+use crate::overlay::{Overlay, Rendered, identity};
+use crate::plan::{Change, Inputs, Refusal, put, sealed, variables};
+
+/// What a change needs.
+pub(super) enum Need<'o> {
+    Nothing,
+    Edit(Box<Wanted<'o>>),
+    Document(Missing<'o>),
+}
+
+/// A live object that the overlay does not render.
+pub(super) struct Missing<'o> {
+    pub(super) id: LiveId,
+    pub(super) kind: &'o str,
+    pub(super) live: &'o Value,
+}
+
+impl Missing<'_> {
+    pub(super) fn refuse(&self, what: impl Into<String>) -> Refusal {
+        Refusal::Overlay { object: self.id.to_string(), what: what.into() }
+    }
+}
+
+/// An object that must change.
+pub(super) struct Wanted<'o> {
+    pub(super) identity: Identity,
+    /// As its document or generator states it. kustomize can add a prefix or suffix to its name.
+    pub(super) written: Identity,
+    /// The object as kustomize renders it now.
+    pub(super) rendered: &'o Rendered,
+    /// How it must render, or `None` if it was deleted. It has variables, not their values.
+    pub(super) value: Option<Value>,
+    pub(super) differences: Vec<Difference>,
+}
+
+impl Wanted<'_> {
+    /// Whether a document or patch is for this object.
+    pub(super) fn is_described_by(&self, document: &Value) -> bool {
+        document["kind"] == *self.identity.kind && self.is_named_by(&document["metadata"])
+    }
+
+    /// Whether a mapping has the name of this object, and no other namespace.
+    pub(super) fn is_named_by(&self, entry: &Value) -> bool {
+        let known = [&self.identity, &self.written];
+        let namespace = entry["namespace"].as_str().filter(|namespace| !namespace.is_empty());
+        known.iter().any(|known| entry["name"] == *known.name)
+            && (namespace.is_none() || known.iter().any(|known| known.namespace.as_deref() == namespace))
+    }
+
+    pub(super) fn refuse(&self, what: impl Into<String>) -> Refusal {
+        Refusal::Overlay { object: self.identity.to_string(), what: what.into() }
+    }
+}
+
+/// Finds the object of a change, and its differences.
+pub(super) fn need<'o>(inputs: &Inputs<'_>, overlay: &'o Overlay, change: &'o Change) -> Result<Need<'o>, Refusal> {
+    let find = |id: &LiveId| {
+        let identity = inputs.folder.find(id)?.raw()?;
+        let rendered = overlay.objects.get(&identity)?;
+        Some((identity, rendered))
+    };
+    let edit = |identity: Identity, rendered, value, differences| {
+        let written = written(overlay, &identity, rendered);
+        Need::Edit(Box::new(Wanted { identity, written, rendered, value, differences }))
+    };
+    let live = match change {
+        Change::Put(live) => live,
+        Change::Delete(id) => {
+            let (identity, rendered) = find(id).ok_or_else(|| Refusal::NotFound(id.to_string()))?;
+            return Ok(edit(identity, rendered, None, Vec::new()));
+        }
+    };
+    let id = put::identify(inputs, live)?;
+    let Some((identity, rendered)) = find(&id) else {
+        refuse_secret(&id, live)?;
+        return Ok(Need::Document(Missing { id, kind: live["kind"].as_str().unwrap_or_default(), live }));
+    };
+    let document = identity.to_string();
+    let api_version = live["apiVersion"].as_str().unwrap_or_default();
+    if api_version != &*identity.api_version {
+        let (written, live) = (identity.api_version.to_string(), api_version.to_owned());
+        return Err(Refusal::Version { document, written, live });
+    }
+    let mut value = live::for_document(live, Some(&rendered.value));
+    // The identities are equal. Where the namespace is stated is not a difference.
+    let namespace = FieldPath::keys(&["metadata", "namespace"]);
+    namespace.remove(&mut value);
+    if let Some(stated) = namespace.find(&rendered.value) {
+        namespace.set(&mut value, stated.clone());
+    }
+    let value = variables::restore(&document, &rendered.value, value);
+    let differences = value.as_ref().map(|value| differences(&rendered.value, value)).unwrap_or_default();
+    if value.is_ok() && differences.is_empty() {
+        return Ok(Need::Nothing);
+    }
+    refuse_secret(&id, live)?;
+    // The live object has the decrypted values, and a patch would state them.
+    if variables::any_text(&rendered.value, &is_encrypted) {
+        let reason = edit::Refused { path: String::new(), position: None, reason: edit::Reason::Encrypted };
+        return Err(Refusal::Edit { document, reason });
+    }
+    Ok(edit(identity, rendered, Some(value?), differences))
+}
+
+/// Whether the text has a value that `sops` encrypted.
+pub(super) fn is_encrypted(text: &str) -> bool {
+    text.contains("ENC[AES256_GCM,")
+}
+
+fn refuse_secret(id: &LiveId, live: &Value) -> Result<(), Refusal> {
+    if !id.group.is_empty() || live["kind"] != "Secret" {
+        Ok(())
+    } else if sealed::is_sealed(live) {
+        let what = "Secrets are not written to overlays; encrypt and commit it by hand".to_owned();
+        Err(Refusal::Overlay { object: id.to_string(), what })
+    } else {
+        Err(Refusal::Secret(id.to_string()))
+    }
+}
+
+/// The key of a kustomization that generates objects of this kind.
+pub(super) fn generator_key(kind: &str) -> Option<&'static str> {
+    match kind {
+        "ConfigMap" => Some("configMapGenerator"),
+        "Secret" => Some("secretGenerator"),
+        _ => None,
+    }
+}
+
+/// The identity of an object in the document or generator that it comes from.
+fn written(overlay: &Overlay, rendered: &Identity, object: &Rendered) -> Identity {
+    let mut all = Vec::new();
+    if let Some(origin) = &object.origin {
+        all.extend(overlay.documents(origin).iter().filter_map(identity));
+    } else if let Some(key) = generator_key(&rendered.kind) {
+        let files = overlay.own.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
+        for kustomization in files.flat_map(|file| overlay.documents(file)) {
+            all.extend(kustomization[key].as_array().into_iter().flatten().filter_map(|generator| {
+                let namespace = generator["namespace"].as_str().map(Into::into);
+                Some(Identity { name: generator["name"].as_str()?.into(), namespace, ..rendered.clone() })
+            }));
+        }
+    }
+    let same = all.into_iter().filter(|own| own.kind == rendered.kind && rendered.name.contains(&*own.name));
+    // Two objects of one name are in different namespaces.
+    same.max_by_key(|own| (own.name.len(), own.namespace == rendered.namespace)).unwrap_or_else(|| rendered.clone())
+}
