@@ -1,11 +1,11 @@
 //! Runs the operator on a control plane: installs the CRDs and starts the controller as a process.
 
 use std::ffi::OsStr;
-use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::{env, fs};
 
 use anyhow::{Context, Result, anyhow};
 use k8s_openapi::api::coordination::v1::Lease;
@@ -68,12 +68,24 @@ impl Operator {
     /// # Errors
     /// When it does not get ready, with the end of its log.
     pub async fn start(cp: &ControlPlane, options: OperatorOptions) -> Result<Self> {
+        Self::start_with_programs(cp, options, &[]).await
+    }
+
+    /// The same with more directories on its `PATH`.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    pub async fn start_with_programs(
+        cp: &ControlPlane,
+        options: OperatorOptions,
+        programs: &[PathBuf],
+    ) -> Result<Self> {
         cp.install_crds(&crds()).await?;
         ensure_namespace(&cp.admin(), OPERATOR_NAMESPACE).await?;
         let identity = options.identity.unwrap_or(Identity::Admin);
         let name = format!("operator-{}", STARTED.fetch_add(1, Ordering::Relaxed));
         let kubeconfig = cp.kubeconfig(&name, &identity)?;
-        Self::start_with(kubeconfig, &options.config, &options.args).await
+        Self::launch(kubeconfig, &options.config, &options.args, programs).await
     }
 
     /// Starts a controller for the cluster of a kubeconfig, in which the CRDs are installed.
@@ -81,6 +93,12 @@ impl Operator {
     /// # Errors
     /// As [`Self::start`].
     pub async fn start_with(kubeconfig: PathBuf, config: &str, args: &[String]) -> Result<Self> {
+        Self::launch(kubeconfig, config, args, &[]).await
+    }
+
+    async fn launch(kubeconfig: PathBuf, config: &str, args: &[String], programs: &[PathBuf]) -> Result<Self> {
+        let inherited = env::var_os("PATH").unwrap_or_default();
+        let path = env::join_paths(programs.iter().cloned().chain(env::split_paths(&inherited)))?;
         let dir = ScratchDir::new("nsclass-config-")?;
         let config_file = dir.path().join("nsclass.yaml");
         fs::write(&config_file, config)?;
@@ -92,6 +110,7 @@ impl Operator {
             .args([OsStr::new("--config"), config_file.as_os_str()])
             .args(args)
             .env("KUBECONFIG", kubeconfig)
+            .env("PATH", path)
             .start()
             .await?;
         let address = eventually("the controller says where its admin port is", async || {

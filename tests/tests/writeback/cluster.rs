@@ -6,6 +6,7 @@ mod branches;
 mod faults;
 mod folder;
 mod guide;
+mod overlay;
 mod readers;
 mod rights;
 mod scope;

@@ -71,6 +71,11 @@ impl Stage {
 
     /// Starts the operator of this world, with the permissions of the chart and those to read the objects in these tests' rules.
     pub(crate) async fn operator(&self) -> Result<Operator> {
+        self.operator_with_programs(&[]).await
+    }
+
+    /// The same with more directories on its `PATH`.
+    pub(crate) async fn operator_with_programs(&self, programs: &[std::path::PathBuf]) -> Result<Operator> {
         let args = ["--periodic-pass-seconds", "86400"].map(str::to_owned).to_vec();
         let config = json!({
             "instance": self.name("one"),
@@ -83,7 +88,7 @@ impl Stage {
         let account = self.name("controller");
         self.cp.apply_yaml(&manifests(&Self::grants(), &own, [OPERATOR_NAMESPACE, &account], &self.reads())).await?;
         let identity = Some(self.cp.service_account(OPERATOR_NAMESPACE, &account).await?);
-        Operator::start(self.cp, OperatorOptions { config, args, identity }).await
+        Operator::start_with_programs(self.cp, OperatorOptions { config, args, identity }, programs).await
     }
 
     /// The permissions that the chart grants the controller with `writeback.enabled`.
