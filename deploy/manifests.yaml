@@ -1011,7 +1011,8 @@ spec:
               newFiles:
                 default: Explicit
                 description: How new documents are written. `Explicit` includes the
-                  namespace. `Contextual` omits it if a kustomization sets it.
+                  namespace. `Contextual` lists the file in a kustomization, also
+                  in an overlay, and omits the namespace if the context supplies it.
                 enum:
                 - Explicit
                 - Contextual
@@ -1019,7 +1020,8 @@ spec:
               newPatches:
                 default: Denied
                 description: Whether an overlay can get a patch in a new file, with
-                  its entry in `patches`, for fields that come from a base.
+                  its entry in `patches`, to change or delete an object that comes
+                  from a base.
                 enum:
                 - Denied
                 - Allowed

@@ -148,7 +148,8 @@ spec:
               newFiles:
                 description: >-
                   How new documents are written. `Explicit` includes the namespace. `Contextual`
-                  omits it if a kustomization sets it.
+                  lists the file in a kustomization, also in an overlay, and omits the namespace if
+                  the context supplies it.
                 type: string
                 default: Explicit
                 enum:
@@ -157,7 +158,7 @@ spec:
               newPatches:
                 description: >-
                   Whether an overlay can get a patch in a new file, with its entry in `patches`,
-                  for fields that come from a base.
+                  to change or delete an object that comes from a base.
                 type: string
                 default: Denied
                 enum:

@@ -92,8 +92,8 @@ pub struct GitTargetSpec {
     /// a complete list.
     #[serde(default)]
     pub prune: Prune,
-    /// How new documents are written. `Explicit` includes the namespace. `Contextual` omits it if a kustomization sets
-    /// it.
+    /// How new documents are written. `Explicit` includes the namespace. `Contextual` lists the file in a
+    /// kustomization, also in an overlay, and omits the namespace if the context supplies it.
     #[serde(default)]
     pub new_files: FileStyle,
     /// What to do with existing documents that have no namespace. `Preserve` leaves them without one. `Explicit` adds
@@ -105,7 +105,8 @@ pub struct GitTargetSpec {
     /// only, and only if no other object changes.
     #[serde(default)]
     pub overlays: Permission,
-    /// Whether an overlay can get a patch in a new file, with its entry in `patches`, for fields that come from a base.
+    /// Whether an overlay can get a patch in a new file, with its entry in `patches`, to change or delete an object
+    /// that comes from a base.
     #[serde(default)]
     pub new_patches: Permission,
     /// The namespace of documents that have none and get none from a kustomization. Valid only while every rule of this
