@@ -6,6 +6,7 @@
 
 mod build;
 mod cache;
+mod conda;
 mod debian;
 mod download;
 mod machine;
@@ -16,6 +17,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 
 pub(crate) use cache::cache_dir;
+pub(crate) use conda::find_gitea;
 pub(crate) use debian::install;
 pub use debian::{AGE, BROWSER, Installed, NSS_WRAPPER, PROMETHEUS, Package, SSHD, find_debian, find_installed};
 use machine::{Machine, Source};
@@ -127,6 +129,26 @@ pub static SOPS: Set = Set {
         Tool { program: "age-keygen", package: "filippo.io/age/cmd/age-keygen", module: "filippo.io/age" },
     ],
     first_build: "about two minutes",
+    in_assets: false,
+    ldflags: |_| String::new(),
+};
+
+/// The controllers of Flux that apply a folder from Git.
+pub static FLUX: Set = Set {
+    module: "flux",
+    tools: &[
+        Tool {
+            program: "source-controller",
+            package: "github.com/fluxcd/source-controller",
+            module: "github.com/fluxcd/source-controller",
+        },
+        Tool {
+            program: "kustomize-controller",
+            package: "github.com/fluxcd/kustomize-controller",
+            module: "github.com/fluxcd/kustomize-controller",
+        },
+    ],
+    first_build: "five to ten minutes on two cores",
     in_assets: false,
     ldflags: |_| String::new(),
 };

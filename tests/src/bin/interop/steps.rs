@@ -1,0 +1,143 @@
+//! The steps, in their order.
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use kube::api::DeleteParams;
+use nsclass_testkit::holds_for;
+use serde_json::{Value, json};
+
+use crate::stage::{NAMESPACE, Stage};
+
+const FILE: &str = "apps/web.yaml";
+const CLASS: &str = "\
+apiVersion: nsclass.io/v1alpha1
+kind: NamespaceClass
+metadata: { name: team }
+spec:
+  resources: [{ apiVersion: v1, kind: ServiceAccount, metadata: { name: deployer } }]
+";
+/// Flux checks the health of objects every five seconds.
+const TWO_HEALTH_CHECKS: Duration = Duration::from_secs(11);
+
+pub async fn play(stage: &Stage) -> Result<()> {
+    deploy(stage).await?;
+    wait_for_a_class(stage).await?;
+    protected_branch(stage).await?;
+    squash_merges(stage).await?;
+    late_applier(stage).await?;
+    stage.screen.end_step();
+    let (steps, checks, seconds) = stage.screen.count();
+    stage.screen.say(&format!("{steps} steps, {checks} checks passed, {seconds:.0} s."));
+    Ok(())
+}
+
+async fn deploy(stage: &Stage) -> Result<()> {
+    stage.screen.step("Flux applies a folder", "source-controller reads it from Gitea.");
+    stage.repository.commit("apps/kustomization.yaml", "namespace: pay\nresources:\n- web.yaml\n").await?;
+    stage.repository.commit(FILE, &web("v1", "info", "small")).await?;
+    let url = stage.repository.url();
+    let source = json!({ "url": url, "secretRef": { "name": "git" }, "ref": { "branch": "main" }, "interval": "3s" });
+    stage.apply("GitRepository", "origin", source).await?;
+    stage.apply("Kustomization", "apps", kustomization("apps")).await?;
+    until_applied(stage).await
+}
+
+async fn wait_for_a_class(stage: &Stage) -> Result<()> {
+    stage.screen.step("wait: true", "Flux applies a class whose namespace is suspended.");
+    let metadata = json!({ "labels": { "nsclass.io/name": "team" }, "annotations": { "nsclass.io/suspend": "true" } });
+    stage.patch("Namespace", NAMESPACE, json!({ "metadata": metadata })).await?;
+    stage.repository.commit("classes/team.yaml", CLASS).await?;
+    until_applied(stage).await?;
+    stage.apply("Kustomization", "classes", kustomization("classes")).await?;
+    stage.check("the class exists", async || Ok(stage.api("NamespaceClass").get("team").await?)).await?;
+    let status = async |status| stage.ready_says("Kustomization", "classes", "status", status).await;
+    holds_for(TWO_HEALTH_CHECKS, "Flux waits", async || status("Unknown").await).await?;
+    stage.screen.tick("Flux waits");
+    stage
+        .patch("Namespace", NAMESPACE, json!({ "metadata": { "annotations": { "nsclass.io/suspend": null } } }))
+        .await?;
+    stage.check("Flux is ready after the namespace is resumed", async || status("True").await).await?;
+    let exists = async || Ok(stage.api("ServiceAccount").get("deployer").await.map(drop)?);
+    stage.screen.check_now("the object of the class exists by then", exists).await
+}
+
+async fn protected_branch(stage: &Stage) -> Result<()> {
+    stage.screen.step("A protected branch", "Only the reviewer may push to main.");
+    let provider = json!({
+        "url": stage.repository.url(), "secretRef": { "name": "git" }, "commit": { "window": "1s" },
+        "branches": ["main", "live"], "baseBranches": ["main"],
+    });
+    stage.apply("GitProvider", "origin", provider).await?;
+    for branch in ["main", "live"] {
+        let mut target = json!({ "providerRef": { "name": "origin" }, "branch": branch, "path": "apps" });
+        if branch == "live" {
+            target["baseBranch"] = json!("main");
+        }
+        stage.apply("GitTarget", branch, target).await?;
+        let rule = json!({
+            "targetRef": { "name": branch }, "author": { "user": "test-admin", "groups": ["system:masters"] },
+            "rules": [{ "apiGroups": ["", "apps"], "resources": ["configmaps", "deployments"] }],
+        });
+        stage.apply("WatchRule", branch, rule).await?;
+        let ready = async || stage.ready_says("GitTarget", branch, "reason", "Pushed").await;
+        stage.check(&format!("the target for {branch} is ready"), ready).await?;
+    }
+    edit(stage, "level", "debug").await?;
+    let refused = async || stage.ready_says("GitTarget", "main", "reason", "PushRefused").await;
+    stage.check("after a live change, the target for main reports PushRefused", refused).await?;
+    stage.api("GitTarget").delete("main", &DeleteParams::default()).await?;
+    proposes(stage, "the branch live has the change, and no label of Flux", &web("v1", "debug", "small")).await
+}
+
+async fn squash_merges(stage: &Stage) -> Result<()> {
+    stage.screen.step("Squash merges", "Two pull requests change the same line. Gitea refuses forced pushes.");
+    stage.repository.squash().await?;
+    until_applied(stage).await?;
+    edit(stage, "level", "trace").await?;
+    proposes(stage, "live follows main, and has the second change", &web("v1", "trace", "small")).await?;
+    stage.repository.squash().await?;
+    until_applied(stage).await
+}
+
+async fn late_applier(stage: &Stage) -> Result<()> {
+    stage.screen.step("Flux is late", "A commit sets a new image while Flux is suspended.");
+    stage.patch("Kustomization", "apps", json!({ "spec": { "suspend": true } })).await?;
+    stage.repository.commit(FILE, &web("v2", "trace", "small")).await?;
+    edit(stage, "level", "warn").await?;
+    proposes(stage, "a live change is written, and the new image stays", &web("v2", "warn", "small")).await?;
+    stage.patch("Kustomization", "apps", json!({ "spec": { "suspend": false } })).await?;
+    until_applied(stage).await?;
+    let live = stage.api("ConfigMap").get("web").await?.data;
+    ensure!(live["data"] == json!({ "image": "v2", "level": "trace", "size": "small" }), "{live}");
+    edit(stage, "size", "large").await?;
+    proposes(stage, "Flux has reset the unmerged change, and the branch keeps it", &web("v2", "warn", "large")).await
+}
+
+fn web(image: &str, level: &str, size: &str) -> String {
+    format!(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: web\n\
+         data:\n  image: {image}\n  level: {level} # of the log\n  size: {size}\n"
+    )
+}
+
+/// With this interval, Flux applies only after a commit.
+fn kustomization(path: &str) -> Value {
+    let source = json!({ "kind": "GitRepository", "name": "origin" });
+    json!({ "sourceRef": source, "path": path, "interval": "1h", "prune": true, "wait": true })
+}
+
+async fn edit(stage: &Stage, key: &str, value: &str) -> Result<()> {
+    stage.patch("ConfigMap", "web", json!({ "data": { key: value } })).await
+}
+
+async fn proposes(stage: &Stage, check: &str, text: &str) -> Result<()> {
+    stage.check(check, async || stage.repository.ensure_proposes(FILE, text).await).await
+}
+
+async fn until_applied(stage: &Stage) -> Result<()> {
+    let message = format!("Applied revision: main@sha1:{}", stage.repository.tip().await?);
+    stage
+        .check("Flux has applied main", async || stage.ready_says("Kustomization", "apps", "message", &message).await)
+        .await
+}
