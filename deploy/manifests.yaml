@@ -978,6 +978,15 @@ spec:
                 - message: is immutable, because commits that wait to be pushed belong
                     to this branch; create another GitTarget
                   rule: self == oldSelf
+              conflicts:
+                default: KeepGit
+                description: What to do if a field has changed both in Git and in
+                  the live object. `KeepGit` writes nothing to the field, and reports
+                  the conflict until both agree. `KeepLive` writes the live value.
+                enum:
+                - KeepGit
+                - KeepLive
+                type: string
               existing:
                 default: Preserve
                 description: What to do with existing documents that have no namespace.
@@ -987,6 +996,28 @@ spec:
                 - Preserve
                 - Explicit
                 type: string
+              ignoreFields:
+                description: Fields that are never written, such as `spec.replicas`,
+                  `metadata.annotations["example.com/build"]` or `spec.template.spec.containers[*].env[name=BUILD]`.
+                  If a document has such a field, it keeps its value.
+                items:
+                  maxLength: 512
+                  pattern: ^[\w-]+(\.[\w-]+|\["[^"]+"\]|\[\*\]|\[\w+=[^\]]+\])*$
+                  type: string
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: set
+              ignoreManagers:
+                description: Field managers whose changes are not written, besides
+                  those of Flux, Argo CD and autoscalers. List the manager of any
+                  other tool that applies this folder.
+                items:
+                  maxLength: 128
+                  minLength: 1
+                  type: string
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: set
               namespaceContext:
                 description: The namespace of documents that have none and get none
                   from a kustomization. Valid only while every rule of this target
@@ -1076,7 +1107,8 @@ spec:
                 description: What to do with documents whose live object no longer
                   exists. `Never` keeps them. `OnEvent` deletes a document when the
                   operator sees that its object is deleted. `Always` also deletes
-                  documents whose object is missing from a complete list.
+                  documents whose object was never seen, once they are unchanged for
+                  an hour.
                 enum:
                 - Never
                 - OnEvent

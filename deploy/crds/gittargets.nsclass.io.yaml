@@ -116,6 +116,16 @@ spec:
                     is immutable, because commits that wait to be pushed belong to this branch;
                     create another GitTarget
                   rule: self == oldSelf
+              conflicts:
+                description: >-
+                  What to do if a field has changed both in Git and in the live object. `KeepGit`
+                  writes nothing to the field, and reports the conflict until both agree.
+                  `KeepLive` writes the live value.
+                type: string
+                default: KeepGit
+                enum:
+                - KeepGit
+                - KeepLive
               existing:
                 description: >-
                   What to do with existing documents that have no namespace. `Preserve` leaves
@@ -125,6 +135,29 @@ spec:
                 enum:
                 - Preserve
                 - Explicit
+              ignoreFields:
+                description: >-
+                  Fields that are never written, such as `spec.replicas`,
+                  `metadata.annotations["example.com/build"]` or `spec.template.spec.containers[*].env[name=BUILD]`. If a
+                  document has such a field, it keeps its value.
+                type: array
+                maxItems: 64
+                x-kubernetes-list-type: set
+                items:
+                  type: string
+                  maxLength: 512
+                  pattern: ^[\w-]+(\.[\w-]+|\["[^"]+"\]|\[\*\]|\[\w+=[^\]]+\])*$
+              ignoreManagers:
+                description: >-
+                  Field managers whose changes are not written, besides those of Flux, Argo CD
+                  and autoscalers. List the manager of any other tool that applies this folder.
+                type: array
+                maxItems: 32
+                x-kubernetes-list-type: set
+                items:
+                  type: string
+                  maxLength: 128
+                  minLength: 1
               namespaceContext:
                 description: >-
                   The namespace of documents that have none and get none from a kustomization.
@@ -213,7 +246,8 @@ spec:
                 description: >-
                   What to do with documents whose live object no longer exists. `Never` keeps
                   them. `OnEvent` deletes a document when the operator sees that its object is
-                  deleted. `Always` also deletes documents whose object is missing from a complete list.
+                  deleted. `Always` also deletes documents whose object was never seen, once they are
+                  unchanged for an hour.
                 type: string
                 default: OnEvent
                 enum:

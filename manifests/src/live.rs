@@ -6,15 +6,17 @@ mod denied;
 mod derived;
 mod pods;
 mod quantity;
+mod same;
 
 use serde_json::{Map, Value};
 
 use crate::field_path::{FieldPath, Step};
 use denied::Denied;
+pub use same::means_the_same;
 
 /// Returns what belongs into the document of a live object: without the fields that [`clean`] removes, and without the
 /// defaults that `own`, the rendered document, does not state. Only the comparison with `own` can tell those.
-pub(crate) fn for_document(live: &Value, own: Option<&Value>) -> Value {
+pub fn for_document(live: &Value, own: Option<&Value>) -> Value {
     let mut cleaned = clean(live, own);
     defaults::remove(&mut cleaned, own);
     cleaned
@@ -156,12 +158,19 @@ mod tests {
     }
 
     #[test]
-    fn f37_only_finalizers_of_controllers_are_removed() {
+    fn f37_finalizers_owners_and_restarts_are_removed_unless_the_document_has_them() {
         let live = json!({
             "apiVersion": "v1", "kind": "PersistentVolumeClaim",
             "metadata": {"name": "x", "finalizers": ["kubernetes.io/pvc-protection", "mine"]},
         });
-        assert_eq!(clean(&live, None)["metadata"]["finalizers"], json!(["mine"]));
+        assert_eq!(clean(&live, None)["metadata"], json!({"name": "x"}));
+        let own = json!({"metadata": {"name": "x", "finalizers": ["mine"]}});
+        assert_eq!(clean(&live, Some(&own))["metadata"], own["metadata"]);
+        let template = |time| json!({"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": time}}});
+        let live = json!({"metadata": {"name": "x", "ownerReferences": [{"uid": "1"}]}, "spec": {"template": template("now")}});
+        assert_eq!(clean(&live, None), json!({"metadata": {"name": "x"}}));
+        let own = json!({"metadata": {"name": "x"}, "spec": {"template": template("then")}});
+        assert_eq!(clean(&live, Some(&own)), own);
         let live = json!({
             "apiVersion": "v1", "kind": "Namespace", "spec": {"finalizers": ["kubernetes"]},
             "metadata": {"name": "x", "labels": {"kubernetes.io/metadata.name": "x"}},

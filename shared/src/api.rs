@@ -31,8 +31,8 @@ pub use delay::{BadDelay, OptOutDelay};
 pub use field::{FieldEntry, FieldId, Host};
 pub use git_provider::{CommitSpec, GitProvider, GitProviderSpec, GitProviderStatus};
 pub use git_target::{
-    ContextKind, ExistingFiles, FileStyle, GitTarget, GitTargetSpec, GitTargetStatus, NamespaceContext, Permission,
-    Prune,
+    Conflicts, ContextKind, ExistingFiles, FileStyle, GitTarget, GitTargetSpec, GitTargetStatus, NamespaceContext,
+    Permission, Prune,
 };
 pub use item::Item;
 pub use lacking::lacking;

@@ -78,6 +78,14 @@ pub const PROTECTED_LABEL: &str = "nsclass.io/protected";
 /// Label on a `ControllerRevision`: the class that it is a revision of.
 pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
 
+/// Label on a `ControllerRevision`: the UID of the `GitTarget` whose agreed state it holds (folders.md F57).
+pub const AGREED_STATE_LABEL: &str = "nsclass.io/agreed-state-of";
+
+/// Name of the `Secret`, in the operator's namespace, with the key for the hashes in agreed states.
+pub fn agreed_state_key(instance: &str) -> String {
+    format!("nsclass-agreed-{instance}")
+}
+
 /// Field manager of managed objects.
 pub const FIELD_MANAGER: &str = "nsclass-controller";
 /// Field manager of the status of classes and bindings.

@@ -1,6 +1,6 @@
 //! The changes that become one commit.
 
-use std::{fmt, sync::Arc};
+use std::{collections::HashSet, fmt, sync::Arc};
 
 use nsclass_manifests::identity::LiveId;
 use serde_json::Value;
@@ -85,6 +85,14 @@ impl Batch {
                 steps.iter().filter(|step| matches!(step.what, What::Delete)).map(|step| step.id.clone()).collect()
             }
             Work::Resync(resync) => resync.deleted.clone(),
+        }
+    }
+
+    /// The objects that the batch names.
+    pub(super) fn ids(&self) -> HashSet<&LiveId> {
+        match &self.work {
+            Work::Changes(steps) => steps.iter().map(|step| &step.id).collect(),
+            Work::Resync(resync) => resync.existing(),
         }
     }
 

@@ -6,7 +6,9 @@ use nsclass_manifests::{folder::BoundRule, identity::LiveId, path::FolderPath, p
 use serde_json::Value;
 use thiserror::Error;
 
-use crate::rules::{credentials::Credentials, message::MessageTemplate, person::Person, url::RepositoryUrl};
+use crate::rules::{
+    credentials::Credentials, message::MessageTemplate, person::Person, url::RepositoryUrl, world::StreamId,
+};
 
 /// The name of a namespaced object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -170,6 +172,9 @@ pub struct Streamed {
 #[derive(Clone, Debug)]
 pub enum Message {
     /// A target was added or its spec changed. Its folder is validated again.
+    ///
+    /// The folder of a target that is sent in this way mirrors the cluster: live values win conflicts, and the agreed
+    /// state is only kept in memory.
     Target(Arc<Target>),
     /// A target was deleted. Its pending changes are dropped, and the folder is kept (F60).
     Forget(TargetKey),
@@ -205,6 +210,14 @@ impl Resync {
 }
 
 impl Streamed {
+    pub(crate) fn of(id: &StreamId) -> Self {
+        Self {
+            group: id.kind.group.as_str().into(),
+            resource: id.kind.resource.as_str().into(),
+            namespace: id.namespace.as_deref().map(Into::into),
+        }
+    }
+
     /// Whether the object has this kind and namespace.
     pub fn covers(&self, id: &LiveId) -> bool {
         self.group == id.group && self.resource == id.resource && self.namespace == id.namespace

@@ -7,7 +7,7 @@
 //! readers ─────────┘        │ targets                  │ streams
 //!                           ▼                          ▼
 //!                        Workers ◀──────Message──── watches
-//!     one for each (provider, branch): join the author ▶ window ▶ plan with the folder engine ▶ commit ▶ push ──Reports──▶ reports ─▶ reconciler
+//!     one for each (provider, branch): join the author ▶ window ▶ merge ▶ plan with the folder engine ▶ commit ▶ push ──Reports──▶ reports ─▶ reconciler
 //! API server's audit webhook ──▶ audit ──▶ claims ──▲
 //! ```
 //! [`change`] has the messages to a worker, and [`report`] the results that it returns. [`git`] runs the `git` program.
@@ -19,6 +19,7 @@ mod commit_message;
 mod feed;
 pub mod git;
 mod listing;
+mod merge;
 pub mod metrics;
 mod objects;
 mod parts;
@@ -32,6 +33,7 @@ pub mod rules;
 mod run;
 pub mod seal;
 mod setup;
+mod store;
 mod stream;
 mod streams;
 mod target_state;

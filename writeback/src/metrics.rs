@@ -1,6 +1,6 @@
 //! The metrics of write-back.
 
-use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
+use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 
 use super::git::GitError;
 
@@ -9,6 +9,7 @@ use super::git::GitError;
 pub struct WritebackMetrics {
     commits: IntCounter,
     overtaken: IntCounter,
+    conflicts: IntGauge,
     failures: IntCounterVec,
     audit: IntCounterVec,
 }
@@ -25,6 +26,10 @@ impl WritebackMetrics {
                 "nsclass_writeback_overtaken_total",
                 "Pushes that were repeated because the branch had new commits.",
             )?,
+            conflicts: IntGauge::new(
+                "nsclass_writeback_conflicts",
+                "Objects with a conflict between Git and their live state.",
+            )?,
             failures: IntCounterVec::new(
                 Opts::new("nsclass_writeback_failures_total", "Failed fetches and pushes, by reason."),
                 &["reason"],
@@ -38,11 +43,16 @@ impl WritebackMetrics {
         registry.register(Box::new(metrics.overtaken.clone()))?;
         registry.register(Box::new(metrics.failures.clone()))?;
         registry.register(Box::new(metrics.audit.clone()))?;
+        registry.register(Box::new(metrics.conflicts.clone()))?;
         Ok(metrics)
     }
 
     pub(super) fn pushed(&self, commits: usize) {
         self.commits.inc_by(commits as u64);
+    }
+
+    pub(super) fn conflict_count(&self) -> ConflictCount {
+        ConflictCount { all: self.conflicts.clone(), own: 0 }
     }
 
     pub(super) fn overtaken(&self) {
@@ -60,5 +70,24 @@ impl WritebackMetrics {
     /// The number of pushed commits.
     pub fn commits(&self) -> u64 {
         self.commits.get()
+    }
+}
+
+/// The share of one worker in the number of conflicts. It is taken back when the worker ends.
+pub(super) struct ConflictCount {
+    all: IntGauge,
+    own: i64,
+}
+
+impl ConflictCount {
+    pub(super) fn set(&mut self, count: usize) {
+        let count = i64::try_from(count).unwrap_or_default();
+        self.all.add(count - std::mem::replace(&mut self.own, count));
+    }
+}
+
+impl Drop for ConflictCount {
+    fn drop(&mut self) {
+        self.set(0);
     }
 }

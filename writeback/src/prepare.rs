@@ -1,28 +1,25 @@
 //! Computes the changed files for a batch with the folder engine, without I/O (folders.md F30 to F39).
 
-use std::{
-    collections::{BTreeMap, HashSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use nsclass_manifests::{
     folder::{Folder, Options},
     identity::LiveId,
     kinds::Kinds,
     path::FolderPath,
-    plan::{self, Plan, Refusal},
+    plan::{self, Plan, Policy, Refusal},
 };
 
 use super::{
-    batch::{Batch, Work},
-    change::{Prune, Resync, Target, What},
+    batch::Step,
+    change::What,
     report::RefusedObject,
     seal::{AllSealed, Sealed},
     written::{self, Written},
 };
 use crate::rules::{message::Operation, path::unsafe_name};
 
-/// How many objects of a resync are planned together. Each needs a copy of its value during that time.
+/// How many objects are planned together. Each needs a copy of its value during that time.
 const CHUNK: usize = 500;
 
 /// The result of a batch.
@@ -34,8 +31,6 @@ pub(super) struct Prepared {
     pub(super) files: BTreeMap<FolderPath, Option<Arc<[u8]>>>,
     /// The objects whose documents change.
     pub(super) written: Vec<Written>,
-    /// The objects of the batch that were not refused. An earlier refusal of these objects is resolved.
-    pub(super) resolved: Vec<LiveId>,
     /// The objects that cannot be written.
     pub(super) refused: Vec<(LiveId, RefusedObject)>,
     /// Notes for users, for example about fields that are kept or files that nothing deploys.
@@ -47,42 +42,16 @@ pub(super) fn prepare(
     folder: &Folder,
     kinds: &dyn Kinds,
     options: &Options,
-    target: &Target,
-    batch: &Batch,
+    policy: Policy,
+    steps: &[Step],
     sealed: &AllSealed,
 ) -> Prepared {
-    let mut planner = Planner { current: None, folder, kinds, options, target, out: Prepared::default() };
-    match &batch.work {
-        Work::Changes(steps) => {
-            let may_delete = target.prune != Prune::Never;
-            let steps = steps.iter().filter(|step| may_delete || !matches!(step.what, What::Delete));
-            let changes: Vec<_> = steps.filter_map(|step| planner.change(&step.id, &step.what, sealed)).collect();
-            planner.plan(&changes);
-        }
-        Work::Resync(resync) => {
-            for chunk in resync.objects.chunks(CHUNK) {
-                let puts = chunk.iter().filter_map(|(id, value)| planner.change(id, &What::Put(value.clone()), sealed));
-                let puts: Vec<_> = puts.collect();
-                planner.plan(&puts);
-            }
-            let gone = match target.prune {
-                Prune::Never => vec![],
-                Prune::OnEvent => resync.deleted.clone(),
-                Prune::Always => orphans(planner.folder(), resync),
-            };
-            planner.plan(&gone.into_iter().map(|id| (id.clone(), plan::Change::Delete(id))).collect::<Vec<_>>());
-            resync.refused.iter().for_each(|(id, unfit)| planner.refuse(id, unfit.category(), unfit.to_string()));
-        }
+    let mut planner = Planner { current: None, folder, kinds, options, policy, out: Prepared::default() };
+    for chunk in steps.chunks(CHUNK) {
+        let changes: Vec<_> = chunk.iter().filter_map(|step| planner.change(&step.id, &step.what, sealed)).collect();
+        planner.plan(&changes);
     }
     planner.finish()
-}
-
-/// The documents whose objects do not exist, as a resync proves (F50).
-fn orphans(folder: &Folder, resync: &Resync) -> Vec<LiveId> {
-    let existing = resync.existing();
-    let live = folder.documents().iter().filter_map(|document| document.live.as_ref());
-    let is_orphan = |id: &&LiveId| !existing.contains(*id) && resync.covers(id);
-    live.filter(is_orphan).cloned().collect()
 }
 
 /// Refuses a plan with an unsafe file name, because the commit could not be checked out. New files are named after
@@ -103,7 +72,7 @@ struct Planner<'w> {
     folder: &'w Folder,
     kinds: &'w dyn Kinds,
     options: &'w Options,
-    target: &'w Target,
+    policy: Policy,
     out: Prepared,
 }
 
@@ -120,10 +89,7 @@ impl Planner<'_> {
                 self.refuse(id, unfit.category(), unfit.to_string());
                 return None;
             }
-            (What::Put(_), Some(Sealed::UpToDate)) => {
-                self.out.resolved.push(id.clone());
-                return None;
-            }
+            (What::Put(_), Some(Sealed::UpToDate)) => return None,
             (What::Put(_), Some(Sealed::Encrypted(value))) | (What::Put(value), None) => {
                 plan::Change::Put((**value).clone())
             }
@@ -138,7 +104,7 @@ impl Planner<'_> {
             return;
         }
         let all: Vec<plan::Change> = changes.iter().map(|(_, change)| change.clone()).collect();
-        let planned = plan::plan(self.folder(), self.kinds, self.options, self.target.policy, &all);
+        let planned = plan::plan(self.folder(), self.kinds, self.options, self.policy, &all);
         match planned.and_then(with_safe_names) {
             Ok(plan) => self.take(changes, plan),
             Err(refusal) if changes.len() == 1 => {
@@ -149,16 +115,13 @@ impl Planner<'_> {
     }
 
     fn take(&mut self, changes: &[(LiveId, plan::Change)], plan: Plan) {
-        let refused: HashSet<usize> = plan.refused.iter().map(|(at, _)| *at).collect();
         for (at, refusal) in &plan.refused {
             match refusal {
                 // The object to delete has no document, so there is nothing to do.
-                Refusal::NotFound(_) => self.out.resolved.push(changes[*at].0.clone()),
+                Refusal::NotFound(_) => {}
                 refusal => self.refuse(&changes[*at].0, refusal.category(), refusal.to_string()),
             }
         }
-        let fine = changes.iter().enumerate().filter(|(at, _)| !refused.contains(at));
-        self.out.resolved.extend(fine.map(|(_, (id, _))| id.clone()));
         self.out.notes.extend(plan.kept.iter().map(|(_, kept)| kept.to_string()));
         self.out.notes.extend(plan.notes.iter().map(ToString::to_string));
         let Some(after) = plan.folder else { return };

@@ -1,12 +1,18 @@
 //! The reconciler: reads all write-back objects, evaluates them ([`crate::rules::world`], without I/O), and updates
 //! workers, watches and statuses. It is a single task, so that two reconciles never run at the same time.
 
+mod agreement;
 mod assignments;
 mod remotes;
 mod statuses;
+mod target;
 mod view;
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
@@ -14,10 +20,11 @@ use tokio_util::sync::CancellationToken;
 use self::{assignments::Assignments, remotes::Remotes, statuses::Statuses};
 use super::{
     WriteBack,
-    change::{Target, TargetKey},
+    change::TargetKey,
     readers::{self, Readers},
     streams::Streams,
     trial,
+    worker::Assigned,
     workers::Worker,
 };
 use crate::rules::{access::Question, world::May};
@@ -37,6 +44,8 @@ struct Reconciler {
     statuses: Statuses,
     /// How many resyncs of each target were requested.
     rounds: HashMap<TargetKey, u64>,
+    /// The UIDs of the targets that can have an agreed state, once the states of all others are deleted.
+    target_uids: Option<HashSet<String>>,
     /// The running tasks.
     tasks: JoinSet<Done>,
 }
@@ -46,7 +55,7 @@ enum Done {
     /// The access of an author was checked.
     Answered(Question, Result<May, String>),
     /// A target, or its removal, was sent to a worker.
-    Sent(TargetKey, Worker, Option<Arc<Target>>),
+    Sent(TargetKey, Worker, Option<Assigned>),
 }
 
 /// Runs the reconciler until shutdown.
@@ -74,6 +83,7 @@ pub async fn run(parts: Arc<WriteBack>, shutdown: CancellationToken) -> anyhow::
         ),
         statuses: Statuses::default(),
         rounds: HashMap::new(),
+        target_uids: None,
         tasks: JoinSet::new(),
         parts,
     };

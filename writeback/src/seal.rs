@@ -14,11 +14,7 @@ use nsclass_manifests::{
 };
 use serde_json::{Value, json};
 
-use super::{
-    batch::{Batch, Work},
-    change::What,
-    git::call::Call,
-};
+use super::{batch::Step, change::What, git::call::Call, merge::is_secret};
 
 /// The deadline for encrypting one Secret.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -52,9 +48,9 @@ impl Sealer {
     }
 
     /// Encrypts the Secrets of a batch whose documents are not up to date.
-    pub(super) async fn seal(&self, folder: &Folder, batch: &Batch) -> AllSealed {
+    pub(super) async fn seal(&self, folder: &Folder, steps: &[Step]) -> AllSealed {
         let mut all = AllSealed::new();
-        for (id, secret) in secrets(batch) {
+        for (id, secret) in secrets(steps) {
             let stamp = self.stamp(secret);
             if stamp_in(folder, id).as_deref() == Some(&*stamp) {
                 all.insert(id.clone(), Sealed::UpToDate);
@@ -73,7 +69,12 @@ impl Sealer {
     /// The version of the Secret and the recipients, as recorded in its document.
     fn stamp(&self, secret: &Value) -> String {
         let part = |field: &str| secret["metadata"][field].as_str().unwrap_or_default().to_owned();
-        format!("{}@{} for {}", part("uid"), part("resourceVersion"), self.recipients.join(","))
+        format!("{}@{}{}", part("uid"), part("resourceVersion"), self.recipients())
+    }
+
+    /// The end of [`Self::stamp`], which names the recipients.
+    pub(super) fn recipients(&self) -> String {
+        format!(" for {}", self.recipients.join(","))
     }
 
     async fn encrypt(&self, secret: &Value, stamp: &str) -> Result<Value, String> {
@@ -120,22 +121,13 @@ impl Sealer {
     }
 }
 
-/// The last version of each Secret that a batch writes.
-fn secrets(batch: &Batch) -> BTreeMap<&LiveId, &Value> {
-    let is_secret = |id: &LiveId| id.group.is_empty() && &*id.resource == "secrets";
-    match &batch.work {
-        Work::Changes(steps) => {
-            let puts = steps.iter().filter_map(|step| match &step.what {
-                What::Put(value) => Some((&step.id, &**value)),
-                What::Delete | What::Refuse(_) => None,
-            });
-            puts.filter(|(id, _)| is_secret(id)).collect()
-        }
-        Work::Resync(resync) => {
-            let objects = resync.objects.iter().map(|(id, value)| (id, &**value));
-            objects.filter(|(id, _)| is_secret(id)).collect()
-        }
-    }
+/// The Secrets that these steps write.
+fn secrets(steps: &[Step]) -> Vec<(&LiveId, &Value)> {
+    let puts = steps.iter().filter_map(|step| match &step.what {
+        What::Put(value) if is_secret(&step.id) => Some((&step.id, &**value)),
+        _ => None,
+    });
+    puts.collect()
 }
 
 /// The version and recipients that the document of a Secret records, if we wrote it.

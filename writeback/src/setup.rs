@@ -25,6 +25,7 @@ use super::{
     process::Process,
     reports::LatestReports,
     seal::Sealer,
+    store::Store,
     workers::{Settings, Workers},
 };
 
@@ -61,7 +62,10 @@ pub async fn set_up(
         };
         process.kinds.clone().follow(on_listed, shutdown.clone())
     });
-    let workers = Workers::new(settings(&process, &config, audit, reports.clone(), folder_kinds, metrics));
+    let whole = &(process.settings)().config;
+    let store = Arc::new(Store::new(process.client.clone(), &whole.operator_namespace, &whole.instance));
+    let workers =
+        Workers::with_store(settings(&process, &config, audit, reports.clone(), folder_kinds, metrics), Some(store));
     Ok(Arc::new(WriteBack::new(process, reports, workers)?))
 }
 

@@ -5,8 +5,8 @@ use std::{
     sync::Arc,
 };
 
-use kube::{Client, api::ApiResource};
-use nsclass_shared::runtime::{ScopeHandle, ServedKinds};
+use kube::{Client, api::ApiResource, client::Body};
+use nsclass_shared::runtime::{KeepManagedFields, ScopeHandle, ServedKinds};
 use prometheus::IntCounter;
 use tokio::{
     sync::oneshot,
@@ -64,6 +64,7 @@ impl Streams {
         has_initial_events: bool,
     ) -> Self {
         let (running, alive, tasks) = (BTreeMap::new(), BTreeMap::new(), JoinSet::new());
+        let client = with_managed_fields(client);
         Self { client, scope, reports, kinds, broken, has_initial_events, running, alive, tasks }
     }
 
@@ -133,6 +134,17 @@ impl Streams {
         });
         Running { wanted, stop, task }
     }
+}
+
+/// A client whose responses keep `managedFields`, which tell who changed an object.
+fn with_managed_fields(client: Client) -> Client {
+    let namespace = client.default_namespace().to_owned();
+    let service = tower::service_fn(move |mut request: http::Request<Body>| {
+        request.extensions_mut().insert(KeepManagedFields);
+        let client = client.clone();
+        async move { client.send(request).await }
+    });
+    Client::new(service, namespace)
 }
 
 impl Wanted {

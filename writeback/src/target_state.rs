@@ -1,8 +1,9 @@
 //! The state of one target in its worker.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
+    collections::{BTreeMap, BTreeSet, HashSet},
     sync::Arc,
+    time::Instant,
 };
 
 use jiff::Timestamp;
@@ -14,9 +15,11 @@ use nsclass_manifests::{
 };
 
 use super::{
-    change::{Streamed, Target},
+    change::{Prune, Streamed, Target},
     git::Listing,
+    merge::{self, Agreed, Key},
     report::{Refused, RefusedObject, State, TargetReport},
+    store::Stored,
     verdict,
 };
 
@@ -33,8 +36,16 @@ pub(super) struct TargetState {
     pub(super) is_stale: bool,
     pub(super) valid: State,
     pub(super) verdict: Verdict,
-    /// Documents with manual edits since the last write or comparison: their location, by object.
-    pub(super) edited: HashMap<LiveId, String>,
+    pub(super) options: Arc<merge::Options>,
+    pub(super) agreed: Agreed,
+    /// What is stored of the agreed state, once it is loaded.
+    pub(super) stored: Option<Stored>,
+    /// Why the agreed state could not be loaded or saved.
+    pub(super) store_error: Option<String>,
+    /// What the rules watch, if that is known.
+    pub(super) watched: Option<Arc<BTreeSet<Streamed>>>,
+    /// When the ages of documents without an object were last checked.
+    orphans_checked: Instant,
     pub(super) refused: BTreeMap<LiveId, RefusedObject>,
     /// What was resynced since changes were last dropped. Only there does the commit for a change contain nothing from
     /// other authors.
@@ -71,14 +82,19 @@ pub(super) struct Judged {
 }
 
 impl TargetState {
-    pub(super) fn new(spec: Arc<Target>) -> Self {
+    pub(super) fn new(spec: Arc<Target>, options: Arc<merge::Options>) -> Self {
         Self {
             spec,
             judged: None,
             is_stale: true,
             valid: verdict::scanning(),
             verdict: Verdict::unknown(),
-            edited: HashMap::new(),
+            options,
+            agreed: Agreed::default(),
+            stored: None,
+            store_error: None,
+            watched: None,
+            orphans_checked: Instant::now(),
             refused: BTreeMap::new(),
             resynced: BTreeSet::new(),
             deleted: HashSet::new(),
@@ -90,14 +106,50 @@ impl TargetState {
 
     /// The folder, if it is valid and may be written.
     pub(super) fn writable(&self) -> Option<&Judged> {
-        self.judged.as_ref().filter(|judged| self.valid.status == Some(true) && judged.folder.verdict().is_valid())
+        let is_loaded = self.stored.is_some() || self.options.owner.is_none();
+        self.judged
+            .as_ref()
+            .filter(|judged| is_loaded && self.valid.status == Some(true) && judged.folder.verdict().is_valid())
     }
 
     /// Sets a changed spec. The folder must then be validated again.
-    pub(super) fn set_spec(&mut self, spec: Arc<Target>) {
+    pub(super) fn set_spec(&mut self, spec: Arc<Target>, options: Arc<merge::Options>) {
+        self.options = options;
+        // All watches start again.
+        self.agreed.listed.clear();
         self.spec = spec;
         self.judged = None;
         self.is_stale = true;
+    }
+
+    /// The key for the agreed state. A state that never leaves the process needs no secret one.
+    pub(super) fn key(&self) -> Key {
+        self.stored.as_ref().map_or_else(|| Key::new(&[]), |stored| stored.key.clone())
+    }
+
+    /// Tells the agreed state about a new folder, with the objects that have changed in it if these are known.
+    pub(super) fn follow_folder(&mut self, edited: Option<&[LiveId]>) {
+        if let Some(folder) = self.writable().map(|judged| judged.folder.clone()) {
+            self.agreed.follow(&folder, edited, Instant::now());
+        }
+    }
+
+    /// Sets what the rules watch. Refusals and conflicts end with their rule.
+    pub(super) fn set_watched(&mut self, watched: &Arc<BTreeSet<Streamed>>) {
+        self.refused.retain(|id, _| watched.iter().any(|streamed| streamed.covers(id)));
+        self.agreed.retain_watched(watched);
+        let before = self.watched.replace(watched.clone());
+        if watched.is_empty() {
+            // No watch would answer, and each new one begins with a list.
+            self.needed_resync = None;
+        } else if !self.agreed.missing.is_empty() && before.is_some_and(|before| !before.is_subset(watched)) {
+            self.need_resync("deletions were waiting for a kind that is no longer watched");
+        }
+    }
+
+    /// Whether an object waits for something that a commit can resolve.
+    pub(super) fn waits_for_commit(&self) -> bool {
+        !self.agreed.conflicts.is_empty() || self.refused.values().any(|refused| refused.category != "secret")
     }
 
     /// Whether the commit for a change of this object contains nothing from other authors.
@@ -116,6 +168,10 @@ impl TargetState {
     /// Returns the reason for a resync that must be requested now, and marks it as requested. The folder must be
     /// writable.
     pub(super) fn take_resync_request(&mut self) -> Option<&'static str> {
+        let since = std::mem::replace(&mut self.orphans_checked, Instant::now());
+        if self.spec.prune == Prune::Always && self.agreed.has_new_orphans(since, self.orphans_checked) {
+            self.need_resync("a document has had no object for an hour");
+        }
         let is_writable = self.writable().is_some();
         let needed = self.needed_resync.as_mut().filter(|needed| is_writable && !needed.is_requested)?;
         needed.is_requested = true;

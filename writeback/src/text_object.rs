@@ -68,6 +68,25 @@ impl TextObject {
         serde_json::from_str::<With<Labels>>(self.text.get()).map(|object| object.metadata.labels).unwrap_or_default()
     }
 
+    /// The object without `managedFields`, and their entries as text. Anybody can write anything into them.
+    pub(crate) fn split_managers(&self) -> serde_json::Result<(Cow<'_, Self>, Vec<&RawValue>)> {
+        #[derive(Deserialize)]
+        struct Managed<'t> {
+            #[serde(borrow, rename = "managedFields")]
+            all: Option<&'t RawValue>,
+        }
+        let text = self.text.get();
+        let Some(all) = serde_json::from_str::<With<Managed<'_>>>(text)?.metadata.all.map(RawValue::get) else {
+            return Ok((Cow::Borrowed(self), Vec::new()));
+        };
+        let start = all.as_ptr().addr() - text.as_ptr().addr();
+        let rest = RawValue::from_string([&text[..start], "null", &text[start + all.len()..]].concat())?;
+        Ok((
+            Cow::Owned(Self { metadata: self.metadata.clone(), text: rest }),
+            serde_json::from_str(all).unwrap_or_default(),
+        ))
+    }
+
     /// The top-level fields as text, by name.
     ///
     /// # Errors

@@ -5,9 +5,11 @@
 //! on the new tip, which finds nothing to do if a change is already there. The same applies after a rejected push, a
 //! rewritten branch or a restart.
 
+mod agreement;
 mod base;
 mod flush;
 mod intake;
+mod plan_batch;
 mod refresh;
 mod reporting;
 mod settings;
@@ -27,8 +29,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     batch::{Author, Batch, Step},
-    change::{Message, RepositoryKey, TargetKey},
+    change::{RepositoryKey, TargetKey},
     git::{GitError, Repository},
+    metrics::ConflictCount,
     report::RepositoryReport,
     target_state::TargetState,
     verdict,
@@ -39,7 +42,9 @@ use crate::rules::{
 };
 pub(crate) use base::BranchRemote;
 use intake::Waiting;
+pub(crate) use intake::{Assigned, Input};
 pub use settings::Settings;
+pub(crate) use settings::{Cluster, Watched};
 
 /// The delays after failures.
 const BACKOFF: Backoff = Backoff { first: Duration::from_secs(1), longest: Duration::from_secs(120) };
@@ -74,7 +79,9 @@ pub(super) struct Worker {
     pub(super) settings: Arc<Settings>,
     remotes: watch::Receiver<Arc<BranchRemote>>,
     remote: Arc<BranchRemote>,
-    messages: mpsc::Receiver<Message>,
+    messages: mpsc::Receiver<Input>,
+    cluster: Cluster,
+    conflicts: ConflictCount,
     repository: Option<Repository>,
     targets: BTreeMap<TargetKey, TargetState>,
     waiting: VecDeque<Waiting>,
@@ -101,12 +108,15 @@ impl Worker {
         key: RepositoryKey,
         settings: Arc<Settings>,
         mut remotes: watch::Receiver<Arc<BranchRemote>>,
-        messages: mpsc::Receiver<Message>,
+        messages: mpsc::Receiver<Input>,
+        cluster: Cluster,
     ) -> Self {
         let remote = remotes.borrow_and_update().clone();
         let now = Instant::now();
         Self {
             window: Window::new(Limits::new(remote.window, settings.window_bytes)),
+            conflicts: settings.metrics.conflict_count(),
+            cluster,
             key,
             settings,
             remotes,
@@ -148,6 +158,7 @@ impl Worker {
                     Some(message) => self.receive_all(message),
                     None => return,
                 },
+                Ok(()) = self.cluster.watched.changed() => {}
                 () = completed(next_batch) => {}
                 () = tokio::time::sleep_until(wake) => {}
             }
@@ -172,9 +183,17 @@ impl Worker {
             self.fetch_error = self.refresh().await.err();
             self.record_result(self.fetch_error.clone());
         }
+        if self.fetch_error.is_none() {
+            self.load_states().await;
+        }
+        self.follow_rules();
         if self.fetch_error.is_none() && self.has_work() {
             self.try_flush().await;
+        } else if self.push_error.is_none() {
+            self.save_states(&[]).await;
         }
+        // Batches that were waiting can have added findings about kinds that are no longer watched.
+        self.follow_rules();
         if !self.has_work() {
             self.push_error = None;
         }
@@ -197,6 +216,10 @@ impl Worker {
     async fn try_flush(&mut self) {
         self.push_error = self.flush().await.err();
         self.record_result(self.push_error.clone());
+        // A push that failed may have arrived, so its objects keep their mark.
+        if self.push_error.is_none() {
+            self.save_states(&[]).await;
+        }
     }
 
     /// Whether there are pending changes that can be written now.

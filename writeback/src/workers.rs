@@ -17,7 +17,8 @@ use tokio_util::sync::CancellationToken;
 pub use super::worker::Settings;
 use super::{
     change::{Message, Remote, RepositoryKey},
-    worker::{BranchRemote, Worker as Task},
+    store::Store,
+    worker::{Assigned, BranchRemote, Cluster, Input, Watched, Worker as Task},
 };
 
 /// The length of a worker's message queue. If it is full, senders wait.
@@ -29,6 +30,8 @@ pub struct Workers(Arc<Inner>);
 
 struct Inner {
     settings: Arc<Settings>,
+    store: Option<Arc<Store>>,
+    watched: watch::Sender<Arc<Watched>>,
     open: Mutex<HashMap<RepositoryKey, Open>>,
     tasks: mpsc::UnboundedSender<Task>,
     /// The workers to start, for [`Workers::run`].
@@ -37,7 +40,7 @@ struct Inner {
 
 struct Open {
     remote: watch::Sender<Arc<BranchRemote>>,
-    messages: mpsc::Sender<Message>,
+    messages: mpsc::Sender<Input>,
 }
 
 /// The worker has ended, because the process stops or its repository was closed.
@@ -47,7 +50,7 @@ pub struct Closed;
 
 /// A handle for sending messages to a worker.
 #[derive(Clone, Debug)]
-pub struct Worker(mpsc::Sender<Message>);
+pub struct Worker(mpsc::Sender<Input>);
 
 impl Worker {
     /// Sends a message. Waits if the queue is full.
@@ -55,7 +58,12 @@ impl Worker {
     /// # Errors
     /// If the worker has ended.
     pub async fn send(&self, message: Message) -> Result<(), Closed> {
-        self.0.send(message).await.map_err(|_| Closed)
+        self.0.send(Input::Message(message)).await.map_err(|_| Closed)
+    }
+
+    /// Sends a new or changed `GitTarget`.
+    pub(crate) async fn assign(&self, target: Assigned) -> Result<(), Closed> {
+        self.0.send(Input::Assigned(target)).await.map_err(|_| Closed)
     }
 
     /// Whether both are handles of the same worker.
@@ -67,9 +75,21 @@ impl Worker {
 impl Workers {
     /// Creates the manager, without any workers.
     pub fn new(settings: Settings) -> Self {
+        Self::with_store(settings, None)
+    }
+
+    /// As [`Self::new`], with a store for agreed states.
+    pub(crate) fn with_store(settings: Settings, store: Option<Arc<Store>>) -> Self {
         let (tasks, starting) = mpsc::unbounded_channel();
         let (settings, starting) = (Arc::new(settings), Mutex::new(Some(starting)));
-        Self(Arc::new(Inner { settings, open: Mutex::default(), tasks, starting }))
+        Self(Arc::new(Inner {
+            settings,
+            store,
+            watched: watch::Sender::default(),
+            open: Mutex::default(),
+            tasks,
+            starting,
+        }))
     }
 
     /// Returns the worker of a repository, and starts it if necessary. It uses `remote` from now on.
@@ -86,11 +106,23 @@ impl Workers {
         }
         let (messages, inbox) = mpsc::channel(QUEUE);
         let (remote, remotes) = watch::channel(Arc::new(remote));
-        let task = Task::new(key.clone(), self.0.settings.clone(), remotes, inbox);
+        let cluster = Cluster { store: self.0.store.clone(), watched: self.0.watched.subscribe() };
+        let task = Task::new(key.clone(), self.0.settings.clone(), remotes, inbox, cluster);
         open.insert(key.clone(), Open { remote, messages: messages.clone() });
         // This fails only while the process stops.
         let _ = self.0.tasks.send(task);
         Worker(messages)
+    }
+
+    pub(crate) fn store(&self) -> Option<&Store> {
+        self.0.store.as_deref()
+    }
+
+    /// Tells all workers what is watched, if that has changed.
+    pub(crate) fn set_watched(&self, watched: Watched) {
+        if **self.0.watched.borrow() != watched {
+            self.0.watched.send_replace(Arc::new(watched));
+        }
     }
 
     /// Stops the worker of a repository that no target uses any more. Its pending changes are dropped.

@@ -29,7 +29,6 @@ impl Denied {
 const ANY: Kinds = &[];
 const ANNOTATIONS: &[&str] = &["metadata", "annotations"];
 const LABELS: &[&str] = &["metadata", "labels"];
-const FINALIZERS: &[&str] = &["metadata", "finalizers"];
 const NAMESPACE: Kinds = &[("", "Namespace")];
 const POD: Kinds = &[("", "Pod")];
 const SERVICE: Kinds = &[("", "Service")];
@@ -53,11 +52,22 @@ pub(super) const LIST: &[Denied] = {
         Field { kinds: ANY, path: &["metadata", "deletionGracePeriodSeconds"] },
         Field { kinds: ANY, path: &["metadata", "managedFields"] },
         Field { kinds: ANY, path: &["metadata", "selfLink"] },
+        Field { kinds: ANY, path: &["metadata", "ownerReferences"] },
+        Field { kinds: ANY, path: &["metadata", "finalizers"] },
+        Entry { kinds: ANY, map: &["spec", "template", "metadata", "annotations"], key: "kubectl.kubernetes.io/restartedAt" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "kubectl.kubernetes.io/last-applied-configuration" },
         Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "deployment.kubernetes.io/" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "deprecated.daemonset.template.generation" },
         Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "kustomize.toolkit.fluxcd.io/checksum" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "argocd.argoproj.io/tracking-id" },
+        Entry { kinds: ANY, map: ANNOTATIONS, key: "argocd.argoproj.io/installation-id" },
+        Entry { kinds: ANY, map: ANNOTATIONS, key: "argocd.argoproj.io/refresh" },
+        Entry { kinds: ANY, map: LABELS, key: "argocd.argoproj.io/instance" },
+        Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "reconcile.fluxcd.io/" },
+        Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "meta.helm.sh/" },
+        Entry { kinds: ANY, map: LABELS, key: "applyset.kubernetes.io/part-of" },
+        Entry { kinds: ANY, map: LABELS, key: "helm.toolkit.fluxcd.io/name" },
+        Entry { kinds: ANY, map: LABELS, key: "helm.toolkit.fluxcd.io/namespace" },
         Entry { kinds: ANY, map: LABELS, key: "kustomize.toolkit.fluxcd.io/name" },
         Entry { kinds: ANY, map: LABELS, key: "kustomize.toolkit.fluxcd.io/namespace" },
         Entry { kinds: &[("autoscaling", "HorizontalPodAutoscaler")], map: ANNOTATIONS, key: "autoscaling.alpha.kubernetes.io/conditions" },
@@ -67,11 +77,6 @@ pub(super) const LIST: &[Denied] = {
         Prefix { kinds: VOLUMES, map: ANNOTATIONS, prefix: "pv.kubernetes.io/" },
         Prefix { kinds: CLAIM, map: ANNOTATIONS, prefix: "volume.kubernetes.io/" },
         Prefix { kinds: CLAIM, map: ANNOTATIONS, prefix: "volume.beta.kubernetes.io/storage-provisioner" },
-        Item { kinds: CLAIM, list: FINALIZERS, text: "kubernetes.io/pvc-protection" },
-        Item { kinds: VOLUME, list: FINALIZERS, text: "kubernetes.io/pv-protection" },
-        Item { kinds: ANY, list: FINALIZERS, text: "foregroundDeletion" },
-        Item { kinds: ANY, list: FINALIZERS, text: "orphan" },
-        Item { kinds: SERVICE, list: FINALIZERS, text: "service.kubernetes.io/load-balancer-cleanup" },
         Item { kinds: NAMESPACE, list: &["spec", "finalizers"], text: "kubernetes" },
         Entry { kinds: NAMESPACE, map: LABELS, key: "kubernetes.io/metadata.name" },
         Allocated { kinds: SERVICE, path: &["spec", "clusterIP"], unless: "None" },

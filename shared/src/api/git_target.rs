@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 use super::condition::conditions_schema;
 use super::{BranchName, LocalRef};
 
+/// A path in `ignoreFields`: a key, and then `.key`, `["key"]`, `[*]` or `[key=value]`.
+const FIELD_PATH: &str = r#"^[\w-]+(\.[\w-]+|\["[^"]+"\]|\[\*\]|\[\w+=[^\]]+\])*$"#;
+
 /// The folder, and how files are written in it.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
 #[kube(
@@ -88,10 +91,24 @@ pub struct GitTargetSpec {
     ))]
     pub path: String,
     /// What to do with documents whose live object no longer exists. `Never` keeps them. `OnEvent` deletes a document
-    /// when the operator sees that its object is deleted. `Always` also deletes documents whose object is missing from
-    /// a complete list.
+    /// when the operator sees that its object is deleted. `Always` also deletes documents whose object was never seen,
+    /// once they are unchanged for an hour.
     #[serde(default)]
     pub prune: Prune,
+    /// What to do if a field has changed both in Git and in the live object. `KeepGit` writes nothing to the field, and
+    /// reports the conflict until both agree. `KeepLive` writes the live value.
+    #[serde(default)]
+    pub conflicts: Conflicts,
+    /// Field managers whose changes are not written, besides those of Flux, Argo CD and autoscalers. List the manager of
+    /// any other tool that applies this folder.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 32), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "set"))]
+    pub ignore_managers: Vec<String>,
+    /// Fields that are never written, such as `spec.replicas`, `metadata.annotations["example.com/build"]` or
+    /// `spec.template.spec.containers[*].env[name=BUILD]`. If a document has such a field, it keeps its value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 64), inner(length(max = 512), regex(pattern = FIELD_PATH)), extend("x-kubernetes-list-type" = "set"))]
+    pub ignore_fields: Vec<String>,
     /// How new documents are written. `Explicit` includes the namespace. `Contextual` lists the file in a
     /// kustomization, also in an overlay, and omits the namespace if the context supplies it.
     #[serde(default)]
@@ -127,8 +144,18 @@ pub enum Prune {
     /// Delete a document when the operator sees that its object is deleted.
     #[default]
     OnEvent,
-    /// Also delete documents whose object is missing from a complete list.
+    /// Also delete documents whose object was never seen, once they are unchanged for an hour.
     Always,
+}
+
+/// What to do if a field has changed both in Git and in the live object.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Conflicts {
+    /// Keep the value in Git, and report the conflict.
+    #[default]
+    KeepGit,
+    /// Write the live value.
+    KeepLive,
 }
 
 /// How new documents are written.

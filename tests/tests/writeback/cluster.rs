@@ -2,6 +2,7 @@
 //! as a process between them.
 
 mod admission;
+mod appliers;
 mod branches;
 mod faults;
 mod folder;

@@ -1,16 +1,13 @@
 //! Assigns targets to workers. Messages are sent in separate tasks, so that a busy worker never blocks the reconciler.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use tokio::task::JoinSet;
 
 use super::Done;
 use crate::{
-    change::{Message, RepositoryKey, Target, TargetKey},
-    worker::BranchRemote,
+    change::{Message, RepositoryKey, TargetKey},
+    worker::{Assigned, BranchRemote},
     workers::{Worker, Workers},
 };
 
@@ -24,8 +21,8 @@ pub(super) struct Assignments {
 /// A target, as it should be and as its worker knows it.
 struct Entry {
     worker: Worker,
-    wanted: Option<Arc<Target>>,
-    sent: Option<Arc<Target>>,
+    wanted: Option<Assigned>,
+    sent: Option<Assigned>,
     is_sending: bool,
 }
 
@@ -36,7 +33,7 @@ pub(super) struct Wanted {
     /// How to access the repository.
     pub remote: BranchRemote,
     /// The target.
-    pub target: Target,
+    pub target: Assigned,
 }
 
 impl Assignments {
@@ -66,9 +63,7 @@ impl Assignments {
                 // The new worker does not know the target yet. A message to the old one no longer matters.
                 (entry.worker, entry.sent) = (worker, None);
             }
-            if entry.wanted.as_deref() != Some(&target) {
-                entry.wanted = Some(Arc::new(target));
-            }
+            entry.wanted = Some(target);
         }
         self.send(tasks);
         // Remove targets that no worker knows.
@@ -88,7 +83,7 @@ impl Assignments {
     }
 
     /// Records that a target, or its removal, was sent to a worker.
-    pub(super) fn sent(&mut self, target: &TargetKey, worker: &Worker, sent: Option<Arc<Target>>) {
+    pub(super) fn sent(&mut self, target: &TargetKey, worker: &Worker, sent: Option<Assigned>) {
         let Some(entry) = self.targets.get_mut(target) else { return };
         entry.is_sending = false;
         if entry.worker.is(worker) {
@@ -117,9 +112,11 @@ impl Assignments {
             let (key, worker, wanted) = (key.clone(), entry.worker.clone(), entry.wanted.clone());
             entry.is_sending = true;
             tasks.spawn(async move {
-                let message = wanted.clone().map_or_else(|| Message::Forget(key.clone()), Message::Target);
                 // This fails if the worker has ended. The next reconcile starts a new one.
-                let _ = worker.send(message).await;
+                let _ = match wanted.clone() {
+                    Some(target) => worker.assign(target).await,
+                    None => worker.send(Message::Forget(key.clone())).await,
+                };
                 Done::Sent(key, worker, wanted)
             });
         }

@@ -8,16 +8,8 @@ use std::{
 use futures::{StreamExt, stream};
 use jiff::Timestamp;
 use kube::ResourceExt;
-use nsclass_manifests::{
-    folder::BoundRule,
-    path::FolderPath,
-    plan::{Existing, NewFiles, Policy},
-};
 use nsclass_shared::{
-    api::{
-        Assessment, ClusterWatchRule, ExistingFiles, FileStyle, GitProvider, GitTarget, Permission, Prune as PruneSpec,
-        WatchRule,
-    },
+    api::{Assessment, ClusterWatchRule, GitProvider, GitTarget, WatchRule},
     runtime::ScopedClient,
     scope::Verdict,
 };
@@ -26,13 +18,14 @@ use serde_json::{Value, json};
 use super::{
     Reconciler, assignments,
     statuses::{Draft, Due},
+    target::{assigned, key_of},
 };
 use crate::rules::{
     status::{self, Progress, TargetFacts},
     world::{Evaluation, KindState, Name, RuleId, StreamId, World, evaluate},
 };
 use crate::{
-    change::{ObjectKey, Prune, RepositoryKey, Target, TargetKey},
+    change::{ObjectKey, RepositoryKey, TargetKey},
     report::State,
     streams,
 };
@@ -85,8 +78,10 @@ impl Reconciler {
         let used = answers.used();
         let due = self.readers.due(used, tokio::time::Instant::now());
         self.ask(due);
+        self.publish_watched(&evaluation);
         self.update_workers(&seen, &evaluation);
         self.write_statuses(&seen, &evaluation).await;
+        self.delete_unused_states(&seen.targets).await;
     }
 
     /// Starts and stops workers and watches, so that every valid target has its own.
@@ -99,7 +94,9 @@ impl Reconciler {
             };
             let provider = Name { namespace: name.namespace.clone(), name: object.spec.provider_ref.name.clone() };
             let Some(remote) = self.remotes.of(&provider, object.spec.base_branch.as_deref()) else { continue };
-            let Some(target) = target(object, &judged.bound) else { continue };
+            let Some(target) = assigned(object, &judged.bound, &self.parts.process.scope.handle().load()) else {
+                continue;
+            };
             let repository = RepositoryKey { provider: key(&provider), branch: object.spec.branch.0.as_str().into() };
             wanted.insert(key(&name), assignments::Wanted { repository, remote, target });
         }
@@ -228,42 +225,4 @@ fn assessment(state: &State) -> Assessment {
 
 fn key(name: &Name) -> ObjectKey {
     ObjectKey { namespace: name.namespace.as_str().into(), name: name.name.as_str().into() }
-}
-
-fn key_of(target: &GitTarget) -> TargetKey {
-    key(&Name { namespace: target.namespace().unwrap_or_default(), name: target.name_any() })
-}
-
-/// Converts a target for its worker. Returns `None` if its path is invalid, which its conditions report.
-fn target(object: &GitTarget, bound: &[RuleId]) -> Option<Target> {
-    let spec = &object.spec;
-    let path = if spec.path == "." { FolderPath::root() } else { FolderPath::new(&spec.path).ok()? };
-    let rule = |rule: &RuleId| BoundRule {
-        name: rule.to_string(),
-        namespaces: rule.namespace().map(|namespace| vec![namespace.into()]),
-    };
-    Some(Target {
-        key: key_of(object),
-        generation: object.metadata.generation.unwrap_or_default(),
-        path,
-        prune: match spec.prune {
-            PruneSpec::Never => Prune::Never,
-            PruneSpec::OnEvent => Prune::OnEvent,
-            PruneSpec::Always => Prune::Always,
-        },
-        policy: Policy {
-            new_files: match spec.new_files {
-                FileStyle::Explicit => NewFiles::Explicit,
-                FileStyle::Contextual => NewFiles::Contextual,
-            },
-            existing: match spec.existing {
-                ExistingFiles::Preserve => Existing::Preserve,
-                ExistingFiles::Explicit => Existing::Explicit,
-            },
-            new_patches: spec.new_patches == Permission::Allowed,
-        },
-        overlays: spec.overlays == Permission::Allowed,
-        fixed: spec.namespace_context.as_ref().map(|context| context.namespace.as_str().into()),
-        rules: bound.iter().map(rule).collect(),
-    })
 }

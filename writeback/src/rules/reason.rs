@@ -38,6 +38,10 @@ vocabulary! {
         FolderNotValid,
         /// Some objects cannot be written.
         ObjectsRefused,
+        /// Some fields or objects have changed both in Git and live. Git stays, and all other changes are written.
+        Conflict,
+        /// The agreed state cannot be read or saved. Nothing is pushed until it can.
+        StateUnavailable,
         /// All changes are pushed to the branch.
         Pushed,
         /// The condition is False because the object is ready.
@@ -63,7 +67,9 @@ impl WritebackReason {
             Self::Incomplete => "target: Streaming, Ready; rule: Streaming",
             Self::Starting | Self::WatchBroken => "rule: Ready",
             Self::Pending => "target, rule: Ready",
-            Self::FolderNotValid | Self::ObjectsRefused | Self::Pushed => "target: Ready",
+            Self::FolderNotValid | Self::ObjectsRefused | Self::Conflict | Self::StateUnavailable | Self::Pushed => {
+                "target: Ready"
+            }
             Self::Ready => "provider, target, rule: Reconciling, Stalled",
             Self::Reconciling => "provider, target, rule: Stalled",
             Self::Stalled => "provider, target, rule: Reconciling",
@@ -95,6 +101,10 @@ impl WritebackReason {
             Self::FolderNotValid => "see the condition RepositoryValid",
             Self::ObjectsRefused => {
                 "correct the objects as described in the message; for Secrets, set writeback.encryptTo in the operator's configuration"
+            }
+            Self::Conflict => "apply the folder to keep what is in Git, or commit the live state",
+            Self::StateUnavailable => {
+                "fix the cause in the message; the controller must be able to create ControllerRevisions and a Secret in its namespace"
             }
             Self::Stalled => "see the condition Ready",
         }

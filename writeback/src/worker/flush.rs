@@ -8,16 +8,19 @@ use nsclass_manifests::folder::Folder;
 use nsclass_shared::text::few;
 use tokio::time::Instant;
 
-use super::{Tip, Worker};
+use super::{
+    Tip, Worker,
+    plan_batch::{BatchPlan, plan_batch},
+};
 use crate::rules::failure::Failure;
 use crate::{
-    batch::Batch,
+    batch::{Batch, Work},
     change::TargetKey,
     commit_message,
     git::{GitError, NewCommit, Pushed},
-    prepare::{Prepared, prepare},
+    merge::Agreed,
+    prepare::Prepared,
     report::Notice,
-    seal::AllSealed,
 };
 
 /// How many times a push is repeated because the branch has moved, before the worker pauses.
@@ -46,6 +49,10 @@ struct Round {
     commits: Vec<NewCommit>,
     /// The folders after all commits.
     folders: BTreeMap<TargetKey, Arc<Folder>>,
+    /// The agreed states after all commits.
+    agreed: BTreeMap<TargetKey, Agreed>,
+    /// Whether the result holds only for the current tip, even if nothing is committed.
+    needs_tip: bool,
 }
 
 impl Worker {
@@ -56,14 +63,20 @@ impl Worker {
                 self.refresh().await?;
             }
             let round = self.plan().await?;
-            if round.commits.is_empty() {
-                self.finish_round(round, None).await?;
-                return Ok(());
-            }
-            let tip = self.read_tip().await?;
+            let tip = if round.needs_tip { self.read_tip().await? } else { self.tip.clone() };
             if tip != self.tip {
                 self.update_to(tip).await?;
                 continue;
+            }
+            if round.commits.is_empty() {
+                return self.finish_round(round, None).await;
+            }
+            let mut pushing = Vec::new();
+            for Planned { batch, prepared, .. } in &round.planned {
+                pushing.extend(prepared.written.iter().map(|one| (&batch.target, &one.id)));
+            }
+            if !self.save_states(&pushing).await {
+                return Ok(());
             }
             let Some(permit) = self.settings.leadership.begin() else {
                 tracing::info!(repository = %self.key, "not pushing, because this replica is not the leader");
@@ -93,21 +106,11 @@ impl Worker {
             let Some(entry) = self.targets.get(&batch.target) else { continue };
             let Some(judged) = entry.writable() else { continue };
             let folder = round.folders.get(&batch.target).unwrap_or(&judged.folder).clone();
-            let (kinds, options, spec) = (judged.kinds.clone(), judged.options.clone(), entry.spec.clone());
-            let own = batch.clone();
-            let sealed = match &self.settings.sealer {
-                Some(sealer) => sealer.seal(&folder, batch).await,
-                None => AllSealed::new(),
-            };
-            let prepared =
-                tokio::task::spawn_blocking(move || prepare(&folder, &*kinds, &options, &spec, &own, &sealed)).await;
-            let prepared =
-                prepared.map_err(|error| GitError { failure: Failure::GitFailed, detail: error.to_string() })?;
-            let replaced = prepared.written.iter().filter_map(|one| {
-                let title = entry.edited.get(&one.id)?;
-                Some(format!("{title} {}", one.object))
-            });
-            let overwritten: Vec<String> = replaced.collect();
+            let agreed = round.agreed.remove(&batch.target).unwrap_or_else(|| entry.agreed.clone());
+            let BatchPlan { prepared, agreed, overwritten, differs } =
+                plan_batch(entry, judged, self.settings.sealer.as_ref(), folder, agreed, batch.clone()).await?;
+            round.agreed.insert(batch.target.clone(), agreed);
+            round.needs_tip |= differs || prepared.folder.is_some();
             let commit = prepared.folder.as_ref().map(|folder| {
                 round.folders.insert(batch.target.clone(), folder.clone());
                 let message = commit_message::message(self.remote.message.as_ref(), batch, &prepared, &overwritten);
@@ -151,7 +154,10 @@ impl Worker {
 
     /// Records the results, and removes the written batches.
     async fn finish_round(&mut self, round: Round, made: Option<Vec<String>>) -> Result<(), GitError> {
-        let Round { planned, folders, .. } = round;
+        let Round { planned, folders, agreed, .. } = round;
+        for (key, agreed) in agreed {
+            self.set_agreed(&key, agreed);
+        }
         self.batches.retain(|batch| !planned.iter().any(|planned| Arc::ptr_eq(&planned.batch, batch)));
         if let Some(tip) = made.as_ref().and_then(|made| made.last()) {
             self.tip = Tip::At(tip.clone());
@@ -171,12 +177,15 @@ impl Worker {
     fn finish_batch(&mut self, batch: &Batch, prepared: Prepared, overwritten: &[String], commit: Option<&str>) {
         let (reports, key) = (self.settings.reports.clone(), &batch.target);
         let Some(entry) = self.targets.get_mut(key) else { return };
-        for id in &prepared.resolved {
-            entry.refused.remove(id);
-            entry.edited.remove(id);
+        let mut before = BTreeMap::new();
+        if !entry.refused.is_empty() {
+            let ids = batch.ids();
+            let is_decided = |id: &_| ids.contains(id) || matches!(&batch.work, Work::Resync(list) if list.covers(id));
+            (before, entry.refused) =
+                std::mem::take(&mut entry.refused).into_iter().partition(|(id, _)| is_decided(id));
         }
         for (id, refused) in prepared.refused {
-            let is_news = entry.refused.get(&id) != Some(&refused);
+            let is_news = before.get(&id) != Some(&refused);
             if is_news && refused.category != "secret" {
                 let message = format!("{} cannot be written to Git: {}", refused.object, refused.message);
                 reports.notice(key, Notice { is_warning: true, reason: "NotWritten", message });

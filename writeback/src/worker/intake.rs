@@ -9,12 +9,26 @@ use super::Worker;
 use crate::rules::author::Authorship;
 use crate::{
     batch::{Author, Batch, Step, Work},
-    change::{Change, Message, Resync, TargetKey, What},
+    change::{Change, Message, Resync, Target, TargetKey, What},
+    merge::Options,
     target_state::TargetState,
 };
 
 /// How many messages are received before the worker continues with other work.
 const MAX_MESSAGES: usize = 1024;
+
+/// A target with its options.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Assigned {
+    pub(crate) spec: Arc<Target>,
+    pub(crate) options: Arc<Options>,
+}
+
+/// What a worker receives.
+pub(crate) enum Input {
+    Message(Message),
+    Assigned(Assigned),
+}
 
 /// A message that waits until the author is known. The order of messages is kept.
 pub(super) enum Waiting {
@@ -24,7 +38,7 @@ pub(super) enum Waiting {
 
 impl Worker {
     /// Handles a message, and all others that are already in the queue.
-    pub(super) fn receive_all(&mut self, first: Message) {
+    pub(super) fn receive_all(&mut self, first: Input) {
         self.receive(first);
         for _ in 1..MAX_MESSAGES {
             let Ok(message) = self.messages.try_recv() else { break };
@@ -32,14 +46,24 @@ impl Worker {
         }
     }
 
-    fn receive(&mut self, message: Message) {
+    fn set_target(&mut self, Assigned { spec, options }: Assigned) {
+        match self.targets.get_mut(&spec.key) {
+            Some(entry) if entry.options.owner == options.owner => entry.set_spec(spec, options),
+            // A target that was created again inherits nothing.
+            _ => {
+                self.drop_pending(&spec.key);
+                self.targets.insert(spec.key.clone(), TargetState::new(spec, options));
+            }
+        }
+    }
+
+    fn receive(&mut self, input: Input) {
+        let message = match input {
+            Input::Message(message) => message,
+            Input::Assigned(target) => return self.set_target(target),
+        };
         match message {
-            Message::Target(spec) => match self.targets.get_mut(&spec.key) {
-                Some(entry) => entry.set_spec(spec),
-                None => {
-                    self.targets.insert(spec.key.clone(), TargetState::new(spec));
-                }
-            },
+            Message::Target(spec) => self.set_target(Assigned { spec, options: Arc::new(Options::mirror()) }),
             Message::Forget(target) => {
                 self.targets.remove(&target);
                 self.drop_pending(&target);
@@ -90,11 +114,11 @@ impl Worker {
             Work::Resync(set) => Some((at, set)),
             Work::Changes(_) => None,
         });
-        let older = sets.find(|(_, set)| set.streamed == resync.streamed).map(|(at, _)| at);
+        let older = sets.find(|(_, set)| !set.streamed.is_empty() && set.streamed == resync.streamed).map(|(at, _)| at);
         let older = older.and_then(|older| self.batches.remove(older));
         // Keep deletions that were not written yet, because the new resync does not include them.
         let mut deleted = older.map_or(vec![], |older| older.deleted());
-        if let Some(entry) = self.targets.get_mut(&resync.target) {
+        if let Some(entry) = self.targets.get_mut(&resync.target).filter(|_| !resync.streamed.is_empty()) {
             entry.resynced.extend(resync.streamed.iter().cloned());
             entry.needed_resync = None;
             deleted.extend(entry.deleted.extract_if(|id| resync.covers(id)));

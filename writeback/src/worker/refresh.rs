@@ -15,6 +15,7 @@ use crate::rules::failure::Failure;
 use crate::{
     change::{Target, TargetKey},
     git::{GitError, GitSource, Listing, Repository},
+    merge::Agreed,
     report::Notice,
     target_state::{Judged, TargetState},
     verdict, written,
@@ -183,33 +184,35 @@ impl Worker {
     /// Replaces the validated folder, and requests a resync if the changes require it.
     fn update_folder(&mut self, key: &TargetKey, judged: Judged, is_rewritten: bool) {
         let Some(entry) = self.targets.get_mut(key) else { return };
-        let (mut resync_reason, mut notice) = (None, None);
+        let (mut edited, mut is_changed, mut loss) = (None, true, None);
         if let Some(before) = &entry.judged {
             let changed = before.listing.changed(&judged.listing);
             let edits = written::written(&before.folder, &judged.folder, changed.iter().copied());
-            entry.edited.extend(edits.into_iter().map(|edit| (edit.id, edit.title)));
-            let is_gone = judged.listing.files.is_empty() && !before.listing.files.is_empty();
-            if is_gone {
-                notice = Some(("FolderGone", "the folder was deleted from the branch; writing all live objects again"));
-                resync_reason = Some("the folder was deleted from the branch");
-            } else if !changed.is_empty() && entry.refused.values().any(|refused| refused.category != "secret") {
-                resync_reason = Some("the folder has changed, and some objects were refused before");
+            is_changed = !changed.is_empty() || !edits.is_empty();
+            edited = entry.writable().map(|_| edits.into_iter().map(|edit| edit.id).collect::<Vec<_>>());
+            if judged.listing.files.is_empty() && !before.listing.files.is_empty() {
+                loss = Some(("FolderGone", "the folder was deleted from the branch"));
             }
         }
         if is_rewritten {
-            notice =
-                Some(("BranchRewritten", "the history of the branch was rewritten; comparing all live objects again"));
-            resync_reason = Some("the history of the branch was rewritten");
+            loss = Some(("BranchRewritten", "the history of the branch was rewritten"));
         }
         entry.verdict = judged.folder.settled(&entry.verdict);
         entry.valid = verdict::of_verdict(&entry.verdict);
         entry.judged = Some(judged);
         entry.is_stale = false;
-        if let Some(why) = resync_reason {
-            entry.need_resync(why);
+        entry.follow_folder(edited.as_deref());
+        if is_changed && entry.waits_for_commit() {
+            entry.need_resync("the folder has changed, and some objects were refused or in conflict");
         }
-        if let Some((reason, message)) = notice {
-            let message = message.to_owned();
+        if let Some((reason, what)) = loss {
+            entry.need_resync(what);
+            let message = if entry.options.is_mirror {
+                entry.agreed = Agreed::default();
+                format!("{what}; writing all live objects again")
+            } else {
+                format!("{what}; what was removed is not written again, unless you create the GitTarget again")
+            };
             self.settings.reports.notice(key, Notice { is_warning: true, reason, message });
         }
     }

@@ -13,6 +13,7 @@ use crate::{
 impl Worker {
     /// Sends the reports that have changed.
     pub(super) fn send_reports(&mut self) {
+        self.conflicts.set(self.targets.values().map(|entry| entry.agreed.conflicts.size()).sum());
         let reachable = match &self.fetch_error {
             Some(error) => verdict::failed(error),
             None => state(Some(true), WritebackReason::Reachable, "the repository was read successfully"),
@@ -53,6 +54,10 @@ impl Worker {
         if let Some(error) = self.fetch_error.as_ref().or(self.push_error.as_ref()) {
             return verdict::failed(error);
         }
+        if let Some(error) = &entry.store_error {
+            let message = format!("nothing is pushed, because the agreed state cannot be read or saved: {error}");
+            return state(Some(false), WritebackReason::StateUnavailable, message);
+        }
         if entry.writable().is_none() {
             let message = "nothing is written until RepositoryValid is True; then all missed changes are written";
             return state(Some(false), WritebackReason::FolderNotValid, message);
@@ -60,8 +65,22 @@ impl Worker {
         if pending > 0 || entry.needed_resync.is_some() {
             return state(None, WritebackReason::Pending, "changes are waiting to be pushed");
         }
+        if let Some(mut message) = entry.agreed.conflict_message() {
+            if !entry.refused.is_empty() {
+                message = format!("{message}. {}", entry.refusals().sentence());
+            }
+            return state(Some(false), WritebackReason::Conflict, message);
+        }
         if !entry.refused.is_empty() {
             return state(Some(false), WritebackReason::ObjectsRefused, entry.refusals().sentence());
+        }
+        let is_listed = entry.watched.as_ref().is_none_or(|watched| watched.is_subset(&entry.agreed.listed));
+        if !is_listed || !entry.agreed.missing.is_empty() {
+            return state(
+                None,
+                WritebackReason::Incomplete,
+                "some kinds are not compared with the folder yet; see the condition Streaming",
+            );
         }
         state(Some(true), WritebackReason::Pushed, "all changes are pushed")
     }

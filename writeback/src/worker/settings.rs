@@ -1,13 +1,21 @@
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+    time::Duration,
+};
 
 use nsclass_manifests::{kinds::KindTable, limits::Limits, overlay::Kustomize};
+use tokio::sync::watch;
 
 use crate::{
     audit::Audit,
+    change::{Streamed, TargetKey},
     git::Budget,
     metrics::WritebackMetrics,
     report::{Leadership, Reports},
     seal::Sealer,
+    store::Store,
 };
 
 /// The settings and services that all workers share.
@@ -40,4 +48,13 @@ pub struct Settings {
     pub reports: Arc<dyn Reports>,
     /// The metrics.
     pub metrics: WritebackMetrics,
+}
+
+/// What the rules of each target watch. A target is missing while that is not known.
+pub(crate) type Watched = BTreeMap<TargetKey, Arc<BTreeSet<Streamed>>>;
+
+/// What workers get from the cluster, besides their messages.
+pub(crate) struct Cluster {
+    pub(crate) store: Option<Arc<Store>>,
+    pub(crate) watched: watch::Receiver<Arc<Watched>>,
 }

@@ -43,6 +43,9 @@ rules:
 {{ include "nsclass.rights" (list . "controller-namespace") }}
 {{- if eq .Values.certificates.source "BuiltIn" }}
 {{ include "nsclass.rights" (list . "controller-certificates") }}
+{{- else if .Values.writeback.enabled }}
+# To create the key of the agreed state. The rights for certificates include this one.
+- { apiGroups: [''], resources: [secrets], verbs: [create] }
 {{- end }}
 {{- if .Values.usage.enabled }}
 {{ include "nsclass.rights" (list . "controller-usage") }}

@@ -159,7 +159,7 @@ impl Grant {
             Self::ControllerNamespace => vec![
                 rule(LEASE_GROUP, &["leases"], &["create"]),
                 named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&own.lease]),
-                // The revisions of classes.
+                // The revisions of classes, and the agreed states of write-back.
                 rule("apps", &["controllerrevisions"], &["get", "list", "create", "patch", "delete"]),
             ],
             Self::ControllerCertificates => vec![

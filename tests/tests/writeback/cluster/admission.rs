@@ -26,6 +26,7 @@ async fn bad20_an_invalid_rule_stalls_only_itself() -> Result<()> {
         stage.make::<WatchRule>("pay", name, spec).await?;
         stage.until("WatchRule", "pay", name, "Stalled", "True", reason).await?;
     }
+    stage.until("WatchRule", "pay", "maps", "Ready", "True", "Streaming").await?;
     stage.put("pay", "one", "debug").await?;
     stage.file_says("apps/settings.yaml", "level: debug # or debug").await?;
     Ok(())
@@ -44,6 +45,7 @@ async fn bad20_a_kind_is_watched_once_its_crd_is_installed() -> Result<()> {
     stage.make::<WatchRule>("pay", "widgets", spec).await?;
     let status = stage.until("WatchRule", "pay", "widgets", "Reconciling", "True", "KindNotFound").await?;
     ensure!(status["kinds"] == 1 && status["streaming"] == 0, "{status:#}");
+    stage.until("WatchRule", "pay", "maps", "Ready", "True", "Streaming").await?;
     stage.put("pay", "one", "debug").await?;
     stage.file_says("apps/settings.yaml", "level: debug # or debug").await?;
     stage.cp.apply_yaml(&definition(&group).to_string()).await?;
@@ -81,6 +83,7 @@ async fn bad21_an_object_with_a_reserved_serde_json_key_affects_only_itself() ->
         "targetRef": { "name": "apps" }, "author": author, "rules": [{ "apiGroups": [group], "resources": ["widgets"] }],
     });
     stage.make::<WatchRule>("pay", "widgets", spec).await?;
+    stage.until("WatchRule", "pay", "maps", "Ready", "True", "Streaming").await?;
     stage.put("pay", "one", "debug").await?;
     stage.file_says("apps/settings.yaml", "level: debug # or debug").await?;
     stage.file_says(&format!("apps/{namespace}/{group}/widgets/good.yaml"), "level: one").await?;

@@ -60,7 +60,7 @@ async fn f21_a_folder_with_an_unsupported_key_is_not_written_until_it_is_fixed()
 }
 
 #[tokio::test]
-async fn f50_orphans_are_removed_only_with_prune_always() -> Result<()> {
+async fn f50_a_document_whose_object_was_never_seen_waits_for_an_applier() -> Result<()> {
     let stage = Stage::open("f50-orphans").await?;
     // A document without a live object, from before the rule existed.
     stage.maps("pay").delete("two", &DeleteParams::default()).await?;
@@ -84,14 +84,11 @@ async fn f50_orphans_are_removed_only_with_prune_always() -> Result<()> {
     let always = json!({ "spec": { "prune": "Always" } });
     let targets: kube::Api<GitTarget> = stage.of("pay");
     targets.patch("apps", &PatchParams::default(), &Patch::Merge(always)).await?;
-    // Another kind is watched too, so that everything is listed again. Documents of kinds that are not watched are kept.
-    eventually("the orphan is removed, and the file with its last document", async || {
-        let files = stage.origin.files()?;
-        ensure!(!files.contains_key("apps/settings.yaml"), "{files:?}");
-        ensure!(files.contains_key("apps/kustomization.yaml") && files.contains_key("README.md"), "{files:?}");
-        Ok(())
-    })
-    .await
+    stage.put("pay", "three", "new").await?;
+    stage.file_says(&format!("apps/{}/core/configmaps/three.yaml", stage.name("pay")), "level: new").await?;
+    stage.ready().await?;
+    ensure!(stage.origin.files()?["apps/settings.yaml"].contains("name: two"), "it is not an hour old");
+    Ok(())
 }
 
 #[tokio::test]
@@ -124,6 +121,7 @@ async fn f39_a_secret_is_not_written_and_counted() -> Result<()> {
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "apps", json!({})).await?;
     stage.rule("pay", "both", &["configmaps", "secrets"], json!({ "name": "apps" })).await?;
+    stage.until("WatchRule", "pay", "both", "Ready", "True", "Streaming").await?;
     stage.put("pay", "one", "debug").await?;
     stage.file_says("apps/settings.yaml", "level: debug").await?;
     eventually("the Secret is counted as refused", async || {

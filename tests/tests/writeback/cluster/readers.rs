@@ -13,7 +13,7 @@ async fn f58_a_rule_reads_only_objects_that_its_author_may_read() -> Result<()> 
     let stage = Stage::open("f58-author").await?;
     let _operator = stage.operator().await?;
     stage.provider("pay", json!({})).await?;
-    stage.target("pay", "apps", json!({})).await?;
+    stage.target("pay", "apps", json!({ "conflicts": "KeepLive" })).await?;
     let (user, namespace) = (stage.name("jane"), stage.name("pay"));
     let spec = json!({
         "targetRef": { "name": "apps" }, "author": { "user": user },
@@ -51,7 +51,7 @@ async fn f58_a_target_accepts_rules_only_from_allowed_namespaces() -> Result<()>
     stage.managed_namespace("git").await?;
     let _operator = stage.operator().await?;
     stage.provider("git", json!({})).await?;
-    stage.target("git", "apps", json!({})).await?;
+    stage.target("git", "apps", json!({ "conflicts": "KeepLive" })).await?;
     let target = json!({ "name": "apps", "namespace": stage.name("git") });
     stage.put("pay", "one", "debug").await?;
     stage.rule("pay", "maps", &["configmaps"], target).await?;

@@ -21,6 +21,7 @@ async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -
     let mark = stage.cp.audit().mark().await?;
     let _operator = stage.operator().await?;
     stage.wire().await?;
+    stage.ready().await?;
     // Cluster-scoped objects are written to a folder of their own.
     stage.target("pay", "cluster", json!({})).await?;
     let name = stage.name("urgent");

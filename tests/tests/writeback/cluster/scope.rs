@@ -20,7 +20,7 @@ async fn f54_s25_rules_are_pending_while_their_target_is_out_of_scope() -> Resul
     let target = json!({ "name": "apps", "namespace": stage.name("git") });
     stage.rule("pay", "maps", &["configmaps"], target).await?;
     stage.until("WatchRule", "pay", "maps", "Ready", "True", "Streaming").await?;
-    stage.until("GitTarget", "git", "apps", "Ready", "True", "").await?;
+    stage.until("GitTarget", "git", "apps", "Ready", "True", "Pushed").await?;
 
     stage.manage("git", false).await?;
     let status = stage.until("WatchRule", "pay", "maps", "Ready", "False", "Pending").await?;

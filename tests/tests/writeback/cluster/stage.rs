@@ -104,7 +104,13 @@ impl Stage {
     /// Permissions to read the kinds in these tests' rules.
     fn reads(&self) -> Vec<PolicyRule> {
         let own = self.group();
-        let kinds = [("", "configmaps"), ("", "secrets"), ("scheduling.k8s.io", "priorityclasses"), (&*own, "widgets")];
+        let kinds = [
+            ("", "configmaps"),
+            ("", "secrets"),
+            ("apps", "deployments"),
+            ("scheduling.k8s.io", "priorityclasses"),
+            (&*own, "widgets"),
+        ];
         let rule = |(group, resource): (&str, &str)| PolicyRule {
             api_groups: Some(vec![group.to_owned()]),
             resources: Some(vec![resource.to_owned()]),
@@ -233,7 +239,7 @@ impl Stage {
 
     /// Waits until the target `apps` is ready and everything is pushed.
     pub(crate) async fn ready(&self) -> Result<Value> {
-        self.until("GitTarget", "pay", "apps", "Ready", "True", "").await
+        self.until("GitTarget", "pay", "apps", "Ready", "True", "Pushed").await
     }
 
     /// Waits until a file of the branch contains these words; returns it.

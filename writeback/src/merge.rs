@@ -1,0 +1,27 @@
+//! Decides which live changes are written, without I/O (folders.md F37, F50, F57). A document and its live object are
+//! compared with the state in which they last agreed. What changed live is written, and what changed in Git stays.
+//!
+//! [`decide()`] handles a batch, [`object`] one object, and [`fields`] its fields. [`writers`] tells who made a change.
+
+mod agreed;
+mod decide;
+mod deletions;
+mod fields;
+mod ignore;
+mod key;
+mod object;
+mod options;
+mod origin;
+mod record;
+mod shape;
+#[cfg(test)]
+mod tests;
+mod writers;
+
+pub(crate) use agreed::{Agreed, Records};
+pub(crate) use decide::{Decided, decide};
+pub(crate) use key::Key;
+pub(crate) use object::is_secret;
+pub(crate) use options::{Inputs, Options, Owner};
+pub(crate) use origin::Origin;
+pub(crate) use record::Record;

@@ -1,0 +1,214 @@
+//! Merges the fields of a live object into its document (folders.md F57).
+
+use std::collections::BTreeMap;
+
+use nsclass_manifests::live::means_the_same;
+use serde_json::Value;
+
+use super::{
+    key::{ABSENT, Key, UNKNOWN},
+    record::{Field, Record},
+    shape::{Children, Shape, Step, display, interleave, is_collection},
+    writers::{Writer, Writers},
+};
+
+/// The values of one field.
+#[derive(Clone, Copy)]
+pub(super) struct Sides<'v> {
+    pub(super) git: Option<&'v Value>,
+    /// The live value. It tells what changed live, because it does not depend on the document.
+    pub(super) live: Option<&'v Value>,
+    /// The live value as this document would state it, for example without defaults.
+    pub(super) wanted: Option<&'v Value>,
+}
+
+/// What a merge has found.
+#[derive(Default)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent findings")]
+pub(super) struct Found {
+    /// The new agreed state.
+    pub(super) fields: Vec<Field>,
+    /// The paths of the fields in conflict.
+    pub(super) conflicts: Vec<String>,
+    /// Whether a live value was taken.
+    pub(super) is_changed: bool,
+    /// Whether a live value has won a conflict.
+    pub(super) overwrites: bool,
+    /// Whether the sides still differ.
+    pub(super) differs: bool,
+    /// Whether a person changed a field in which the sides are equal.
+    pub(super) is_edited: bool,
+    /// How many changes of Git are not live yet.
+    unapplied: usize,
+}
+
+/// One merge.
+pub(super) struct Merge<'a> {
+    pub(super) key: &'a Key,
+    pub(super) before: &'a Record,
+    pub(super) writers: &'a Writers<'a>,
+    pub(super) keeps_live: bool,
+    pub(super) path: Vec<Step>,
+    pub(super) found: Found,
+}
+
+impl Merge<'_> {
+    /// Merges whole objects. Returns the new document.
+    pub(super) fn run(mut self, sides: Sides<'_>) -> (Value, Found) {
+        let before = self.before.root();
+        let merged = self.field(sides, before, self.hashes(before.path, sides));
+        self.found.fields.sort_unstable_by_key(|field| field.path);
+        (merged.unwrap_or_default(), self.found)
+    }
+
+    fn hashes(&self, path: u64, sides: Sides<'_>) -> Field {
+        let live = self.key.value(path, sides.live);
+        let git = if sides.git == sides.live { live } else { self.key.value(path, sides.git) };
+        Field { path, live, git, shape: 0, is_equal: true }
+    }
+
+    fn field(&mut self, sides: Sides<'_>, mut before: Field, now: Field) -> Option<Value> {
+        // A commit that states what was live is an agreement.
+        if now.git == before.live {
+            before.git = now.git;
+        }
+        if let Some(shape) = self.shape(sides) {
+            return self.children(shape, sides, before, now);
+        }
+        if means_the_same(sides.git, sides.wanted) {
+            self.found.is_edited = self.found.is_edited
+                || before.live != now.live && self.writers.of(&self.path, sides.live) == Writer::Person;
+            self.found.fields.push(now);
+            return sides.git.cloned();
+        }
+        if !self.takes_live(before, now, sides.live) {
+            return sides.git.cloned();
+        }
+        let sides = Sides { git: sides.wanted, ..sides };
+        self.field(sides, before, self.hashes(now.path, sides))
+    }
+
+    /// A structure that one side lacks is one field, because a part of it would not be valid.
+    fn shape(&self, sides: Sides<'_>) -> Option<Shape> {
+        let shape = Shape::of(&[sides.git, sides.wanted, sides.live])?;
+        let may_lack =
+            shape != Shape::Mapping || matches!(self.path.last(), Some(Step::Key(key)) if is_collection(key));
+        let (has_git, has_live) = (sides.git.is_some(), sides.wanted.is_some());
+        (has_git && has_live || may_lack && (has_git || has_live)).then_some(shape)
+    }
+
+    /// Decides about a field whose sides differ. If Git stays, records the state of the field.
+    fn takes_live(&mut self, before: Field, now: Field, live: Option<&Value>) -> bool {
+        let git_changed = before.git != now.git;
+        // A default that came from a field that was just written, such as `targetPort`, must be stated now.
+        let is_implied = before.live == now.live && before.is_equal && !git_changed && self.found.is_changed;
+        if is_implied {
+            return true;
+        }
+        let writer = (before.live != now.live).then(|| self.writers.of(&self.path, live));
+        let mut after = Field { git: before.git, is_equal: false, ..now };
+        match writer {
+            // The default of a custom resource, for example. No apply would end that conflict.
+            _ if before.live == UNKNOWN && now.git == ABSENT && self.writers.is_from_server(&self.path) => {
+                after.git = ABSENT
+            }
+            // An autoscaler never agrees with the document, so there is no agreement to wait for.
+            Some(Writer::Controller) if before.git == UNKNOWN => after.git = now.git,
+            None | Some(Writer::Applier | Writer::Controller) => {}
+            Some(writer) => {
+                let is_conflict = git_changed || writer == Writer::Unclear;
+                // What an applier set can contain the values of variables that the document no longer names.
+                let would_restore =
+                    now.git == ABSENT && (is_conflict || !before.is_equal) && self.writers.has_applied(&self.path);
+                if !would_restore && (!is_conflict || self.keeps_live) {
+                    self.found.is_changed = true;
+                    self.found.overwrites |= is_conflict;
+                    return true;
+                }
+                self.found.conflicts.push(display(&self.path));
+                after = Field::unknown(now.path);
+            }
+        }
+        self.found.differs = true;
+        self.found.unapplied += usize::from(after.git != now.git);
+        self.found.fields.push(after);
+        false
+    }
+
+    fn children(&mut self, shape: Shape, sides: Sides<'_>, before: Field, now: Field) -> Option<Value> {
+        let now = Field { shape: shape.number(), ..now };
+        let (conflicts, unapplied) = (self.found.conflicts.len(), self.found.unapplied);
+        let [git, wanted, live] = [sides.git, sides.wanted, sides.live].map(|side| shape.children(side));
+        let mut merged = BTreeMap::new();
+        for name in git.names.iter().chain(&wanted.names).chain(&live.names) {
+            if merged.contains_key(name) {
+                continue;
+            }
+            self.path.push(match shape {
+                Shape::Mapping => Step::Key(name.clone()),
+                Shape::List(_) => Step::Item { name: name.clone(), live_index: live.index(name) },
+            });
+            let [own, wanted, live] =
+                [&git, &wanted, &live].map(|side| side.get(name).filter(|value| !value.is_null()));
+            let child = Sides { git: own, live, wanted };
+            let hashes = self.hashes(self.key.text(now.path, name), child);
+            let value = self.field(child, self.state_of(hashes, before, now), hashes);
+            merged.insert(name, value.or_else(|| git.get(name).filter(|own| own.is_null()).cloned()));
+            self.path.pop();
+        }
+        let mut merged: BTreeMap<_, _> = merged.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        let is_absent = merged.is_empty() && (sides.git.is_none() || sides.wanted.is_none() && !git.names.is_empty());
+        let value = if shape == Shape::Mapping {
+            Value::Object(merged.into_iter().map(|(name, value)| (name.clone(), value)).collect())
+        } else {
+            let order = self.order(&git, &wanted, &merged, before, now);
+            order.into_iter().filter_map(|name| merged.remove(name)).collect()
+        };
+        let value = (!is_absent).then_some(value);
+        let git = match value.as_ref() {
+            _ if self.found.unapplied > unapplied => UNKNOWN,
+            value if value == sides.git => now.git,
+            value => self.key.value(now.path, value),
+        };
+        let live = if self.found.conflicts.len() > conflicts { UNKNOWN } else { now.live };
+        self.found.fields.push(Field { live, git, is_equal: false, ..now });
+        value
+    }
+
+    /// The agreed state of a child. If its parent was divided in another way, it follows from that of the parent.
+    fn state_of(&self, child: Field, before: Field, now: Field) -> Field {
+        if before.shape == now.shape {
+            return self.before.field(child.path).unwrap_or(Field { live: ABSENT, git: ABSENT, ..child });
+        }
+        let side = |before, now, child| match before {
+            ABSENT => ABSENT,
+            _ if before == now => child,
+            _ => UNKNOWN,
+        };
+        let (live, git) = (side(before.live, now.live, child.live), side(before.git, now.git, child.git));
+        Field { live, git, is_equal: before.is_equal, ..child }
+    }
+
+    /// Merges the order of a list like one more field.
+    fn order<'c>(
+        &mut self,
+        git: &'c Children<'_>,
+        wanted: &'c Children<'_>,
+        merged: &BTreeMap<&String, Value>,
+        list_before: Field,
+        list_now: Field,
+    ) -> Vec<&'c String> {
+        let (key, path) = (self.key, self.key.text(list_now.path, ""));
+        let hash = |names: Vec<&String>| key.text(path, &serde_json::json!(names).to_string());
+        let [own, live] = [git, wanted].map(|side| hash(side.names.iter().collect()));
+        let now = Field { path, live, git: own, shape: 0, is_equal: false };
+        let is_same = git.names.iter().filter_map(|name| wanted.index(name)).is_sorted();
+        let takes_live = !is_same && self.takes_live(self.state_of(now, list_before, list_now), now, None);
+        let mut order = if takes_live { interleave(wanted, git) } else { interleave(git, wanted) };
+        order.retain(|name| merged.contains_key(name));
+        if is_same || takes_live {
+            self.found.fields.push(Field { git: hash(order.clone()), ..now });
+        }
+        order
+    }
+}

@@ -1,0 +1,202 @@
+//! Decides about one version of a live object (folders.md F37, F57).
+
+use nsclass_manifests::{field_path::FieldPath, identity::LiveId, live, plan::stamp};
+use serde_json::Value;
+
+use super::{
+    agreed::Conflict,
+    fields::{Found, Merge, Sides},
+    key::{Key, UNKNOWN},
+    options::Inputs,
+    origin::Origin,
+    record::{ROOT, Record},
+    shape::{Step, substituted},
+    writers::{Writer, Writers},
+};
+
+/// The fields that identify an object. They are not merged.
+const IDENTITY: [&[&str]; 4] = [&["apiVersion"], &["kind"], &["metadata", "name"], &["metadata", "namespace"]];
+
+/// The decision about an object.
+#[derive(Default)]
+pub(super) struct Outcome {
+    /// What the document must become, if it changes.
+    pub(super) write: Option<Value>,
+    /// The same with the live values of its variables. The folder engine keeps the variables, and needs their values to
+    /// refuse a change that copies one (F42).
+    pub(super) substituted: Option<Value>,
+    /// The agreed state once that is written. An object that has no document and gets none has no state.
+    pub(super) record: Option<Record>,
+    pub(super) conflict: Option<Conflict>,
+    /// Whether the live object has won a conflict.
+    pub(super) overwrites: bool,
+    /// Whether Git stays although the live object differs.
+    pub(super) differs: bool,
+}
+
+/// The hash of a document, for [`Record::document`].
+pub(super) fn document_hash(key: &Key, document: &Value) -> u64 {
+    key.value(ROOT, Some(&content(document.clone())))
+}
+
+/// Whether the document of this object is encrypted, so that its fields cannot be compared.
+pub(crate) fn is_secret(id: &LiveId) -> bool {
+    id.group.is_empty() && &*id.resource == "secrets"
+}
+
+/// Compares an object from an event or a list with its rendered document and its agreed state.
+pub(super) fn compare(
+    inputs: &Inputs<'_>,
+    id: &LiveId,
+    object: &Value,
+    document: Option<&Value>,
+    record: Option<&Record>,
+    is_listed: bool,
+) -> Outcome {
+    let origin = Origin::attached(object);
+    let uid = inputs.key.text(ROOT, &origin.uid);
+    // If both are gone and the object is created again, it is a new one.
+    let record = record.filter(|record| document.is_some() || record.uid == uid || record.fields.is_empty());
+    let blank = Record::default();
+    let before = record.unwrap_or(&blank);
+    let live = comparable(inputs, live::clean(object, None), None);
+    let writers = Writers::new(&live, &origin, &inputs.options.managers, before.applied, is_listed);
+    let one = Object { inputs, whole: object, live: &live, before, writers: &writers, uid, is_secret: is_secret(id) };
+    let may_create = !origin.is_derived && !writers.is_from_applier();
+    match document {
+        None if record.is_some() => one.without_document(may_create),
+        None if may_create => one.whole(),
+        None => Outcome { differs: !origin.is_derived, ..Outcome::default() },
+        // The folder engine refuses it, and says why.
+        Some(document) if document["apiVersion"] != object["apiVersion"] => one.whole(),
+        Some(document) if one.is_secret || document["sops"].is_object() => one.encrypted(document),
+        Some(document) => one.by_field(document),
+    }
+}
+
+fn content(mut object: Value) -> Value {
+    for path in IDENTITY {
+        FieldPath::keys(path).remove(&mut object);
+    }
+    object
+}
+
+/// The content of a live object, with the ignored fields as the document has them.
+fn comparable(inputs: &Inputs<'_>, mut live: Value, document: Option<&Value>) -> Value {
+    inputs.options.fields.iter().for_each(|pattern| pattern.reset(&mut live, document));
+    content(live)
+}
+
+struct Object<'a> {
+    inputs: &'a Inputs<'a>,
+    whole: &'a Value,
+    /// Its comparable content.
+    live: &'a Value,
+    before: &'a Record,
+    writers: &'a Writers<'a>,
+    uid: u64,
+    is_secret: bool,
+}
+
+impl Object<'_> {
+    fn by_field(&self, document: &Value) -> Outcome {
+        let wanted = comparable(self.inputs, live::for_document(self.whole, Some(document)), Some(document));
+        let (merged, record, found) = self.merge(&content(document.clone()), &wanted);
+        Outcome {
+            substituted: found.is_changed.then(|| self.identified(substituted(&merged, Some(&wanted)))),
+            write: found.is_changed.then(|| self.identified(merged)),
+            record: Some(record),
+            conflict: (!found.conflicts.is_empty()).then_some(Conflict::Fields(found.conflicts)),
+            overwrites: found.overwrites,
+            differs: found.differs,
+        }
+    }
+
+    /// Writes the whole object.
+    fn whole(&self) -> Outcome {
+        let mut new = comparable(self.inputs, live::for_document(self.whole, None), None);
+        let keys = ["spec", "replicas"];
+        let replicas = FieldPath::keys(&keys);
+        if self.writers.of(&keys.map(|key| Step::Key(key.into())), replicas.find(&new)) != Writer::Person {
+            replicas.remove(&mut new);
+        }
+        let (_, mut record, _) = self.merge(&new, &new);
+        let replicas = keys.iter().fold(ROOT, |path, key| self.inputs.key.text(path, key));
+        record.fields.iter_mut().filter(|field| field.path == replicas).for_each(|field| field.is_equal = false);
+        // A Secret is encrypted as it is, with its defaults.
+        let new = if self.is_secret { self.live.clone() } else { new };
+        Outcome { write: Some(self.identified(new)), record: Some(record), ..Outcome::default() }
+    }
+
+    /// A commit has deleted the document, and the object still exists.
+    fn without_document(&self, may_create: bool) -> Outcome {
+        let (_, mut record, found) = self.merge(self.live, self.live);
+        if found.is_edited {
+            return self.conflict(Conflict::DocumentDeleted, may_create);
+        }
+        for field in &mut record.fields {
+            field.git = self.before.field(field.path).map_or(UNKNOWN, |before| before.git);
+            field.is_equal = false;
+        }
+        record.document = self.before.document;
+        Outcome { record: Some(record), differs: true, ..Outcome::default() }
+    }
+
+    /// The document can only be replaced as a whole (F39).
+    fn encrypted(&self, document: &Value) -> Outcome {
+        let (_, mut record, found) = self.merge(self.live, self.live);
+        let hash = document_hash(self.inputs.key, document);
+        let text = |key: &str| self.whole["metadata"][key].as_str().unwrap_or_default();
+        let version = format!("{}@{} ", text("uid"), text("resourceVersion"));
+        let mark = stamp(document);
+        let is_first = self.before.fields.is_empty() && mark.is_some_and(|mark| mark.starts_with(&version));
+        let git_changed = !is_first && hash != self.before.document;
+        let live_changed = !is_first && record.root().live != self.before.root().live;
+        let is_edited = live_changed && (found.is_edited || self.writers.last == Writer::Person);
+        let has_other_recipients = mark.is_some_and(|mark| !mark.ends_with(self.inputs.recipients));
+        // The folder engine refuses to replace a document without our mark, and says why.
+        if is_edited && git_changed && mark.is_some() {
+            return self.conflict(Conflict::Encrypted, true);
+        }
+        if is_edited || has_other_recipients && !git_changed && !live_changed {
+            return self.whole();
+        }
+        let is_applied = live_changed || self.writers.last != Writer::Person;
+        record.document = if git_changed && !is_applied { self.before.document } else { hash };
+        Outcome { record: Some(record), differs: live_changed, ..Outcome::default() }
+    }
+
+    /// A conflict about the whole object.
+    fn conflict(&self, conflict: Conflict, may_write: bool) -> Outcome {
+        if may_write && self.inputs.options.keeps_live() {
+            return Outcome { overwrites: true, ..self.whole() };
+        }
+        Outcome { record: Some(self.before.clone()), conflict: Some(conflict), differs: true, ..Outcome::default() }
+    }
+
+    fn merge(&self, git: &Value, wanted: &Value) -> (Value, Record, Found) {
+        let Self { inputs, before, writers, uid, .. } = *self;
+        let keeps_live = inputs.options.keeps_live();
+        let merge = Merge { key: inputs.key, before, writers, keeps_live, path: Vec::new(), found: Found::default() };
+        let (merged, mut found) = merge.run(Sides { git: Some(git), live: Some(self.live), wanted: Some(wanted) });
+        let (fields, is_held) = (std::mem::take(&mut found.fields).into(), before.is_held && before.uid == uid);
+        let mut record = Record { uid, applied: writers.applied, is_held, fields, ..Record::default() };
+        record.document = if record.root().git == UNKNOWN { before.document } else { record.root().git };
+        (merged, record, found)
+    }
+
+    /// Adds the identity of the live object, and for a Secret the version that its document records.
+    fn identified(&self, mut content: Value) -> Value {
+        if !content["metadata"].is_object() {
+            content["metadata"] = serde_json::json!({});
+        }
+        let version: &[&[&str]] =
+            if self.is_secret { &[&["metadata", "uid"], &["metadata", "resourceVersion"]] } else { &[] };
+        for path in IDENTITY.iter().chain(version).map(|path| FieldPath::keys(path)) {
+            if let Some(value) = path.find(self.whole) {
+                path.set(&mut content, value.clone());
+            }
+        }
+        content
+    }
+}

@@ -1,0 +1,59 @@
+//! What the metadata of a live object says about where it comes from.
+
+use jiff::Timestamp;
+use nsclass_shared::names::{MANAGED_BY_LABEL, MANAGED_LABEL};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// The metadata that is not written to Git, but decides what is.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Origin {
+    pub(super) uid: String,
+    /// Whether a controller, a class or Helm makes the object from something else.
+    pub(super) is_derived: bool,
+    pub(super) managers: Vec<Manager>,
+}
+
+/// An entry of `metadata.managedFields`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Manager {
+    #[serde(rename = "manager")]
+    pub(super) name: String,
+    pub(super) operation: String,
+    pub(super) subresource: String,
+    pub(super) time: Option<Timestamp>,
+    #[serde(rename = "fieldsV1")]
+    pub(super) fields: Value,
+}
+
+impl Origin {
+    /// Reads an object as the API server returns it.
+    pub(crate) fn of(object: &Value) -> Self {
+        let metadata = &object["metadata"];
+        let items = |key: &str| metadata[key].as_array().into_iter().flatten();
+        let is_derived = items("ownerReferences").any(|owner| owner["controller"] == true)
+            || metadata["labels"][MANAGED_LABEL] == "true"
+            || metadata["labels"][MANAGED_BY_LABEL] == "Helm"
+            || metadata["annotations"]["meta.helm.sh/release-name"].is_string()
+            || object["type"] == "helm.sh/release.v1";
+        let managers = items("managedFields").filter(|entry| entry["subresource"] != "status");
+        Self {
+            uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
+            is_derived,
+            managers: managers.filter_map(|entry| Manager::deserialize(entry).ok()).collect(),
+        }
+    }
+
+    /// Puts this into a cleaned object for its way to the worker. It takes the place of `managedFields`, which is never
+    /// written. As text, it needs a tenth of the memory.
+    pub(crate) fn attach(&self, cleaned: &mut Value) {
+        cleaned["metadata"]["managedFields"] = json!(self).to_string().into();
+    }
+
+    /// Reads what [`Self::attach`] has put into an object, or else its metadata.
+    pub(super) fn attached(object: &Value) -> Self {
+        let text = object["metadata"]["managedFields"].as_str();
+        text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_else(|| Self::of(object))
+    }
+}

@@ -1,0 +1,81 @@
+//! The agreed state of one object. It has hashes only, also of the names of fields.
+
+use base64::{Engine, engine::general_purpose::STANDARD};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
+
+use super::key::UNKNOWN;
+
+/// The hash of the path of the whole object.
+pub(super) const ROOT: u64 = 0;
+/// The size of a stored field, in bytes.
+const FIELD_BYTES: usize = 26;
+
+/// The agreed state of an object. The default means that the object was seen, and that nothing is agreed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Record {
+    /// The hash of the object's UID.
+    pub(super) uid: u64,
+    /// The hash of the last document that had no change waiting for an applier.
+    pub(super) document: u64,
+    /// When an applier last wrote the object, in seconds.
+    pub(super) applied: i64,
+    /// Whether the document stays if the object is deleted, because that may not be what a person wanted.
+    pub(super) is_held: bool,
+    /// Whether no rule selects the object any longer.
+    pub(super) is_unselected: bool,
+    /// In a stored record: the commit on top of which a change of this object is being pushed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) pushing: Option<Box<str>>,
+    /// Ordered by path.
+    #[serde(serialize_with = "encode", deserialize_with = "decode")]
+    pub(super) fields: Box<[Field]>,
+}
+
+/// The agreed state of a field. Each side has its own hash, because equal values can have different forms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Field {
+    pub(super) path: u64,
+    pub(super) live: u64,
+    pub(super) git: u64,
+    /// How the field was divided into fields with their own state, or 0 if it was not.
+    pub(super) shape: u8,
+    /// Whether both sides meant the same.
+    pub(super) is_equal: bool,
+}
+
+impl Field {
+    /// A field of which nothing is agreed. If its sides differ, that is a conflict.
+    pub(super) fn unknown(path: u64) -> Self {
+        Self { path, live: UNKNOWN, git: UNKNOWN, shape: 0, is_equal: false }
+    }
+}
+
+impl Record {
+    pub(super) fn field(&self, path: u64) -> Option<Field> {
+        self.fields.binary_search_by_key(&path, |field| field.path).ok().map(|at| self.fields[at])
+    }
+
+    pub(super) fn root(&self) -> Field {
+        self.field(ROOT).unwrap_or(Field::unknown(ROOT))
+    }
+}
+
+fn encode<S: Serializer>(fields: &[Field], serializer: S) -> Result<S::Ok, S::Error> {
+    let mut bytes = Vec::with_capacity(fields.len() * FIELD_BYTES);
+    for field in fields {
+        bytes.extend([field.path, field.live, field.git].map(u64::to_le_bytes).as_flattened());
+        bytes.extend([field.shape, field.is_equal.into()]);
+    }
+    serializer.serialize_str(&STANDARD.encode(bytes))
+}
+
+fn decode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Box<[Field]>, D::Error> {
+    let bytes = STANDARD.decode(String::deserialize(deserializer)?).map_err(Error::custom)?;
+    let field = |bytes: &[u8]| {
+        let (&[path, live, git], &[shape, is_equal]) = bytes.as_chunks() else { return None };
+        let [path, live, git] = [path, live, git].map(u64::from_le_bytes);
+        Some(Field { path, live, git, shape, is_equal: is_equal != 0 })
+    };
+    bytes.chunks(FIELD_BYTES).map(field).collect::<Option<_>>().ok_or_else(|| Error::custom("a field is incomplete"))
+}

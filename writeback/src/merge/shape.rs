@@ -1,0 +1,137 @@
+//! Divides a value into the fields that are merged one by one: the entries of a mapping, and the items of a list that
+//! have an identity (folders.md F41). Any other list is one field.
+
+use std::collections::{HashMap, HashSet};
+
+use nsclass_manifests::live::means_the_same;
+use serde_json::Value;
+
+/// The fields that can identify the items of a list. Stored states refer to their positions.
+const IDENTITIES: [&str; 5] = ["name", "key", "containerPort", "port", "mountPath"];
+
+/// One step of the path to a field.
+#[derive(Clone, Debug)]
+pub(super) enum Step {
+    Key(String),
+    /// An item with a name like `name=web`.
+    Item {
+        name: String,
+        live_index: Option<usize>,
+    },
+}
+
+/// A path as text, such as `spec.containers[name=web].image`.
+pub(super) fn display(path: &[Step]) -> String {
+    let step = |step: &Step| match step {
+        Step::Key(key) if key.contains(['.', '[', ' ', '/']) => format!("[{key:?}]"),
+        Step::Key(key) => format!(".{key}"),
+        Step::Item { name, .. } => format!("[{name}]"),
+    };
+    path.iter().map(step).collect::<String>().trim_start_matches('.').to_owned()
+}
+
+/// Whether the entries of the mapping with this key are independent, so that it means the same absent and empty.
+pub(super) fn is_collection(key: &str) -> bool {
+    matches!(key, "metadata" | "labels" | "annotations" | "data" | "binaryData")
+}
+
+/// How a value is divided.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shape {
+    Mapping,
+    /// A list, with the position of its identity.
+    List(u8),
+}
+
+/// The fields of a value.
+#[derive(Default)]
+pub(super) struct Children<'v> {
+    /// Their names, in order.
+    pub(super) names: Vec<String>,
+    by_name: HashMap<String, (usize, &'v Value)>,
+}
+
+impl<'v> Children<'v> {
+    pub(super) fn get(&self, name: &str) -> Option<&'v Value> {
+        self.by_name.get(name).map(|(_, value)| *value)
+    }
+
+    pub(super) fn index(&self, name: &str) -> Option<usize> {
+        self.by_name.get(name).map(|(index, _)| *index)
+    }
+}
+
+impl Shape {
+    /// The shape that all of these values have, if there is one.
+    pub(super) fn of(values: &[Option<&Value>]) -> Option<Self> {
+        let values = || values.iter().flatten();
+        if values().all(|value| value.is_object()) {
+            return Some(Self::Mapping);
+        }
+        let lists: Vec<&Vec<Value>> = values().map(|value| value.as_array()).collect::<Option<_>>()?;
+        let is_unique = |items: &[Value], key| {
+            let mut seen = HashSet::new();
+            items.iter().all(|item| identity(item, key).is_some_and(|name| seen.insert(name)))
+        };
+        let found = (0..).zip(IDENTITIES).find(|(_, key)| lists.iter().all(|items| is_unique(items, key)));
+        found.map(|(position, _)| Self::List(position))
+    }
+
+    /// Its number in the agreed state, which is not 0.
+    pub(super) fn number(self) -> u8 {
+        match self {
+            Self::Mapping => 1,
+            Self::List(position) => position + 2,
+        }
+    }
+
+    pub(super) fn children(self, value: Option<&Value>) -> Children<'_> {
+        let all: Vec<(String, &Value)> = match (self, value) {
+            (Self::Mapping, Some(Value::Object(map))) => map.iter().map(|(key, value)| (key.clone(), value)).collect(),
+            (Self::List(position), Some(Value::Array(items))) => {
+                let key = IDENTITIES[usize::from(position)];
+                items.iter().filter_map(|item| Some((identity(item, key)?, item))).collect()
+            }
+            _ => Vec::new(),
+        };
+        Children {
+            names: all.iter().map(|(name, _)| name.clone()).collect(),
+            by_name: all.into_iter().enumerate().map(|(index, (name, value))| (name, (index, value))).collect(),
+        }
+    }
+}
+
+/// The name of an item. One with a variable has none, because its live name is another.
+fn identity(item: &Value, key: &str) -> Option<String> {
+    match (item.get(key)?, item["protocol"].as_str()) {
+        (Value::String(text), _) if !text.contains("${") => Some(format!("{key}={text}")),
+        (Value::Number(port), None | Some("TCP")) => Some(format!("{key}={port}")),
+        (Value::Number(port), Some(protocol)) => Some(format!("{key}={port}/{protocol}")),
+        _ => None,
+    }
+}
+
+/// The names of `first` in their order. Those that only `second` has follow their predecessors there.
+pub(super) fn interleave<'c>(first: &'c Children<'_>, second: &'c Children<'_>) -> Vec<&'c String> {
+    let mut all: Vec<_> = first.names.iter().enumerate().map(|(index, name)| (Some(index), name)).collect();
+    let mut predecessor = None;
+    for name in &second.names {
+        match first.index(name) {
+            None => all.push((predecessor, name)),
+            index => predecessor = index,
+        }
+    }
+    all.sort_by_key(|(index, _)| *index);
+    all.into_iter().map(|(_, name)| name).collect()
+}
+
+/// A document in which each field that means the same as the live one has the live value.
+pub(super) fn substituted(own: &Value, live: Option<&Value>) -> Value {
+    if let Some(live) = live.filter(|_| means_the_same(Some(own), live)) {
+        return live.clone();
+    }
+    let Some(shape) = Shape::of(&[Some(own), live]) else { return own.clone() };
+    let (own, live) = (shape.children(Some(own)), shape.children(live));
+    let all = own.names.iter().filter_map(|name| Some((name, substituted(own.get(name)?, live.get(name)))));
+    if shape == Shape::Mapping { all.collect() } else { all.map(|(_, item)| item).collect() }
+}

@@ -1,0 +1,6 @@
+//! Tests of the decisions, with the real folder engine and the stored form of the agreed state.
+
+mod deletions;
+mod fields;
+mod histories;
+mod world;

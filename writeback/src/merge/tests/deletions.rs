@@ -1,0 +1,90 @@
+use std::time::Duration;
+
+use nsclass_shared::api::Conflicts;
+use serde_json::{Value, json};
+
+use super::world::{World, id, list, map};
+use crate::{
+    batch::Work,
+    change::{Prune, Resync},
+};
+
+fn maps(count: usize) -> Vec<Value> {
+    (0..count).map(|at| map(&format!("m{at}"), &json!({"a": "1"}))).collect()
+}
+
+#[test]
+fn f50_more_than_three_and_more_than_half_of_the_objects_gone_is_a_conflict() {
+    for (count, gone, is_conflict) in [(3, 3, false), (8, 4, false), (7, 4, true), (4, 4, true)] {
+        let all = maps(count);
+        let mut world = World::agreed_on(&all);
+        world.options.conflicts = Conflicts::KeepLive;
+        world.restart();
+        world.list_maps(&all[gone..]);
+        let expected = if is_conflict { (count, gone) } else { (count - gone, 0) };
+        assert_eq!((world.git.len(), world.agreed.conflicts.size()), expected, "{gone} of {count}");
+    }
+}
+
+#[test]
+fn f50_missing_objects_are_counted_over_all_kinds_and_stay_while_others_return() {
+    let mut all = maps(6);
+    all[3..].iter_mut().for_each(|object| object["kind"] = json!("ServiceAccount"));
+    for (accounts, documents) in [(&all[3..], 3), (&[][..], 6)] {
+        let mut world = World::agreed_on(&all);
+        world.restart();
+        world.list_maps(&[]);
+        assert_eq!(world.git.len(), 6);
+        world.run(&Work::Resync(list(&all[3], accounts)));
+        assert_eq!(world.git.len(), documents);
+        world.restart();
+        world.run(&Work::Resync(list(&all[3], &all[3..])));
+        world.list_maps(&[]);
+        assert_eq!((world.git.len(), world.agreed.conflicts.size()), (documents, documents - 3));
+    }
+}
+
+#[test]
+fn f50_a_document_that_was_changed_or_restored_outlives_its_object() {
+    let all = maps(2);
+    let mut world = World::agreed_on(&all);
+    world.git.remove("m0");
+    world.list_maps(&all);
+    assert_eq!((world.git.len(), &*world.conflicts()), (1, ""));
+    world.git.insert("m0".into(), all[0].clone());
+    world.git.get_mut("m1").unwrap()["data"]["a"] = json!("2");
+    world.list_maps(&all);
+    world.delete(&all[0]);
+    world.delete(&all[1]);
+    assert_eq!((world.git.len(), world.agreed.conflicts.size()), (2, 2));
+    world.git.clear();
+    world.list_maps(&[]);
+    assert!(world.agreed.conflicts.is_empty() && world.agreed.records.is_empty());
+}
+
+#[test]
+fn f50_the_document_of_an_object_that_was_no_longer_selected_stays() {
+    let all = maps(1);
+    let mut world = World::agreed_on(&all);
+    world.run(&Work::Resync(Resync { unselected: vec![id(&all[0])], streamed: vec![], ..list(&all[0], &[]) }));
+    world.restart();
+    world.list_maps(&[]);
+    assert_eq!((world.git.len(), &*world.conflicts()), (1, ""));
+}
+
+#[test]
+fn f50_prune_always_removes_a_document_that_was_unchanged_for_an_hour() {
+    let all = maps(2);
+    let mut world = World::new(&all);
+    world.prune = Prune::Always;
+    world.list_maps(&[]);
+    let start = world.now;
+    world.now += Duration::from_secs(3599);
+    world.agreed.follow(&world.folder(), Some(&[id(&all[1])]), world.now);
+    world.list_maps(&[]);
+    assert!(world.git.len() == 2 && !world.agreed.has_new_orphans(start, world.now));
+    world.now += Duration::from_secs(2);
+    assert!(world.agreed.has_new_orphans(start, world.now));
+    world.list_maps(&[]);
+    assert_eq!(world.git.keys().collect::<Vec<_>>(), ["m1"]);
+}

@@ -1,0 +1,152 @@
+//! A folder and its agreed state.
+
+use std::{collections::BTreeMap, sync::Arc, time::Instant};
+
+use nsclass_manifests::{
+    edit,
+    folder::{self, Folder},
+    identity::LiveId,
+    judge,
+    kinds::KindTable,
+    limits::Limits,
+    path::FolderPath,
+    plan::Policy,
+    scan::scan,
+    source::MapSource,
+};
+use serde_json::{Value, json};
+
+use crate::{
+    batch::{Step, Work},
+    change::{Prune, Resync, Streamed, TargetKey, What},
+    merge::{Agreed, Inputs, Key, Options, Records, decide},
+    prepare::prepare,
+    seal::AllSealed,
+    store::parts,
+};
+
+pub(super) const FLUX: &str = "kustomize-controller";
+
+/// Objects by name.
+pub(super) type Objects = BTreeMap<String, Value>;
+
+pub(super) struct World {
+    pub(super) git: Objects,
+    pub(super) agreed: Agreed,
+    pub(super) options: Options,
+    pub(super) prune: Prune,
+    pub(super) now: Instant,
+    /// The messages about refused objects.
+    pub(super) refused: Vec<String>,
+    kinds: KindTable,
+}
+
+pub(super) fn map(name: &str, data: &Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "pay"}, "data": data})
+}
+
+pub(super) fn id(object: &Value) -> LiveId {
+    LiveId {
+        group: object["apiVersion"].as_str().unwrap().split_once('/').map_or("", |(group, _)| group).into(),
+        resource: format!("{}s", object["kind"].as_str().unwrap().to_lowercase()).into(),
+        namespace: Some("pay".into()),
+        name: object["metadata"]["name"].as_str().unwrap().into(),
+    }
+}
+
+/// An entry of `managedFields`.
+pub(super) fn manager(name: &str, second: i64, fields: &Value) -> Value {
+    json!({"manager": name, "operation": "Apply", "time": jiff::Timestamp::from_second(second).unwrap(), "fieldsV1": fields})
+}
+
+/// A complete list of the kind of `sample`.
+pub(super) fn list(sample: &Value, objects: &[Value]) -> Resync {
+    let LiveId { group, resource, namespace, .. } = id(sample);
+    Resync {
+        target: TargetKey { namespace: "pay".into(), name: "prod".into() },
+        objects: objects.iter().map(|object| (id(object), Arc::new(object.clone()))).collect(),
+        unselected: vec![],
+        refused: vec![],
+        deleted: vec![],
+        streamed: vec![Streamed { group, resource, namespace }],
+    }
+}
+
+impl World {
+    /// A folder with these documents, and no agreed state.
+    pub(super) fn new(documents: &[Value]) -> Self {
+        Self {
+            git: documents.iter().map(|document| (id(document).name.to_string(), document.clone())).collect(),
+            agreed: Agreed::default(),
+            options: Options::default(),
+            prune: Prune::OnEvent,
+            now: Instant::now(),
+            refused: vec![],
+            kinds: KindTable::builtin(),
+        }
+    }
+
+    /// A folder whose documents are all live.
+    pub(super) fn agreed_on(documents: &[Value]) -> Self {
+        let mut world = Self::new(documents);
+        for document in documents {
+            world.put(document);
+        }
+        world
+    }
+
+    pub(super) fn folder(&self) -> Folder {
+        let file = |(name, document)| {
+            (FolderPath::new(&format!("{name}.yaml")).unwrap(), edit::new_file(document).as_bytes().into())
+        };
+        let tree = scan(&MapSource::new(self.git.iter().map(file)), &Limits::default());
+        judge(tree, &self.kinds, &folder::Options::default())
+    }
+
+    /// Does with a batch what a worker does.
+    pub(super) fn run(&mut self, work: &Work) {
+        let (folder, key) = (self.folder(), Key::new(b"key"));
+        let (options, prune, now) = (&self.options, self.prune, self.now);
+        self.agreed.follow(&folder, Some(&[]), now);
+        let inputs = Inputs { folder: &folder, options, key: &key, prune, watched: None, recipients: "", now };
+        let decided = decide(&inputs, self.agreed.clone(), work);
+        let prepared = prepare(
+            &folder,
+            &self.kinds,
+            &folder::Options::default(),
+            Policy::default(),
+            &decided.steps,
+            &AllSealed::new(),
+        );
+        let after = prepared.folder.as_deref().unwrap_or(&folder);
+        self.agreed = decided.agreed(&key, after, &prepared.refused.iter().map(|(id, _)| id).collect());
+        self.refused = prepared.refused.iter().map(|(_, refused)| refused.message.clone()).collect();
+        let documents = after.tree().files().flat_map(|file| after.values(&file.path).unwrap());
+        self.git = documents.map(|(_, document)| (id(&document).name.to_string(), document)).collect();
+    }
+
+    pub(super) fn put(&mut self, object: &Value) {
+        self.run(&Work::Changes(vec![Step { id: id(object), what: What::Put(Arc::new(object.clone())) }]));
+    }
+
+    pub(super) fn delete(&mut self, object: &Value) {
+        self.run(&Work::Changes(vec![Step { id: id(object), what: What::Delete }]));
+    }
+
+    pub(super) fn list_maps(&mut self, objects: &[Value]) {
+        self.run(&Work::Resync(list(&map("any", &json!({})), objects)));
+    }
+
+    /// Keeps only what is stored.
+    pub(super) fn restart(&mut self) {
+        let mut stored = Records::default();
+        for part in parts::encode(&Records::default(), &self.agreed.records, true) {
+            parts::decode(&mut stored, &part).unwrap();
+        }
+        self.agreed = Agreed::restore(&stored, "tip");
+    }
+
+    pub(super) fn conflicts(&self) -> String {
+        self.agreed.conflict_message().unwrap_or_default()
+    }
+}

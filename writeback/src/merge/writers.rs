@@ -1,0 +1,133 @@
+//! Tells from `managedFields` who changed a field (folders.md F37).
+//!
+//! A field belongs to the manager that set it. A removed field belongs to nobody. An applier removed it if the time of
+//! the applier's last write has advanced with the same event.
+
+use serde_json::{Map, Value};
+
+use super::{
+    origin::{Manager, Origin},
+    shape::Step,
+};
+
+/// The field managers of Flux and Argo CD.
+const APPLIERS: [&str; 4] =
+    ["kustomize-controller", "helm-controller", "argocd-controller", "argocd-application-controller"];
+/// The field managers of autoscalers and of the controllers of Kubernetes.
+const CONTROLLERS: [&str; 3] = ["kube-controller-manager", "horizontal-pod-autoscaler", "keda"];
+
+/// Who changed a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Writer {
+    /// Anybody whose changes are written.
+    Person,
+    Applier,
+    Controller,
+    /// A person or an applier, while the object was not watched.
+    Unclear,
+}
+
+/// What a manager owns of a field, from the weakest claim to the strongest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Share {
+    Nothing,
+    /// A structure above it, which is atomic or was empty.
+    Above,
+    Whole,
+    /// Some of its fields. A manager that owns it as a whole then owns only the empty structure.
+    Part,
+}
+
+/// The managers of one object.
+pub(super) struct Writers<'a> {
+    object: &'a Value,
+    managers: Vec<(Writer, &'a Manager)>,
+    /// When an applier last wrote the object, in seconds.
+    pub(super) applied: i64,
+    /// Who changed the fields that nobody owns.
+    pub(super) last: Writer,
+}
+
+impl<'a> Writers<'a> {
+    /// `before` is [`Self::applied`] of the previous version. Versions can be missing before one that `is_listed`.
+    pub(super) fn new(object: &'a Value, origin: &'a Origin, ignored: &[String], before: i64, is_listed: bool) -> Self {
+        let writer = |name: &String| match name.as_str() {
+            known if CONTROLLERS.contains(&known) => Writer::Controller,
+            known if APPLIERS.contains(&known) || ignored.contains(name) => Writer::Applier,
+            _ => Writer::Person,
+        };
+        let managers: Vec<_> = origin.managers.iter().map(|manager| (writer(&manager.name), manager)).collect();
+        let appliers = managers.iter().filter(|(writer, _)| *writer == Writer::Applier);
+        let applied = appliers.filter_map(|(_, manager)| Some(manager.time?.as_second())).max().unwrap_or_default();
+        let last = match (applied > before, is_listed) {
+            (false, _) => Writer::Person,
+            (true, false) => Writer::Applier,
+            (true, true) => Writer::Unclear,
+        };
+        Self { object, managers, applied, last }
+    }
+
+    /// Who gave the field its live value, or removed it.
+    pub(super) fn of(&self, path: &[Step], value: Option<&Value>) -> Writer {
+        let Some(value) = value else { return self.last };
+        let [person, applier, controller] =
+            [Writer::Person, Writer::Applier, Writer::Controller].map(|writer| self.share(writer, path));
+        match applier {
+            _ if controller > person.max(applier) => Writer::Controller,
+            _ if person > applier => Writer::Person,
+            Share::Whole => Writer::Applier,
+            // Somebody else can have removed an item.
+            Share::Part if value.is_array() => self.last,
+            _ if applier > person => Writer::Applier,
+            _ => self.last,
+        }
+    }
+
+    /// Whether an applier set the field or a part of it.
+    pub(super) fn has_applied(&self, path: &[Step]) -> bool {
+        self.share(Writer::Applier, path) >= Share::Whole
+    }
+
+    /// Whether the API server or an admission plugin has added the field, because no manager owns it.
+    pub(super) fn is_from_server(&self, path: &[Step]) -> bool {
+        !self.managers.is_empty()
+            && self.managers.iter().all(|(_, manager)| share(&manager.fields, self.object, path).is_none())
+    }
+
+    /// Whether the object comes from an applier, which has done more than to annotate or scale it.
+    pub(super) fn is_from_applier(&self) -> bool {
+        let has_content = |manager: &Manager| {
+            manager.fields.as_object().is_some_and(|fields| fields.keys().any(|key| key != "f:metadata"))
+        };
+        self.managers.iter().any(|(writer, manager)| {
+            *writer == Writer::Applier
+                && manager.subresource.is_empty()
+                && (manager.operation == "Apply" || self.managers.len() == 1 || has_content(manager))
+        })
+    }
+
+    fn share(&self, writer: Writer, path: &[Step]) -> Share {
+        let own = self.managers.iter().filter(|(own, _)| *own == writer);
+        own.filter_map(|(_, manager)| share(&manager.fields, self.object, path)).max().unwrap_or(Share::Nothing)
+    }
+}
+
+/// Follows a path through a set of fields in the format `FieldsV1`, and through the object.
+fn share(fields: &Value, object: &Value, path: &[Step]) -> Option<Share> {
+    let fields = fields.as_object()?;
+    let Some((step, rest)) = path.split_first() else {
+        return Some(if fields.is_empty() { Share::Whole } else { Share::Part });
+    };
+    match step {
+        _ if fields.is_empty() => Some(Share::Above),
+        Step::Key(key) => share(fields.get(&format!("f:{key}"))?, object.get(key)?, rest),
+        Step::Item { live_index, .. } => {
+            let item = object.get((*live_index)?)?;
+            let is_item = |name: &str| {
+                let keys = name.strip_prefix("k:").and_then(|keys| serde_json::from_str::<Map<_, _>>(keys).ok());
+                keys.is_some_and(|keys| keys.iter().all(|(key, value)| item[key] == *value))
+            };
+            share(fields.iter().find(|(name, _)| is_item(name))?.1, item, rest)
+        }
+    }
+}
