@@ -68,6 +68,8 @@ async fn wire(demo: &Demo<'_>, repository: &Repository) -> Result<()> {
         apply_yaml(&demo.cluster.client(), &object.to_string()).await?;
     }
     demo.check("the GitTarget is Ready: the folder is valid and matches the live objects", async || {
+        // A target without a rule is ready too.
+        is(demo, "Streaming", "True").await?;
         is(demo, "Ready", "True").await
     })
     .await?;

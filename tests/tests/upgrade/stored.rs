@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::{Patch, PatchParams};
+use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::crds;
 use nsclass_shared::deprecated::config_warnings;
+use nsclass_shared::names::AGREED_STATE_LABEL;
 use nsclass_testkit::git_server::Origin;
 use nsclass_testkit::released::export::{CLONES, Export, REPOSITORY, objects};
 use nsclass_testkit::released::{read, releases};
@@ -113,6 +115,14 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
         })
         .await?;
     }
+    // Earlier releases have no agreed state, so a change before the first comparison would be a conflict.
+    eventually("the agreed state is stored", async || {
+        let stored =
+            Api::<ControllerRevision>::all(cp.admin()).list(&ListParams::default().labels(AGREED_STATE_LABEL)).await?;
+        ensure!(!stored.items.is_empty());
+        Ok(())
+    })
+    .await?;
     for level in ["debug", "info"] {
         maps("steady").patch("settings", &params, &Patch::Merge(json!({ "data": { "level": level } }))).await?;
         eventually("the change is in Git", async || {

@@ -1,4 +1,3 @@
-
 use nsclass_shared::identity::GroupResource;
 use nsclass_shared::scope::Selector;
 
