@@ -68,6 +68,7 @@ async fn main() -> Result<()> {
 
     let (mut ours, mut bare) = (f64::MAX, f64::MAX);
     let stage = Stage::start(https(&server)?, &live, wanted(Duration::from_secs(2))).await?;
+    stage.taken().await?;
     synced(&stage).await?;
     for round in 0..args.rounds {
         let level = format!("round-{round}");
@@ -91,6 +92,7 @@ async fn main() -> Result<()> {
     let commits = origin.log()?.len();
     let (fetches, pushes) = (server.fetches(), server.pushes());
     let stage = Stage::start(https(&server)?, &live, Wanted { window_bytes: 8 << 20, ..wanted(WINDOW) }).await?;
+    // Without `taken`, which changes the target and so can cause a second fetch.
     synced(&stage).await?;
     holds_for(Duration::from_secs(3), "a restart without changes writes nothing", async || {
         ensure!(origin.log()?.len() == commits && server.pushes() == pushes);
@@ -116,7 +118,6 @@ async fn main() -> Result<()> {
 
 /// Waits until the folder was read and every object was compared.
 async fn synced(stage: &Stage) -> Result<()> {
-    stage.taken().await?;
     eventually_within(PATIENCE, "everything is compared", async || {
         let last = stage.recorder.last().context("no report yet")?;
         ensure!(last.synced.reason.as_str() == "Pushed" && last.pending == 0, "{last:?}");

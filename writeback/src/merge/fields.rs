@@ -110,7 +110,7 @@ impl Merge<'_> {
         match writer {
             // The default of a custom resource, for example. No apply would end that conflict.
             _ if before.live == UNKNOWN && now.git == ABSENT && self.writers.is_from_server(&self.path) => {
-                after.git = ABSENT
+                after.git = ABSENT;
             }
             // An autoscaler never agrees with the document, so there is no agreement to wait for.
             Some(Writer::Controller) if before.git == UNKNOWN => after.git = now.git,
