@@ -104,7 +104,7 @@ impl Model {
             Event::Remove(number) => self.backups.extend(self.namespaces.remove_entry(&number)),
             Event::Restore(number) => self.namespaces.extend(self.backups.remove_entry(&number)),
             Event::Edit(class, ref spec) => {
-                (self.classes[class].spec, self.classes[class].there) = (spec.clone(), true)
+                (self.classes[class].spec, self.classes[class].there) = (spec.clone(), true);
             }
             Event::Delete(class) => (self.classes[class].there, self.classes[class].suspended) = (false, false),
             Event::SuspendClass(class, suspended) => self.classes[class].suspended = suspended,

@@ -69,11 +69,11 @@ impl<'a> Stage<'a> {
             }
             Event::Large(number, on) => self.patch(*number, flag("labels", LARGE_LABEL, *on)).await?,
             Event::Group(number, class) => {
-                self.patch(*number, json!({ "labels": { GROUP_LABEL: class.map(class_name) } })).await?
+                self.patch(*number, json!({ "labels": { GROUP_LABEL: class.map(class_name) } })).await?;
             }
             Event::Unmanaged(number, on) => self.patch(*number, flag("labels", UNMANAGED_LABEL, *on)).await?,
             Event::SuspendNamespace(number, on) => {
-                self.patch(*number, flag("annotations", SUSPEND_ANNOTATION, *on)).await?
+                self.patch(*number, flag("annotations", SUSPEND_ANNOTATION, *on)).await?;
             }
             Event::Remove(number) => {
                 let short = namespace_name(*number);

@@ -101,7 +101,7 @@ impl Spec {
             BigQuota => object["metadata"]["annotations"] = json!({ "nsclass.io/when": format!("{SIZE}=big") }),
             Data => object["metadata"]["annotations"] = json!({ "nsclass.io/on-delete": "Orphan" }),
             Login => {
-                object["metadata"]["annotations"] = json!({ "nsclass.io/from": format!("{}/{name}", self.source()) })
+                object["metadata"]["annotations"] = json!({ "nsclass.io/from": format!("{}/{name}", self.source()) });
             }
             Policy => object["apiVersion"] = json!("networking.k8s.io/v1"),
             PullSecret => object["imagePullSecrets"] = json!([{ "name": "login" }]),

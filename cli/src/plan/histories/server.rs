@@ -96,7 +96,7 @@ impl Place {
                 return Outcome::Read(None);
             }
             Step::Disown { object, .. } => {
-                merge(self.objects.get_mut(&key(object)).unwrap(), &json!({ "metadata": { "annotations": null } }))
+                merge(self.objects.get_mut(&key(object)).unwrap(), &json!({ "metadata": { "annotations": null } }));
             }
             other => panic!("no event of these histories needs {other:?}"),
         }
