@@ -60,6 +60,8 @@ async fn upgrade(release: &Path) -> Result<()> {
     }
     ensure_working(&cp, &operator, &origin).await?;
     ensure!(origin.files()? == files, "the folder has changed: {:?}", origin.files()?);
+    // The status of a class follows its bindings a few seconds later.
+    eventually("everything is as ready as before", async || ensure_as_ready(&before, &snapshot(&cp).await?)).await?;
     operator.program().terminate().await?;
 
     let after = snapshot(&cp).await?;
@@ -72,16 +74,23 @@ async fn upgrade(release: &Path) -> Result<()> {
         for field in KEPT.iter().filter(|field| old.pointer(field).is_some()) {
             ensure!(old.pointer(field) == new.pointer(field), "{field} of {name} has changed:\n{old}\n{new}");
         }
-        // Earlier releases report a class as ready in the middle of a rollout.
-        let unknown = json!("Unknown");
-        let ready = if old["status"]["rollout"].is_object() { Some(&unknown) } else { condition(old, "Ready") };
-        ensure!(ready == condition(new, "Ready"), "Ready of {name} is wrong:\n{old}\n{new}");
     }
     for (name, object) in after.iter().filter(|(name, _)| !before.contains_key(*name)) {
         ensure!(object["metadata"]["namespace"] == "nsclass-system", "{name} was created");
     }
     let deletes = cp.audit().since(mark).await?.verb("delete");
     ensure!(deletes.is_empty(), "{deletes:?}");
+    Ok(())
+}
+
+fn ensure_as_ready(before: &BTreeMap<String, Value>, after: &BTreeMap<String, Value>) -> Result<()> {
+    for (name, old) in before.iter().filter(|(_, old)| old["metadata"]["deletionTimestamp"].is_null()) {
+        let new = after.get(name).with_context(|| format!("{name} was deleted"))?;
+        // Earlier releases report a class as ready in the middle of a rollout.
+        let unknown = json!("Unknown");
+        let ready = if old["status"]["rollout"].is_object() { Some(&unknown) } else { condition(old, "Ready") };
+        ensure!(ready == condition(new, "Ready"), "Ready of {name} is wrong:\n{old}\n{new}");
+    }
     Ok(())
 }
 
