@@ -145,7 +145,7 @@ fn must_stay(model: &Model, namespace: &str, item: Item, content: &str, requeste
         item == Item::Login && model.classes.values().any(|it| it.items.contains(&item) && it.source() == namespace);
     let from = content.split('-').next().unwrap_or_default();
     let orphans = model.classes.get(from).is_some_and(|it| it.orphans && it.items.contains(&item));
-    item == Item::Data || is_source || (orphans && from != requested && item != Item::BigQuota)
+    item == Item::Data || is_source || (orphans && from != requested)
 }
 
 /// In the end, every namespace has what its class says, and nothing else.

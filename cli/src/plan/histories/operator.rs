@@ -125,8 +125,10 @@ impl Operator {
             let namespaces: Vec<_> = bindings.map(NamespaceSummary::of).collect();
             let (before, is_accepted) = (ClassStatus::of(class), catalog.is_accepted(class));
             let mut rollout = (before.as_ref().map(RolloutState::of).unwrap_or_default(), Wait::Applying);
-            if is_accepted {
-                let last = catalog.composed(class, &environment.settings.guarded);
+            let last = catalog.composed(class, &environment.settings.guarded);
+            if !is_accepted || (last.rollout.is_some() && catalog.suspended_part(name).is_some()) {
+                rollout = rollout.0.frozen(last.revision);
+            } else {
                 rollout = rollout.0.next(name, last.rollout.as_ref(), last.revision, &namespaces, now);
                 *is_waiting |= rollout.1 != Wait::Over;
                 environment.revisions.entry(name.clone()).or_default().insert(last.revision, last);
