@@ -168,5 +168,9 @@ proptest! {
         world.play(&Event::Write(class, last), None);
         world.rest();
         laws::check_plan(&planned, &before, &world.operator.places);
+
+        // Chance rarely brings these two together.
+        world.play(&Event::Delete("base"), None);
+        world.play(&Event::Recreate { namespace: "n4", from_backup: false, with_binding: false }, None);
     }
 }
