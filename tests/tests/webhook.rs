@@ -7,6 +7,6 @@ mod process;
 mod raw;
 mod replicas;
 mod sizes;
-mod stage;
+pub(crate) mod stage;
 mod unauthenticated;
 mod writeback;

@@ -8,6 +8,7 @@
 )]
 
 mod folder;
+mod guide;
 mod licence;
 mod render;
 mod smoke;

@@ -47,9 +47,10 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
 }
 
 #[tokio::test]
-async fn the_api_server_accepts_every_manifest_of_the_guide() -> Result<()> {
+async fn the_api_server_and_the_webhook_accept_every_manifest_of_the_guide() -> Result<()> {
     let (cp, _) = Operator::shared().await?;
     ensure_namespace(&cp.admin(), "pay").await?;
+    let judged = crate::webhook::stage::Stage::open("guide").await?;
     let mut count = 0;
     for page in pages()?.into_iter().chain([PathBuf::from(ROOT).join("README.md")]) {
         for manifests in blocks(&fs::read_to_string(&page)?, "yaml") {
@@ -60,6 +61,14 @@ async fn the_api_server_accepts_every_manifest_of_the_guide() -> Result<()> {
             for object in documents.iter().filter(is_object) {
                 count += 1;
                 ensure_accepted(&cp.admin(), object).await.with_context(|| page.display().to_string())?;
+                if object["kind"] == "NamespaceClass" {
+                    // The webhook judges only classes with the prefix of its test.
+                    let mut class = object.clone();
+                    class["metadata"]["name"] = judged.name("class").into();
+                    ensure_accepted(&judged.client(), &class)
+                        .await
+                        .with_context(|| format!("{}: {object}", page.display()))?;
+                }
             }
         }
     }
