@@ -8,6 +8,8 @@ use nsclass_testkit::OPERATOR_NAMESPACE;
 use crate::{cost::cpu_seconds, figure, fleet::Fleet};
 
 pub(crate) async fn measure(fleet: &mut Fleet, rest_seconds: u64) -> Result<()> {
+    // Bindings of the last change may still wait to be written, and would count as writes of the restart.
+    fleet.rest().await?;
     // Class status is written at most every five seconds.
     tokio::time::sleep(Duration::from_secs(7)).await;
     let mark = fleet.cp.audit().mark().await?;
