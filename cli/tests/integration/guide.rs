@@ -65,7 +65,8 @@ fn every_chart_value_in_the_guide_exists() {
         .filter(|span| ["policies.", "rbac.", "crds.", "metrics.", "image."].iter().any(|it| span.starts_with(it)));
     let paths =
         set.chain(named).filter_map(|text| text.trim_start_matches(['\'', '"']).split(['=', ':', '[', ' ']).next());
-    let paths: Vec<&str> = paths.filter(|path| !path.contains(".k8s.io")).collect();
+    // API groups and label keys look like values.
+    let paths: Vec<&str> = paths.filter(|path| !path.contains(".io")).collect();
     assert!(paths.len() > 15, "only {} values were found", paths.len());
     for path in paths {
         let mut node = &schema;
