@@ -3,7 +3,6 @@
 
 use anyhow::{Result, ensure};
 use http::Request;
-use kube::ResourceExt;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PropagationPolicy};
 use nsclass_testkit::eventually;
 use serde_json::json;
@@ -84,16 +83,17 @@ async fn a01_garbage_collection_is_not_blocked() -> Result<()> {
     let stage = Stage::open("a01-garbage").await?;
     let classes = classes_of_collector(stage.cp);
 
-    // The last request of `kubectl delete --cascade=foreground`.
+    // After `kubectl delete --cascade=foreground`, the real collector removes its finalizer.
     let name = stage.counted("owner", 4).await?;
     let foreground =
         DeleteParams { propagation_policy: Some(PropagationPolicy::Foreground), ..DeleteParams::default() };
-    stage.classes().delete(&name, &foreground).await?;
-    let there = classes.get(&name).await?;
-    ensure!(there.finalizers() == ["foregroundDeletion"], "{:?}", there.finalizers());
-    let released = Patch::Merge(json!({ "metadata": { "finalizers": null } }));
-    classes.patch(&name, &PatchParams::default(), &released).await?;
-    ensure!(classes.get_opt(&name).await?.is_none(), "it still exists");
+    let finalizers = stage.classes().delete(&name, &foreground).await?.left().and_then(|it| it.metadata.finalizers);
+    ensure!(finalizers == Some(vec!["foregroundDeletion".to_owned()]), "{finalizers:?}");
+    eventually("the class is collected", async || {
+        ensure!(classes.get_opt(&name).await?.is_none(), "it still exists");
+        Ok(())
+    })
+    .await?;
 
     // A class whose owner does not exist.
     let name = stage.counted("owned", 4).await?;
