@@ -153,6 +153,8 @@ data:
       namespaceFinalizer: WhenOwed
       markProtected: false
     webhook:
+      address: "[::]:8443"
+      adminAddress: "[::]:8080"
       authorChecks: true
       maxInFlight: 256
       shutdownDelaySeconds: 5
@@ -208,6 +210,8 @@ data:
     apiVersion: admissionregistration.k8s.io/v1
     kind: ValidatingWebhookConfiguration
     metadata:
+      labels:
+        admissions.enforcer/disabled: "true"
       name: nsclass-default
     webhooks:
     - admissionReviewVersions:
@@ -354,6 +358,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
     helm.sh/resource-policy: keep
   labels:
     app.kubernetes.io/instance: nsclass
@@ -619,6 +624,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
     helm.sh/resource-policy: keep
   labels:
     app.kubernetes.io/instance: nsclass
@@ -874,6 +880,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
     helm.sh/resource-policy: keep
   labels:
     app.kubernetes.io/instance: nsclass
@@ -1226,6 +1233,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
     helm.sh/resource-policy: keep
   labels:
     app.kubernetes.io/instance: nsclass
@@ -1421,6 +1429,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
     helm.sh/resource-policy: keep
   labels:
     app.kubernetes.io/instance: nsclass
@@ -1928,6 +1937,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
     helm.sh/resource-policy: keep
   labels:
     app.kubernetes.io/instance: nsclass
@@ -2466,45 +2476,45 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: nsclass
-        app.kubernetes.io/instance: nsclass
         app.kubernetes.io/component: controller
+        app.kubernetes.io/instance: nsclass
+        app.kubernetes.io/name: nsclass
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: c0043a3c0b6f91ca13b515d6fed92075049ee20d365ef694c064c631ed73a88d
+        checksum/restart: ff77aeb2ddaeb131bb8994708cd2694178c92be462af14c593809a0422ff3bcd
     spec:
       serviceAccountName: nsclass-controller
       # Current reconciles can take 25 s.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
-      - maxSkew: 1
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: controller
+            app.kubernetes.io/instance: nsclass
+            app.kubernetes.io/name: nsclass
+        maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
-        labelSelector:
+      - labelSelector:
           matchLabels:
-            app.kubernetes.io/name: nsclass
-            app.kubernetes.io/instance: nsclass
             app.kubernetes.io/component: controller
-      - maxSkew: 1
+            app.kubernetes.io/instance: nsclass
+            app.kubernetes.io/name: nsclass
+        maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
-        labelSelector:
-          matchLabels:
-            app.kubernetes.io/name: nsclass
-            app.kubernetes.io/instance: nsclass
-            app.kubernetes.io/component: controller
       
       containers:
       - name: controller
         image: nsclass:0.1.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
-        args: [--config=/etc/nsclass/config/nsclass.yaml]
+        args:
+        - --config=/etc/nsclass/config/nsclass.yaml
         env:
         # Needed for events about the licence.
         - { name: NSCLASS_POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
@@ -2527,8 +2537,10 @@ spec:
             memory: 96Mi
         securityContext:
           allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
           readOnlyRootFilesystem: true
-          capabilities: { drop: [ALL] }
         volumeMounts:
         - { name: config, mountPath: /etc/nsclass/config, readOnly: true }
       volumes:
@@ -2562,45 +2574,45 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: nsclass
-        app.kubernetes.io/instance: nsclass
         app.kubernetes.io/component: webhook
+        app.kubernetes.io/instance: nsclass
+        app.kubernetes.io/name: nsclass
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
-        checksum/restart: ab60436a686cc1f7ffdaa58b2f221fd11825e5cd1804594fa5481eb48b416104
+        checksum/restart: 226d89fc6c02586938018659e0a352c90b9e0601870f7ce373482d0c9d3683cc
     spec:
       serviceAccountName: nsclass-webhook
       # Time to accept requests for a while and then close connections.
       terminationGracePeriodSeconds: 35
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
-      - maxSkew: 1
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: webhook
+            app.kubernetes.io/instance: nsclass
+            app.kubernetes.io/name: nsclass
+        maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
-        labelSelector:
+      - labelSelector:
           matchLabels:
-            app.kubernetes.io/name: nsclass
-            app.kubernetes.io/instance: nsclass
             app.kubernetes.io/component: webhook
-      - maxSkew: 1
+            app.kubernetes.io/instance: nsclass
+            app.kubernetes.io/name: nsclass
+        maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
-        labelSelector:
-          matchLabels:
-            app.kubernetes.io/name: nsclass
-            app.kubernetes.io/instance: nsclass
-            app.kubernetes.io/component: webhook
       
       containers:
       - name: webhook
         image: nsclass:0.1.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
-        args: [--config=/etc/nsclass/config/nsclass.yaml]
+        args:
+        - --config=/etc/nsclass/config/nsclass.yaml
         env:
         # Returns the memory of large requests immediately instead of keeping it for each thread. The memory limit was
         # measured with these settings.
@@ -2626,8 +2638,10 @@ spec:
             memory: 48Mi
         securityContext:
           allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
           readOnlyRootFilesystem: true
-          capabilities: { drop: [ALL] }
         volumeMounts:
         - { name: config, mountPath: /etc/nsclass/config, readOnly: true }
         - { name: pair, mountPath: /etc/nsclass/webhook, readOnly: true }
@@ -2670,8 +2684,9 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConditions:
-  - expression: request.operation != 'UPDATE' || object.?spec != oldObject.?spec ||
-      object.?status != oldObject.?status
+  - expression: '!authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').check(''manage'').allowed()
+      && (request.operation != ''UPDATE'' || object.?spec != oldObject.?spec || object.?status
+      != oldObject.?status)'
     name: the-record-changes
   matchConstraints:
     resourceRules:
@@ -2752,8 +2767,9 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConditions:
-  - expression: object.?metadata.?annotations[?'nsclass.io/object'].hasValue() ||
-      (oldObject != null && oldObject.?metadata.?annotations[?'nsclass.io/object'].hasValue())
+  - expression: (object.?metadata.?annotations[?'nsclass.io/object'].hasValue() ||
+      (oldObject != null && oldObject.?metadata.?annotations[?'nsclass.io/object'].hasValue()))
+      && !(request.options.?fieldManager.orValue('') == 'nsclass-controller' && authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed())
     name: it-is-marked
   matchConstraints:
     excludeResourceRules:
@@ -2922,6 +2938,10 @@ spec:
       != oldObject.metadata.?finalizers || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
       || object.?spec.?finalizers != oldObject.?spec.?finalizers
     name: metadata-changes
+  - expression: '!((oldObject == null || object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
+      && request.options.?fieldManager.orValue('''') == ''nsclass-controller'' &&
+      authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').check(''manage'').allowed())'
+    name: not-the-operator
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -3059,7 +3079,8 @@ spec:
   failurePolicy: Fail
   matchConditions:
   - expression: oldObject.?metadata.?annotations[?'nsclass.io/drift'].orValue('')
-      == 'Repair' && !has(oldObject.metadata.deletionTimestamp)
+      == 'Repair' && !has(oldObject.metadata.deletionTimestamp) && !(request.?options.?fieldManager.orValue('')
+      == 'nsclass-controller' && authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed())
     name: it-is-locked
   - expression: '!(request.userInfo.username in [''system:apiserver'', ''system:kube-controller-manager'',
       ''system:kube-scheduler'']) && !request.userInfo.?groups.orValue([]).exists(group,

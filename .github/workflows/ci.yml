@@ -47,6 +47,28 @@ jobs:
       # The caches are saved without root.
       - run: sudo chown -R "$USER" target ~/.cache ~/.cargo ~/go
 
+  oldest-kubernetes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6.0.2
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - name: Get the oldest Kubernetes that the chart accepts
+        run: |
+          minor=$(sed -n 's/^kubeVersion: ">=\([0-9]*\.[0-9]*\).*/\1/p' deploy/chart/Chart.yaml)
+          assets=$RUNNER_TEMP/assets
+          go build -C testkit/control-plane/kubernetes -o "$assets/etcd" go.etcd.io/etcd/server/v3
+          for program in kube-apiserver kube-controller-manager; do
+            url=https://dl.k8s.io/release/v$minor.0/bin/linux/amd64/$program
+            curl --fail --silent --show-error --location --output "$assets/$program" "$url"
+            echo "$(curl --fail --silent --show-error --location "$url.sha256")  $assets/$program" | sha256sum --check
+            chmod +x "$assets/$program"
+          done
+          echo "KUBEBUILDER_ASSETS=$assets" >>"$GITHUB_ENV"
+      - run: cargo demo
+
   macos:
     runs-on: macos-15
     timeout-minutes: 60

@@ -4,6 +4,7 @@ use clap::{Args as ClapArgs, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
 use crate::allow_removals::AllowRemovals;
+use crate::check::Check;
 use crate::dashboard::Dashboard;
 use crate::explain::Explain;
 use crate::import::Import;
@@ -59,6 +60,8 @@ pub(crate) enum Command {
     AllowRemovals(AllowRemovals),
     /// Prepare to uninstall: stop the controller and remove finalizers
     Release(Release),
+    /// Check a cluster before or after an install, without changing anything
+    Check(Check),
     /// Test an installation on a cluster, with a temporary class and namespace
     Smoke(Smoke),
     /// Issue, verify and show licences, which gate.mode Hybrid and Strict require

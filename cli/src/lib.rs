@@ -3,12 +3,14 @@
 
 mod allow_removals;
 mod args;
+mod check;
 mod cluster;
 mod dashboard;
 mod explain;
 mod folder;
 mod import;
 mod input;
+mod installation;
 mod licence;
 mod output;
 mod pages;
@@ -55,6 +57,7 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::RbacCheck(command) => rbac_check::run(&command, &mut out),
         Command::AllowRemovals(command) => allow_removals::run(&command, &mut out),
         Command::Release(command) => release::run(&command, &mut out),
+        Command::Check(command) => check::run(&command, &mut out),
         Command::Smoke(command) => smoke::run(&command, &mut out),
         Command::Licence { command } => licence::run(&command, &mut out),
         Command::Usage(command) => usage::run(&command, &mut out),

@@ -1,7 +1,7 @@
 //! `nsclass rbac-check`: finds permissions that the controller lacks for existing or new classes (class.md C49).
 
 mod classes;
-mod holder;
+pub(crate) mod holder;
 mod kinds;
 mod role;
 
@@ -106,7 +106,7 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
         None => Resources::of_file(command.api_resources.as_deref())?,
     };
     let holder = match client {
-        Some(client) => Holder::account(client, &command.service_account),
+        Some(client) => Holder::Account(client, command.service_account.clone()),
         None => Holder::of_files(&command.roles)?,
     };
     let mut verdicts = Vec::new();
@@ -114,6 +114,20 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
         verdicts.push(judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?);
     }
     Ok(verdicts)
+}
+
+/// The classes of a cluster that need a permission which the account lacks.
+pub(crate) async fn classes_without_rights(client: &Client, account: &[String; 2]) -> Result<Vec<String>> {
+    let (resources, holder) = (Resources::of_cluster(client), Holder::Account(client.clone(), account.clone()));
+    let mut names = Vec::new();
+    for class in classes::of_cluster(client).await.context("cannot list NamespaceClasses")? {
+        let requirements = judge(&class, &resources, &holder).await?.requirements;
+        // A controller that holds what a role grants does without `escalate` and `bind`.
+        if requirements.iter().any(|needed| !needed.is_granted && !is_grant(&needed.right)) {
+            names.push(class.name);
+        }
+    }
+    Ok(names)
 }
 
 async fn judge(class: &Class, resources: &Resources, holder: &Holder) -> Result<Verdict> {

@@ -14,6 +14,7 @@ use kube::Client;
 use nsclass_shared::runtime::connect;
 
 use crate::cluster::block_on;
+use crate::installation::Installation;
 use crate::output::{Output, Style};
 use leader::Unmarked;
 use objects::Bindings;
@@ -26,6 +27,7 @@ const MANAGER: &str = "nsclass-release";
 What it does, in this order:
   1. It marks the instance as released, on its Lease in the operator's namespace. The controller
      then stops writing and gives up the lease, and does not lead again until the mark is removed.
+     The Lease is deleted with the operator's configuration, so a new installation has no mark.
   2. It waits until no controller leads: the lease was given up, or has expired.
   3. It removes the finalizer nsclass.io/finalizer from namespaces and classes, so that they can be
      deleted.
@@ -45,18 +47,17 @@ Examples:
 
 Exit code 0: done; 2: an error occurred. Run the command again.")]
 pub(crate) struct Release {
-    /// The instance of the operator
-    #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
-    instance: String,
-    /// The operator's namespace
-    #[arg(long, env = "NSCLASS_OPERATOR_NAMESPACE", value_name = "NAME", default_value = "nsclass-system")]
-    operator_namespace: String,
+    #[command(flatten)]
+    installation: Installation,
     /// Show what would be done, without changing anything
     #[arg(long)]
     dry_run: bool,
     /// Only remove the mark that the instance is released
     #[arg(long)]
     undo: bool,
+    /// With --undo: do not create the Lease if it does not exist
+    #[arg(long, requires = "undo")]
+    if_exists: bool,
     /// Also delete the CA and the serving certificate that the controller created for this webhook Service
     #[arg(long, value_name = "SERVICE", conflicts_with = "undo")]
     delete_certificates_of: Option<String>,
@@ -97,10 +98,14 @@ impl Task<'_> {
     async fn release(&self, out: &mut Output) -> Result<()> {
         self.mark().await?;
         self.done(out, &format!("marked as released ({})", self.lease_title()))?;
+        if self.end_with_installation().await.is_err() {
+            self.say(out, "cannot give the Lease an owner; run nsclass release --undo after the next install")?;
+        }
         let timeout = Duration::from_secs(self.command.timeout);
         let free = if self.command.dry_run { self.holder().await? } else { self.until_free(timeout, out).await? };
         self.say(out, &free)?;
-        let bindings = Bindings::read(&self.client, &self.command.instance).await.context("cannot list bindings")?;
+        let bindings =
+            Bindings::read(&self.client, &self.command.installation.instance).await.context("cannot list bindings")?;
         let namespaces = self.free_namespaces(&bindings).await.context("cannot release namespaces")?;
         self.done(out, &format!("removed the finalizer from {}", count(namespaces, "namespace")))?;
         let classes = self.free_classes(&bindings).await.context("cannot release classes")?;
@@ -129,7 +134,7 @@ impl Task<'_> {
     }
 
     fn say(&self, out: &mut Output, text: &str) -> Result<()> {
-        out.line(format!("instance {}: {text}", self.command.instance))?;
+        out.line(format!("instance {}: {text}", self.command.installation.instance))?;
         // Print this now, because the next step can take a while.
         out.flush_now()
     }

@@ -3,22 +3,24 @@
 
 mod admission;
 mod cleanup;
-mod failure;
 mod interrupts;
 mod life;
-mod operator;
 mod policies;
 mod trial;
-mod wait;
 
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 use clap::Args as ClapArgs;
 
+use crate::check::{
+    Subject,
+    failure::Failure,
+    report::{Outcome, Report},
+};
 use crate::cluster::block_on;
-use crate::output::{Output, Style};
-use failure::{message_of, remedy_of};
+use crate::installation::Installation;
+use crate::output::Output;
 use interrupts::Interrupts;
 use trial::Trial;
 
@@ -53,12 +55,8 @@ Examples:
 Exit code 0: all checks passed; 1: a check failed, or something could not be deleted;
 2: the checks could not run, because no cluster responds; 130: interrupted.")]
 pub(crate) struct Smoke {
-    /// The instance of the operator
-    #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
-    instance: String,
-    /// The operator's namespace
-    #[arg(long, env = "NSCLASS_OPERATOR_NAMESPACE", value_name = "NAME", default_value = "nsclass-system")]
-    operator_namespace: String,
+    #[command(flatten)]
+    installation: Installation,
     /// A label for the namespace, so that the scope of the instance includes it; can be repeated
     #[arg(long = "label", value_name = "KEY=VALUE", value_parser = label)]
     labels: Vec<(String, String)>,
@@ -78,86 +76,56 @@ fn label(text: &str) -> Result<(String, String), String> {
     Ok((key.to_owned(), value.to_owned()))
 }
 
-/// The result of one check.
-enum Outcome {
-    /// The check passed.
-    Passed(String),
-    /// The check could not run, for a reason that is not an error.
-    Skipped(String),
-}
-
 /// Runs all checks, cleans up, and prints the result.
 pub(crate) fn run(command: &Smoke, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
         let mut interrupts = Interrupts::new()?;
-        let trial = Trial::new(command).await?;
+        let (trial, mut report) = (Trial::new(command).await?, Report::new(out));
         let played = tokio::select! {
-            played = play(&trial, out) => Some(played),
+            played = play(&trial, &mut report) => Some(played),
             () = interrupts.next() => None,
         };
-        match &played {
-            Some(Ok(_)) => {}
-            Some(Err(error)) => failed(out, &message_of(error), &remedy_of(error))?,
-            None => out.line("interrupted; cleaning up (press Ctrl-C again to skip)")?,
+        let is_interrupted = played.is_none();
+        match played {
+            Some(Ok(())) => {}
+            Some(Err(error)) => drop(report.add(Err(error))?),
+            None => report.say("interrupted; cleaning up (press Ctrl-C again to skip)")?,
         }
-        out.flush_now()?;
         let left = tokio::select! {
             left = trial.clean_up() => left,
             () = interrupts.next() => bail!("interrupted again; {}", trial.manual_cleanup()),
         };
-        for (what, remedy) in &left {
-            failed(out, what, remedy)?;
-        }
         if left.is_empty() && trial.has_created_something() {
-            say(out, &Outcome::Passed("everything that was created is deleted".to_owned()))?;
+            report.add(Ok(Outcome::Passed("everything that was created is deleted".to_owned())))?;
         }
-        let (code, verdict) = match played {
-            None => (ExitCode::from(INTERRUPTED), None),
-            Some(Ok(0)) if left.is_empty() => (ExitCode::SUCCESS, Some("all checks passed")),
-            Some(Ok(_)) if left.is_empty() => (ExitCode::SUCCESS, Some("all checks that could run passed")),
-            Some(_) => (ExitCode::from(1), None),
-        };
-        if let Some(verdict) = verdict {
-            out.line(out.paint(Style::Good, verdict))?;
+        for (what, remedy) in left {
+            report.add(Err(Failure::error(what, remedy)))?;
         }
-        Ok(code)
+        if is_interrupted { Ok(ExitCode::from(INTERRUPTED)) } else { report.finish() }
     })
 }
 
-/// Runs all checks. Returns how many were skipped.
-async fn play(trial: &Trial<'_>, out: &mut Output) -> Result<usize> {
-    let mut skipped = 0;
-    skipped += say(out, &trial.definitions_are_served().await?)?;
-    skipped += say(out, &trial.controller_leads().await?)?;
-    skipped += say(out, &trial.invalid_class_is_rejected().await?)?;
-    skipped += say(out, &trial.class_is_accepted().await?)?;
+/// Runs the checks until one fails.
+async fn play(trial: &Trial<'_>, report: &mut Report<'_>) -> Result<()> {
+    let installation = &trial.command.installation;
+    let subject = Subject { client: trial.client.clone(), installation, timeout: trial.timeout() };
+    let mut say = |outcome| report.add(Ok(outcome)).map(drop);
+    say(subject.definitions_are_current().await?)?;
+    say(subject.controller_leads().await?)?;
+    say(match subject.webhook_configuration().await? {
+        Some(configuration) => subject.invalid_class_is_rejected(&configuration).await?,
+        None => Outcome::Skipped(format!(
+            "instance {} has no webhook configuration, so invalid classes are not rejected; the controller does not apply them",
+            installation.instance
+        )),
+    })?;
+    say(trial.class_is_accepted().await?)?;
     if trial.command.grant {
-        skipped += say(out, &trial.controller_gets_permissions().await?)?;
+        say(trial.controller_gets_permissions().await?)?;
     }
-    skipped += say(out, &trial.namespace_becomes_ready().await?)?;
-    skipped += say(out, &trial.marks_cannot_be_forged().await?)?;
-    skipped += say(out, &trial.change_is_reverted().await?)?;
-    skipped += say(out, &trial.deleted_object_is_recreated().await?)?;
-    skipped += say(out, &trial.leaving_deletes_the_object().await?)?;
-    Ok(skipped)
-}
-
-/// Prints the result of a check. Returns 1 if it was skipped, otherwise 0.
-fn say(out: &mut Output, outcome: &Outcome) -> Result<usize> {
-    let (style, word, text, skipped) = match outcome {
-        Outcome::Passed(text) => (Style::Good, "ok", text, 0),
-        Outcome::Skipped(text) => (Style::Warning, "skipped", text, 1),
-    };
-    let word = out.paint(style, &format!("{word:<8}"));
-    out.line(format!("{word} {text}"))?;
-    // Print this now, because the next check can take a while.
-    out.flush_now()?;
-    Ok(skipped)
-}
-
-fn failed(out: &mut Output, what: &str, remedy: &str) -> Result<()> {
-    let word = out.paint(Style::Bad, "FAILED  ");
-    out.line(format!("{word} {what}"))?;
-    out.line(format!("         Remedy: {remedy}."))?;
-    out.flush_now()
+    say(trial.namespace_becomes_ready().await?)?;
+    say(trial.marks_cannot_be_forged().await?)?;
+    say(trial.change_is_reverted().await?)?;
+    say(trial.deleted_object_is_recreated().await?)?;
+    say(trial.leaving_deletes_the_object().await?)
 }

@@ -7,6 +7,12 @@ instance: default
 # Prefix for the names of namespaced objects. By default, it is derived from the release name.
 fullnameOverride: ""
 
+# For the `condition` of a parent chart. This chart does not read it.
+enabled: true
+
+# Labels for all objects and pods of the chart.
+commonLabels: {}
+
 # The image with the controller, the webhook, and the tool `nsclass`, which the hooks run.
 image:
   repository: nsclass
@@ -62,10 +68,35 @@ controller:
   tolerations: []
   affinity: {}
   priorityClassName: ""
+  # By default, pods prefer different nodes and zones.
+  topologySpreadConstraints: []
+  dnsConfig: {}
+  # Fields of the pod's and the container's security context, such as runAsUser. They replace the same fields of the
+  # defaults, which meet the restricted Pod Security standard and set no user ID.
+  securityContext: {}
+  containerSecurityContext: {}
+  # Further flags of the program.
+  extraArgs: []
+  # Further entries of `env` and `envFrom`, such as HTTPS_PROXY for git.
+  extraEnv: []
+  extraEnvFrom: []
+  # Further volumes of the pod, and where they are mounted.
+  volumes: []
+  volumeMounts: []
+  deploymentAnnotations: {}
+  serviceAccount:
+    annotations: {}
 
-# The admission webhook.
+# The admission webhook. The values for its pods are the same as for the controller.
 webhook:
   replicas: 2
+  # The port of the pod that the API server connects to. docs/platforms.md says when to change it.
+  port: 8443
+  # The port for probes and metrics.
+  adminPort: 8080
+  # Uses the network of the node, for an API server that cannot reach pods. Each replica then needs its own node, on which
+  # both ports are free. NetworkPolicies do not protect these ports.
+  hostNetwork: false
   # What the API server does with a write of a class if no replica responds: Fail refuses it, Ignore allows it. Other
   # writes in the cluster are not affected.
   failurePolicy: Fail
@@ -96,6 +127,18 @@ webhook:
   tolerations: []
   affinity: {}
   priorityClassName: ""
+  topologySpreadConstraints: []
+  dnsConfig: {}
+  securityContext: {}
+  containerSecurityContext: {}
+  extraArgs: []
+  extraEnv: []
+  extraEnvFrom: []
+  volumes: []
+  volumeMounts: []
+  deploymentAnnotations: {}
+  serviceAccount:
+    annotations: {}
 
 # The certificate of the admission port.
 certificates:
@@ -176,6 +219,11 @@ leaderElection:
   retryPeriodSeconds: 2
   requestTimeoutSeconds: 3
 
+lease:
+  # Whether the chart has the Lease. Otherwise the controller creates it. Disable this for Argo CD, which ignores Leases
+  # and warns about them.
+  create: true
+
 # The controller's permissions for the kinds in your classes. By default, it has none. `nsclass rbac-check` shows what
 # is missing. You can also grant permissions with ClusterRoles that have the label
 # rbac.nsclass.io/aggregate-to-controller with the value "true" or the name of this instance.
@@ -246,9 +294,14 @@ networkPolicy:
 podDisruptionBudget:
   enabled: true
 
-# Jobs that remove finalizers and other traces before an uninstall, and allow the controller to lead again after an
-# install or upgrade.
+# Jobs that remove finalizers and other traces before an uninstall, and allow the controller to lead again before an
+# install or upgrade. Their pods have the placement and the security contexts of the controller.
 hooks:
   enabled: true
   # How long to wait for the leader to stop.
   timeoutSeconds: 120
+  podAnnotations: {}
+  podLabels: {}
+
+# Further manifests. Helm fills in templates in those that are strings.
+extraObjects: []

@@ -34,10 +34,13 @@ spec:
     - { apiGroups: [coordination.k8s.io], apiVersions: ["*"], operations: ["*"], resources: [leases] }
     - { apiGroups: ["", events.k8s.io], apiVersions: ["*"], operations: ["*"], resources: [events] }
   matchConditions:
-  # An object that is being deleted is no longer locked, so that all controllers can remove their finalizers.
+  # An object that is being deleted is no longer locked, so that all controllers can remove their finalizers. The
+  # operator's writes are decided here, as in marks.yaml.
   - name: it-is-locked
     expression: >-
-      oldObject.?metadata.?annotations[?'nsclass.io/drift'].orValue('') == 'Repair' && !has(oldObject.metadata.deletionTimestamp)
+      oldObject.?metadata.?annotations[?'nsclass.io/drift'].orValue('') == 'Repair' && !has(oldObject.metadata.deletionTimestamp) &&
+      !(request.?options.?fieldManager.orValue('') == 'nsclass-controller' &&
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed())
   - name: not-by-the-cluster-itself
     expression: >-
       !(request.userInfo.username in ['system:apiserver', 'system:kube-controller-manager', 'system:kube-scheduler']) &&

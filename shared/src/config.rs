@@ -19,6 +19,7 @@ use std::{fmt, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
+use crate::class::rights::own::OwnObjects;
 use crate::{
     class::{guarded::GuardedKeys, policy::Policy},
     deprecated::{config::Translated, config_warnings},
@@ -108,6 +109,18 @@ pub struct Settings {
 }
 
 impl Config {
+    /// The names of the operator's own objects, with a webhook configuration of that name.
+    pub fn own_objects(&self, configuration: &str) -> OwnObjects {
+        let certificates = &self.certificates;
+        OwnObjects {
+            lease: crate::names::controller_lease(&self.instance),
+            configuration: configuration.to_owned(),
+            template: certificates.template_config_map(),
+            secrets: [certificates.authority_secret(), certificates.serving_secret()],
+            report: crate::names::usage_report(&self.instance),
+        }
+    }
+
     /// Parses the text of a file. An empty file means all defaults. Deprecated keys are translated; see
     /// [`config_warnings`].
     ///

@@ -155,6 +155,19 @@ impl Setup {
         self
     }
 
+    /// Runs it to its end. Returns its standard output, followed by its standard error.
+    ///
+    /// # Errors
+    /// When it ends with another exit code; with its output.
+    pub async fn exits_with(self, code: i32) -> Result<String> {
+        let shown = format!("{} {:?}", self.binary, self.args);
+        let program = self.start().await?;
+        let status = program.wait(GENEROUS).await?;
+        let said = program.stdout()? + &program.stderr()?;
+        ensure!(status.code() == Some(code), "{shown}: {status} instead of {code}: {said}");
+        Ok(said)
+    }
+
     /// Builds the binary, once per process, and starts it.
     ///
     /// # Errors

@@ -4,23 +4,9 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use nsclass_shared::class::rights::own::{Grant, KIND_VERBS, OwnObjects, Place};
-use nsclass_shared::config::Config;
-use nsclass_shared::names::{controller_lease, usage_report};
 use serde_json::{Value, json};
 
 use crate::audit::Requests;
-
-/// The names of the operator's own objects, for a webhook configuration of that name.
-pub fn own_objects(config: &Config, configuration: &str) -> OwnObjects {
-    let certificates = &config.certificates;
-    OwnObjects {
-        lease: controller_lease(&config.instance),
-        configuration: configuration.to_owned(),
-        template: certificates.template_config_map(),
-        secrets: [certificates.authority_secret(), certificates.serving_secret()],
-        report: usage_report(&config.instance),
-    }
-}
 
 /// The permissions that the controller needs for kinds in classes.
 pub fn for_kinds(group: &str, resources: &[&str]) -> PolicyRule {

@@ -9,11 +9,10 @@ use nsclass_shared::{
     config::Settings,
     identity::Gvk,
     runtime::{
-        Listed, PairMetrics, Scope, ServedKinds, ServingPair, Supervisor, connect, follow_config, serve_admin,
+        Listed, PairMetrics, Scope, ServedKinds, ServingPair, Supervisor, connect, follow_config, listen, serve_admin,
         stop_on_signal,
     },
 };
-use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -41,8 +40,7 @@ const GRACE: Duration = Duration::from_secs(15);
 pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
     let client = connect("nsclass-webhook").await?;
     let webhook = settings.config.webhook.clone();
-    let bind =
-        async |field: &str, address| TcpListener::bind(address).await.with_context(|| format!("{field} {address}"));
+    let bind = async |field: &str, address| listen(address).await.with_context(|| format!("{field} {address}"));
     let admin = bind("webhook.adminAddress", webhook.admin_address).await?;
     let listener = bind("webhook.address", webhook.address).await?;
     let address = listener.local_addr()?;

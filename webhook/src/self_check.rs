@@ -1,7 +1,7 @@
 //! Connects to our own admission port periodically. The process is not ready if the port cannot be reached.
 
 use std::{
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    net::{Ipv4Addr, SocketAddr},
     sync::Arc,
     time::Duration,
 };
@@ -83,12 +83,7 @@ async fn call(address: SocketAddr, pair: &ServingPair, tls: &Tls) -> Result<(), 
     is_ours.then_some(()).ok_or_else(|| format!("{address} answers with a certificate that is not this replica's"))
 }
 
-/// An address to connect to, also if the port listens on all addresses.
+/// An address to connect to. A port on all addresses always has IPv4, and a pod without IPv6 has no `::1`.
 fn reachable(address: SocketAddr) -> SocketAddr {
-    let ip = match address.ip() {
-        ip if !ip.is_unspecified() => ip,
-        IpAddr::V4(_) => Ipv4Addr::LOCALHOST.into(),
-        IpAddr::V6(_) => Ipv6Addr::LOCALHOST.into(),
-    };
-    SocketAddr::new(ip, address.port())
+    if address.ip().is_unspecified() { (Ipv4Addr::LOCALHOST, address.port()).into() } else { address }
 }

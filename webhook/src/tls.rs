@@ -69,7 +69,7 @@ impl Tls {
 
     /// Whether this is the connection of the self check.
     pub(crate) fn is_own(&self, peer: SocketAddr) -> bool {
-        peer.ip().is_loopback() && peer.port() == self.own.load(Relaxed)
+        peer.ip().to_canonical().is_loopback() && peer.port() == self.own.load(Relaxed)
     }
 
     /// Records a successful handshake.

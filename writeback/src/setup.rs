@@ -14,7 +14,6 @@ use nsclass_shared::{
     kinds::Scope,
     runtime::{Listed, ServedKinds, ServingPair, Supervisor},
 };
-use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::{
@@ -113,7 +112,7 @@ async fn listen(
     tasks: &mut Supervisor,
     shutdown: &CancellationToken,
 ) -> anyhow::Result<Arc<Audit>> {
-    let listener = TcpListener::bind(config.address)
+    let listener = nsclass_shared::runtime::listen(config.address)
         .await
         .with_context(|| format!("writeback.audit.address: cannot listen on {}", config.address))?;
     let token = fs::read_to_string(&config.token_file)

@@ -154,7 +154,7 @@ async fn class(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -
 }
 
 async fn history(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
-    let revisions = revisions(&app.reader.client, &app.operator.home, &name).await;
+    let revisions = revisions(&app.reader.client, &app.operator.installation.operator_namespace, &name).await;
     app.page(|view| pages::history(view, &name, &revisions)).await
 }
 

@@ -8,12 +8,12 @@ use std::sync::Arc;
 use anyhow::{Context, Result, bail};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::ControllerRevision;
-use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
+use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::class::copy::{Content, Source, Sources};
-use nsclass_shared::config::{Config, Settings};
+use nsclass_shared::config::Settings;
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::names::{FROM_ANNOTATION, REVISION_LABEL};
 use nsclass_shared::reason::Reason;
@@ -24,25 +24,14 @@ use serde_json::{Map, Value};
 
 use super::classes::{Environment, Revisions};
 use crate::input;
+use crate::installation::Installation;
 use crate::pages;
-
-/// The key of the configuration in its `ConfigMap`.
-const CONFIG_KEY: &str = "nsclass.yaml";
 
 /// The operator whose configuration applies.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Operator {
-    /// The instance of the operator
-    #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
-    instance: String,
-    /// The operator's namespace
-    #[arg(
-        long = "operator-namespace",
-        env = "NSCLASS_OPERATOR_NAMESPACE",
-        value_name = "NAME",
-        default_value = "nsclass-system"
-    )]
-    pub(crate) home: String,
+    #[command(flatten)]
+    pub(crate) installation: Installation,
     /// A file with the operator's configuration; by default, it is read from the operator's namespace
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -191,26 +180,21 @@ impl Reader {
 
     /// The configuration of the operator.
     async fn settings(&mut self, operator: &Operator) -> Result<Settings> {
-        let Operator { instance, home, config } = operator;
+        let Operator { installation, config } = operator;
         if let Some(path) = config {
             return input::settings(path);
         }
-        let api: Api<ConfigMap> = Api::namespaced(self.client.clone(), home);
-        let found = api.list(&ListParams::default().labels("app.kubernetes.io/name=nsclass")).await;
-        let why = match found {
-            Ok(maps) => {
-                let texts = maps.items.into_iter().filter_map(|map| map.data?.remove(CONFIG_KEY));
-                let mut all = texts.filter_map(|text| settings(&text).ok());
-                if let Some(settings) = all.find(|settings| settings.config.instance == *instance) {
-                    return Ok(settings);
-                }
-                format!("namespace {home} has no configuration of instance {instance}")
-            }
+        let Installation { instance, operator_namespace: home } = installation;
+        let why = match installation.configuration(&self.client).await {
+            Ok(Some((config, _))) => match config.settings() {
+                Ok(settings) => return Ok(settings),
+                Err(error) => format!("the operator's configuration is invalid: {error}"),
+            },
+            Ok(None) => format!("namespace {home} has no configuration of instance {instance}"),
             Err(error) => format!("the operator's configuration cannot be read: {error}"),
         };
         self.notes.push(format!("default settings are assumed, because {why}. Pass --config with its file"));
-        let config = Config { instance: instance.clone(), operator_namespace: home.clone(), ..Config::default() };
-        Ok(config.settings()?)
+        Ok(installation.defaults().settings()?)
     }
 }
 
@@ -219,10 +203,6 @@ pub(crate) fn binding(object: DynamicObject) -> serde_json::Result<NamespaceClas
     let DynamicObject { metadata, mut data, .. } = object;
     let spec = serde_json::from_value(data["spec"].take())?;
     Ok(NamespaceClassBinding { metadata, spec, status: serde_json::from_value(data["status"].take())? })
-}
-
-fn settings(text: &str) -> Result<Settings> {
-    Ok(Config::parse(text)?.settings()?)
 }
 
 fn named(page: ListParams, only: Option<&str>) -> ListParams {

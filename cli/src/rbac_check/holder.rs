@@ -15,16 +15,12 @@ use crate::input;
 /// The controller, as an account in a cluster or with rules from files.
 pub(super) enum Holder {
     /// A `ServiceAccount`, whose permissions the API server checks.
-    Account { reviews: Box<Api<SubjectAccessReview>>, namespace: String, name: String },
+    Account(Client, [String; 2]),
     /// Rules, each with the namespace in which it applies, or for all.
     Rules(Vec<(Option<String>, PolicyRule)>),
 }
 
 impl Holder {
-    pub(super) fn account(client: Client, [namespace, name]: &[String; 2]) -> Self {
-        Self::Account { reviews: Box::new(Api::all(client)), namespace: namespace.clone(), name: name.clone() }
-    }
-
     /// Reads the rules of every `ClusterRole` and `Role` in these files.
     pub(super) fn of_files(files: &[PathBuf]) -> Result<Self> {
         let (mut rules, mut count) = (Vec::new(), 0);
@@ -49,34 +45,44 @@ impl Holder {
 
     /// Whether it has the permission.
     pub(super) async fn has(&self, right: &Spelled) -> Result<bool> {
-        let (reviews, namespace, name) = match self {
+        let (client, account) = match self {
             Self::Rules(rules) => {
                 let applies = |place: &Option<String>| place.is_none() || *place == right.namespace;
                 let rules: Vec<_> =
                     rules.iter().filter(|(place, _)| applies(place)).map(|(_, rule)| rule.clone()).collect();
                 return Ok(is_given(&rules, right));
             }
-            Self::Account { reviews, namespace, name } => (reviews, namespace, name),
+            Self::Account(client, account) => (client, account),
         };
-        let of_namespace = format!("system:serviceaccounts:{namespace}");
-        let groups = ["system:serviceaccounts", of_namespace.as_str(), "system:authenticated"];
-        let spec = SubjectAccessReviewSpec {
-            user: Some(format!("system:serviceaccount:{namespace}:{name}")),
-            groups: Some(groups.map(str::to_owned).to_vec()),
-            resource_attributes: Some(ResourceAttributes {
-                group: Some(right.group.clone()),
-                resource: Some(right.resource.clone()),
-                namespace: right.namespace.clone(),
-                name: right.name.clone(),
-                verb: Some(right.verb.as_str().to_owned()),
-                version: Some("*".to_owned()),
-                ..ResourceAttributes::default()
-            }),
-            ..SubjectAccessReviewSpec::default()
+        let asked = ResourceAttributes {
+            group: Some(right.group.clone()),
+            resource: Some(right.resource.clone()),
+            namespace: right.namespace.clone(),
+            name: right.name.clone(),
+            verb: Some(right.verb.as_str().to_owned()),
+            version: Some("*".to_owned()),
+            ..ResourceAttributes::default()
         };
-        let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
-        let answer =
-            reviews.create(&PostParams::default(), &review).await.context("cannot create a SubjectAccessReview")?;
-        Ok(answer.status.context("the SubjectAccessReview has no status")?.allowed)
+        account_may(client, account, asked).await
     }
+}
+
+/// Asks the API server whether a `ServiceAccount` has a permission.
+pub(crate) async fn account_may(
+    client: &Client,
+    [namespace, name]: &[String; 2],
+    asked: ResourceAttributes,
+) -> Result<bool> {
+    let of_namespace = format!("system:serviceaccounts:{namespace}");
+    let groups = ["system:serviceaccounts", of_namespace.as_str(), "system:authenticated"];
+    let spec = SubjectAccessReviewSpec {
+        user: Some(format!("system:serviceaccount:{namespace}:{name}")),
+        groups: Some(groups.map(str::to_owned).to_vec()),
+        resource_attributes: Some(asked),
+        ..SubjectAccessReviewSpec::default()
+    };
+    let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
+    let answer = Api::all(client.clone()).create(&PostParams::default(), &review).await;
+    let status = answer.context("cannot create a SubjectAccessReview")?.status;
+    Ok(status.context("the SubjectAccessReview has no status")?.allowed)
 }

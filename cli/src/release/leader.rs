@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::Lease;
-use kube::api::{ObjectMeta, Patch, PatchParams, PostParams};
-use kube::{Api, ResourceExt};
+use kube::api::{ObjectMeta, Patch, PostParams};
+use kube::{Api, Resource, ResourceExt};
 use nsclass_shared::lease::LONGEST_LEASE;
 use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease};
 use serde_json::json;
@@ -40,8 +40,7 @@ impl Task<'_> {
             Some(lease) if is_marked(&lease) => return Ok(()),
             Some(_) => {
                 let patch = json!({ "metadata": { "annotations": { RELEASED_ANNOTATION: mark } } });
-                let params = PatchParams { dry_run, field_manager: Some(MANAGER.into()), ..PatchParams::default() };
-                api.patch(&name, &params, &Patch::Merge(patch)).await
+                api.patch(&name, &self.params(), &Patch::Merge(patch)).await
             }
             None => {
                 // A controller that starts later must find the mark.
@@ -59,10 +58,19 @@ impl Task<'_> {
             Err(kube::Error::Api(status)) if status.code == 404 => bail!(
                 "namespace {0} does not exist, so its controller cannot be stopped; pass --operator-namespace, or if the namespace \
                  was deleted, create {0} until the release is done",
-                self.command.operator_namespace
+                self.command.installation.operator_namespace
             ),
             Err(error) => Err(error).with_context(|| self.lease_title()),
         }
+    }
+
+    /// Lets the garbage collector delete the marked Lease with the configuration. Argo CD never deletes a Lease, and the
+    /// mark would stop the next installation.
+    pub(super) async fn end_with_installation(&self) -> kube::Result<()> {
+        let found = self.command.installation.configuration(&self.client).await?;
+        let Some((_, map)) = found.filter(|_| !self.command.dry_run) else { return Ok(()) };
+        let patch = Patch::Merge(json!({ "metadata": { "ownerReferences": [map.owner_ref(&())] } }));
+        self.leases().patch(&self.lease_name(), &self.params(), &patch).await.map(drop)
     }
 
     /// Removes the mark. If the Lease does not exist, creates one, because a controller that saw the mark waits for a
@@ -71,6 +79,9 @@ impl Task<'_> {
         let (api, name) = (self.leases(), self.lease_name());
         let found = api.get_opt(&name).await.with_context(|| self.lease_title())?;
         let Some(lease) = found else {
+            if self.command.if_exists {
+                return Ok(Unmarked::NotMarked);
+            }
             let metadata = ObjectMeta { name: Some(name), ..ObjectMeta::default() };
             let params = PostParams { dry_run: self.command.dry_run, field_manager: Some(MANAGER.into()) };
             api.create(&params, &Lease { metadata, spec: None }).await.with_context(|| self.lease_title())?;
@@ -79,10 +90,10 @@ impl Task<'_> {
         if !is_marked(&lease) {
             return Ok(Unmarked::NotMarked);
         }
-        let patch = Patch::Merge(json!({ "metadata": { "annotations": { RELEASED_ANNOTATION: null } } }));
-        let dry_run = self.command.dry_run;
-        let params = PatchParams { dry_run, field_manager: Some(MANAGER.into()), ..PatchParams::default() };
-        api.patch(&name, &params, &patch).await.with_context(|| self.lease_title())?;
+        let patch = Patch::Merge(
+            json!({ "metadata": { "annotations": { RELEASED_ANNOTATION: null }, "ownerReferences": null } }),
+        );
+        api.patch(&name, &self.params(), &patch).await.with_context(|| self.lease_title())?;
         Ok(Unmarked::Done)
     }
 
@@ -128,15 +139,15 @@ impl Task<'_> {
     }
 
     pub(super) fn lease_title(&self) -> String {
-        format!("Lease {}/{}", self.command.operator_namespace, self.lease_name())
+        format!("Lease {}/{}", self.command.installation.operator_namespace, self.lease_name())
     }
 
     fn lease_name(&self) -> String {
-        controller_lease(&self.command.instance)
+        controller_lease(&self.command.installation.instance)
     }
 
     fn leases(&self) -> Api<Lease> {
-        Api::namespaced(self.client.clone(), &self.command.operator_namespace)
+        Api::namespaced(self.client.clone(), &self.command.installation.operator_namespace)
     }
 }
 

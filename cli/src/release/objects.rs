@@ -81,7 +81,7 @@ impl Task<'_> {
     /// Deletes the webhook configurations that the instance's controller created. Returns how many there were.
     pub(super) async fn delete_hooks(&self) -> Result<usize> {
         let api: Api<ValidatingWebhookConfiguration> = Api::all(self.client.clone());
-        let selector = format!("{MANAGED_BY_LABEL}=nsclass,{INSTANCE_LABEL}={}", self.command.instance);
+        let selector = format!("{MANAGED_BY_LABEL}=nsclass,{INSTANCE_LABEL}={}", self.command.installation.instance);
         let ours = ListParams::default().labels(&selector);
         let found = api.list_metadata(&ours).await?.items;
         for hook in &found {
@@ -93,7 +93,7 @@ impl Task<'_> {
 
     /// Deletes the `Secret`s with the CA and the serving certificate. Returns how many there were.
     pub(super) async fn delete_certificates(&self, service: &str) -> Result<usize> {
-        let api: Api<Secret> = Api::namespaced(self.client.clone(), &self.command.operator_namespace);
+        let api: Api<Secret> = Api::namespaced(self.client.clone(), &self.command.installation.operator_namespace);
         let config = CertificatesConfig { service: service.to_owned(), ..CertificatesConfig::default() };
         let params = DeleteParams { dry_run: self.command.dry_run, ..DeleteParams::default() };
         let mut deleted = 0;
@@ -130,7 +130,7 @@ impl Task<'_> {
         Ok(held.len())
     }
 
-    fn params(&self) -> PatchParams {
+    pub(super) fn params(&self) -> PatchParams {
         PatchParams { dry_run: self.command.dry_run, field_manager: Some(MANAGER.into()), ..PatchParams::default() }
     }
 }

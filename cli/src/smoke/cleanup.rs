@@ -9,9 +9,9 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::names::FINALIZER;
 use serde_json::json;
 
-use super::failure::message_of;
 use super::trial::{Trial, patching};
-use super::wait::{Observed, until};
+use crate::check::failure::message_of;
+use crate::check::wait::{Observed, until};
 use crate::pages::ignore_not_found;
 
 /// How long to wait until the operator removes its finalizer. That takes seconds, unless the operator is down.

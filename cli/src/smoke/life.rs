@@ -13,9 +13,9 @@ use serde_json::json;
 
 use super::Outcome;
 use super::admission::refused;
-use super::failure::Failure;
 use super::trial::{KEY, OBJECT, Trial, creating, patching};
-use super::wait::{Observed, until};
+use crate::check::failure::Failure;
+use crate::check::wait::{Observed, until};
 
 /// The policy that prevents others from changing managed objects.
 const LOCK: &str = "nsclass-lock";
@@ -24,7 +24,7 @@ impl Trial<'_> {
     pub(super) async fn controller_gets_permissions(&self) -> Result<Outcome> {
         let roles: Api<ClusterRole> = Api::all(self.client.clone());
         let role = serde_json::from_value(json!({
-            "metadata": { "name": self.name, "labels": { AGGREGATE_LABEL: self.command.instance } },
+            "metadata": { "name": self.name, "labels": { AGGREGATE_LABEL: self.command.installation.instance } },
             "rules": [{ "apiGroups": [""], "resources": ["configmaps"], "verbs": KIND_VERBS }],
         }))?;
         self.created.role.set(true);
@@ -144,7 +144,7 @@ impl Trial<'_> {
 
     /// How to fix a namespace that does not become ready.
     fn remedy(&self, binding: Option<&NamespaceClassBinding>) -> String {
-        let instance = &self.command.instance;
+        let instance = &self.command.installation.instance;
         let Some(binding) = binding else {
             return format!(
                 "make the scope of instance {instance} include the namespace, with --label KEY=VALUE for a selector, or --name NAME \

@@ -10,9 +10,9 @@ use nsclass_shared::names::OBJECT_ANNOTATION;
 use serde_json::json;
 
 use super::Outcome;
-use super::failure::Failure;
 use super::trial::{Trial, creating, dry_run};
-use super::wait::until;
+use crate::check::failure::Failure;
+use crate::check::wait::until;
 
 const POLICY: &str = "nsclass-marks";
 const TENANT: &str = "nsclass-smoke-tenant";

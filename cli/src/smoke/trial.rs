@@ -82,18 +82,14 @@ impl<'a> Trial<'a> {
 
     /// A valid class. Its objects are deleted without a delay when a namespace leaves it.
     pub(super) fn class(&self) -> Value {
-        class(
-            &self.name,
-            &json!({
-                "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": OBJECT },
-                "data": { KEY: "{{ .Namespace.Name }}" },
-            }),
-        )
-    }
-
-    /// An invalid class, because classes must not create namespaces.
-    pub(super) fn invalid_class(&self) -> Value {
-        class(&self.name, &json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": OBJECT } }))
+        let item = json!({
+            "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": OBJECT },
+            "data": { KEY: "{{ .Namespace.Name }}" },
+        });
+        json!({
+            "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": self.name },
+            "spec": { "optOutDelay": "0s", "resources": [item] },
+        })
     }
 
     pub(super) fn namespace(&self) -> Value {
@@ -101,13 +97,6 @@ impl<'a> Trial<'a> {
         labels.insert(CLASS_LABEL.to_owned(), self.name.clone());
         json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": self.name, "labels": labels } })
     }
-}
-
-fn class(name: &str, item: &Value) -> Value {
-    json!({
-        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": name },
-        "spec": { "optOutDelay": "0s", "resources": [item] },
-    })
 }
 
 /// The parameters for creating objects.

@@ -16,13 +16,14 @@ use nsclass_certs::{
 };
 use nsclass_shared::{config::Config, runtime::Unscoped};
 use serde_json::Value;
+use tokio::time::Instant;
 
 use super::{
     Handles, LONGEST_PAUSE, Next, error::CertsError, events::Events, first::Replicas, replicas, secrets,
     secrets::Secrets,
 };
 use crate::{
-    api::requests::is_definitely_absent,
+    api::{repairs::Repairs, requests::is_definitely_absent},
     certs::webhook_configuration::{Filling, Following, Keeper, Live, Reach, Template, Wrote},
 };
 
@@ -43,6 +44,10 @@ pub struct Reconciler {
     own_user: Option<String>,
     waiting: Option<Waiting>,
     replicas: Replicas,
+    configuration_repairs: Repairs,
+    /// When the configuration may be repaired, if it waits for that. Certificates do not wait.
+    repair_at: Option<Timestamp>,
+    secret_writes: Repairs,
 }
 
 impl Reconciler {
@@ -58,6 +63,9 @@ impl Reconciler {
             own_user: None,
             waiting: None,
             replicas: Replicas::Missing,
+            configuration_repairs: Repairs::default(),
+            repair_at: None,
+            secret_writes: Repairs::default(),
         }
     }
 
@@ -91,7 +99,7 @@ impl Reconciler {
         let next = self.advance(now, config, &template, live.as_ref()).await?;
         self.replicas.report_to(live.is_some(), &self.process.report);
         let narrows_at = self.following.narrows_at(secrets::policy(&config.certificates).settle);
-        Ok(match (next, narrows_at) {
+        Ok(match (next, narrows_at.into_iter().chain(self.repair_at.take()).min()) {
             (Next::Sleep(until), Some(at)) => Next::Sleep(until.min(at)),
             (next, _) => next,
         })
@@ -147,6 +155,12 @@ impl Reconciler {
             // Replicas can change at any time, so check soon.
             return Ok(Next::Sleep(if reason == Waiting::Replicas || !may_publish { now } else { until }));
         }
+        if !matches!(step, Step::Publish(_))
+            && let Err(wait) = self.secret_writes.take(Instant::now())
+        {
+            tracing::warn!(?step, ?wait, "the Secrets of the certificates change too often; the next step waits");
+            return Ok(Next::Sleep(now + wait));
+        }
         tracing::info!(?step, "issuing or rotating certificates");
         let make = || Authority::make(now, policy.authority).map_err(CertsError::Make);
         let name = match &step {
@@ -201,8 +215,16 @@ impl Reconciler {
         let own_user = self.own_user.as_deref().filter(|user| user.starts_with("system:serviceaccount:"));
         let Config { instance, operator_namespace, .. } = config;
         let filling = Filling { instance, operator_namespace, own_user, reach: &reach, bundle };
+        let rendered = template.render(&filling);
+        if self.keeper.needs_repair(live, &rendered)
+            && let Err(wait) = self.configuration_repairs.take(Instant::now())
+        {
+            tracing::warn!(?wait, "another client keeps changing the webhook configuration; the next repair waits");
+            self.repair_at = Some(now + wait);
+            return Ok(false);
+        }
         let purpose = format!("write ValidatingWebhookConfiguration {}", template.name());
-        let wrote = self.keeper.keep(live, &template.render(&filling)).await.map_err(CertsError::request(purpose))?;
+        let wrote = self.keeper.keep(live, &rendered).await.map_err(CertsError::request(purpose))?;
         let Some(why) = wrote else { return Ok(false) };
         self.process.metrics.wrote(why);
         tracing::info!(configuration = template.name(), why = why.as_str(), "wrote the webhook configuration");

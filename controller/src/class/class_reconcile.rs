@@ -28,8 +28,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::usage::{ClassUsage, is_class_suspended, unlabelled};
 use crate::{
-    api::api_errors, namespace::observe::now, namespace::selection, state::classes, state::context::Context,
-    state::retry_state, state::worker,
+    api::api_errors, api::repairs::Repairs, namespace::observe::now, namespace::selection, state::classes,
+    state::context::Context, state::retry_state, state::worker,
 };
 
 /// The minimum time between two writes of a class's status, and between two counts of its bindings.
@@ -45,6 +45,7 @@ struct Written {
     counted: Mutex<HashMap<String, Instant>>,
     included: Mutex<HashMap<String, Versions>>,
     failures: Mutex<HashMap<String, u32>>,
+    finalizers: Mutex<HashMap<String, Repairs>>,
 }
 
 /// Reconciles classes until shutdown.
@@ -100,6 +101,22 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         requested_elsewhere: usage.requested_elsewhere,
         bound: usage.bound,
     };
+    match protection.change() {
+        FinalizerChange::Protect => {
+            if let Err(wait) = lock(&written.finalizers).entry(name.to_owned()).or_default().take(Instant::now()) {
+                tracing::warn!(
+                    class = name,
+                    ?wait,
+                    "another client keeps removing our finalizer; the next repair waits"
+                );
+                context.class_queue.add_at(name, Instant::now() + wait);
+                return Ok(());
+            }
+        }
+        // Adding it again after we removed it ourselves is not a repair.
+        FinalizerChange::Release => drop(lock(&written.finalizers).remove(name)),
+        FinalizerChange::Keep => {}
+    }
     if !change_finalizer(context, &class, protection.change()).await? {
         return Ok(());
     }
@@ -318,6 +335,7 @@ impl Written {
         lock(&self.at).remove(name);
         lock(&self.counted).remove(name);
         lock(&self.included).remove(name);
+        lock(&self.finalizers).remove(name);
         self.succeeded(name);
     }
 }

@@ -12,11 +12,12 @@ pub fn take(context: &Context, mut settings: Settings) {
     let now = context.settings();
     let fixed = |s: &Settings| {
         let c = &s.config;
-        (c.controller.clone(), c.leader_election.clone(), c.instance.clone(), c.operator_namespace.clone())
+        let parts = (c.controller.clone(), c.leader_election.clone(), c.writeback.clone(), c.certificates.source);
+        (parts, c.instance.clone(), c.operator_namespace.clone())
     };
     if fixed(&settings) != fixed(&now) {
         tracing::warn!(
-            "changes to instance, operatorNamespace, controller and leaderElection take effect after a restart"
+            "changes to instance, operatorNamespace, controller, leaderElection, writeback and certificates.source take effect after a restart"
         );
         // The lease and the bindings use these values, so they must not change before a restart.
         settings.config.instance.clone_from(&now.config.instance);

@@ -14,11 +14,10 @@ use nsclass_shared::{
     config::Settings,
     names,
     runtime::{
-        Latch, Leads, Scope, ServedKinds, Supervisor, WATCH_SECONDS, follow_config, serve_admin, stop_on_signal,
-        watch_cluster,
+        Latch, Leads, Scope, ServedKinds, Supervisor, WATCH_SECONDS, follow_config, listen, serve_admin,
+        stop_on_signal, watch_cluster,
     },
 };
-use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -68,7 +67,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     let client = clients.gated;
     definitions::ensure(&client).await?;
     let address = settings.config.controller.admin_address;
-    let listener = TcpListener::bind(address).await.with_context(|| format!("controller.adminAddress {address}"))?;
+    let listener = listen(address).await.with_context(|| format!("controller.adminAddress {address}"))?;
     let (workers, config) = (settings.config.controller.workers, &settings.config);
     let lease = LeaseApi::new(clients.lease, &config.operator_namespace, &names::controller_lease(&config.instance));
     let (timing, standing) = (settings.config.leader_election.timing(), Arc::new(Standing::default()));

@@ -6,6 +6,9 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   name: nsclass
+  labels:
+    # Otherwise AKS adds its own namespace selector after each write. We exclude kube-system ourselves.
+    admissions.enforcer/disabled: "true"
 webhooks:
 - name: namespaceclasses.nsclass.io
   # If all replicas are down, classes cannot be written. Nothing else is affected.

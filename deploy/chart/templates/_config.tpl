@@ -8,6 +8,8 @@ controller:
   namespaceFinalizer: {{ .Values.controller.namespaceFinalizer }}
   markProtected: {{ ne .Values.policies.protectFirst "Off" }}
 webhook:
+  address: "[::]:{{ .Values.webhook.port }}"
+  adminAddress: "[::]:{{ .Values.webhook.adminPort }}"
   authorChecks: {{ .Values.webhook.authorChecks }}
   maxInFlight: {{ .Values.webhook.maxInFlight }}
   shutdownDelaySeconds: {{ .Values.webhook.shutdownDelaySeconds }}
@@ -25,7 +27,7 @@ writeback:
   {{- end }}
   {{- if include "nsclass.audits" . }}
   audit:
-    address: 0.0.0.0:{{ .Values.writeback.audit.port }}
+    address: "[::]:{{ .Values.writeback.audit.port }}"
     certificateDirectory: /etc/nsclass/audit
     tokenFile: /etc/nsclass/audit/token
     waitSeconds: {{ .Values.writeback.audit.waitSeconds }}

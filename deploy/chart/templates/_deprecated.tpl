@@ -9,6 +9,7 @@ nothing. Every template that reads one of the translated values includes it firs
 {{- /* With `helm upgrade --reuse-values`, values that the installed chart did not have get no defaults. */ -}}
 {{- $_ := merge .Values (dict "removals" (dict "pacePercent" 10) "policies" (dict "protectFirst" "Off")) -}}
 {{- $_ := merge .Values (dict "writeback" (dict "audit" (dict "secret" "nsclass-audit" "port" 9444 "waitSeconds" 35))) -}}
+{{- $_ := merge .Values (dict "webhook" (dict "port" 8443 "adminPort" 8080)) -}}
 
 {{- with .Values.git -}}
 {{- $writeback := $.Values.writeback | default dict -}}

@@ -24,6 +24,9 @@ app.kubernetes.io/name: nsclass
 app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- with .Values.commonLabels }}
+{{ toYaml . }}
+{{- end }}
 {{- end -}}
 
 {{- /* The labels that select the pods of a component: (list . COMPONENT). */ -}}
@@ -51,31 +54,6 @@ documents:
 {{- range splitList "\n---\n" ((index . 0).Files.Get (index . 1)) }}
 -
 {{ . | fromYaml | toYaml | indent 2 }}
-{{- end }}
-{{- end -}}
-
-{{- define "nsclass.podSecurity" -}}
-runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
-seccompProfile: { type: RuntimeDefault }
-{{- end -}}
-
-{{- define "nsclass.containerSecurity" -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-capabilities: { drop: [ALL] }
-{{- end -}}
-
-{{- /* Topology spread constraints of a component: (list . COMPONENT). */ -}}
-{{- define "nsclass.spread" -}}
-{{- range $index, $key := list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-{{- if $index }}{{ "\n" }}{{ end -}}
-- maxSkew: 1
-  topologyKey: {{ $key }}
-  whenUnsatisfiable: ScheduleAnyway
-  labelSelector:
-    matchLabels: {{- include "nsclass.selector" $ | nindent 6 }}
 {{- end }}
 {{- end -}}
 

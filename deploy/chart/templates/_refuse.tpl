@@ -27,6 +27,14 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- if not (regexMatch "^(https://[^/?#@]+/?)?$" .webhook.url) -}}
 {{- fail (printf "webhook: url is %q; write https://HOST or https://HOST:PORT, without a path" .webhook.url) -}}
 {{- end -}}
+{{- if eq (int .webhook.port) (int .webhook.adminPort) -}}
+{{- fail (printf "webhook: port and adminPort are both %d; choose two different ports" (int .webhook.port)) -}}
+{{- end -}}
+{{- range $key, $_ := .commonLabels -}}
+{{- if regexMatch "^(helm.sh/chart|app.kubernetes.io/(name|instance|version|managed-by|component))$" $key -}}
+{{- fail (printf "commonLabels: the chart sets %s itself; remove it" $key) -}}
+{{- end -}}
+{{- end -}}
 {{- range .rbac.kinds -}}
 {{- if or (has "*" .apiGroups) (has "*" .resources) -}}
 {{- fail "rbac: kinds has a *, which is not allowed; list the groups and resources that your classes use" -}}

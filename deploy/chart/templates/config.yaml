@@ -12,6 +12,7 @@ metadata:
 data:
   nsclass.yaml: |
     {{- include "nsclass.config" . | nindent 4 }}
+{{- if dig "create" true (.Values.lease | default dict) }}
 ---
 # The Lease for leader election, which `nsclass release` annotates. The chart creates it, so that it is deleted with the
 # release.
@@ -21,3 +22,4 @@ metadata:
   name: nsclass-controller-{{ .Values.instance }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
+{{- end }}

@@ -17,16 +17,19 @@ spec:
         egress:
           - to:
               - podSelector: {}
+          # DNS. This allows port 53 of every address, because some clusters resolve names outside of pods. To allow
+          # less, see "DNS" in docs/platforms.md.
+          - ports:
+              - { protocol: UDP, port: 53 }
+              - { protocol: TCP, port: 53 }
+          # DNS on OpenShift.
           - to:
               - namespaceSelector:
                   matchLabels:
-                    kubernetes.io/metadata.name: kube-system
-                podSelector:
-                  matchLabels:
-                    k8s-app: kube-dns
+                    kubernetes.io/metadata.name: openshift-dns
             ports:
-              - { protocol: UDP, port: 53 }
-              - { protocol: TCP, port: 53 }
+              - { protocol: UDP, port: 5353 }
+              - { protocol: TCP, port: 5353 }
           # The databases.
           - to:
               - ipBlock: { cidr: 10.20.0.0/24 }

@@ -7,7 +7,7 @@ use std::fs::{self, DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::process::{self, Child, Command, ExitStatus, Stdio};
+use std::process::{self, Command, ExitStatus, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
@@ -134,7 +134,7 @@ fn run(program: &Path, scratch: &Path) -> io::Result<Option<ExitStatus>> {
 
 /// Limits memory and output, where the operating system can.
 #[cfg(target_os = "linux")]
-fn limit(child: &Child) {
+fn limit(child: &process::Child) {
     if let Some(pid) = i32::try_from(child.id()).ok().and_then(rustix::process::Pid::from_raw) {
         use rustix::process::{Resource, Rlimit, prlimit};
         for (resource, limit) in [(Resource::Data, MEMORY), (Resource::Fsize, OUTPUT)] {

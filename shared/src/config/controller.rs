@@ -38,7 +38,7 @@ impl Default for ControllerConfig {
             periodic_pass_seconds: 600,
             namespace_finalizer: NamespaceFinalizer::default(),
             mark_protected: false,
-            admin_address: std::net::SocketAddr::from(([0, 0, 0, 0], 8080)),
+            admin_address: std::net::SocketAddr::from((std::net::Ipv6Addr::UNSPECIFIED, 8080)),
         }
     }
 }

@@ -36,8 +36,8 @@ pub struct WebhookConfig {
 impl Default for WebhookConfig {
     fn default() -> Self {
         Self {
-            address: SocketAddr::from(([0, 0, 0, 0], 8443)),
-            admin_address: SocketAddr::from(([0, 0, 0, 0], 8080)),
+            address: SocketAddr::from((std::net::Ipv6Addr::UNSPECIFIED, 8443)),
+            admin_address: SocketAddr::from((std::net::Ipv6Addr::UNSPECIFIED, 8080)),
             certificate_directory: "/etc/nsclass/webhook".into(),
             client_ca: None,
             author_checks: true,

@@ -22,10 +22,18 @@ const SILENCE: Duration = Duration::from_secs(90);
 /// # Errors
 /// When there is no cluster, or when it does not respond or is too old.
 pub async fn connect(agent: &str) -> anyhow::Result<Client> {
-    let client = ClientBuilder::try_from(cluster(agent).await?).context(UNUSABLE)?;
-    let client = client.with_layer(&KeepRetryAfter).with_layer(&TrimAnswers).build();
+    let client = client_of(cluster(agent).await?)?;
     ensure_supported(&client).await?;
     Ok(client)
+}
+
+/// Creates a client with our layers, and sends no request.
+///
+/// # Errors
+/// When the address or the credentials are invalid.
+pub fn client_of(config: kube::Config) -> anyhow::Result<Client> {
+    let client = ClientBuilder::try_from(config).context(UNUSABLE)?;
+    Ok(client.with_layer(&KeepRetryAfter).with_layer(&TrimAnswers).build())
 }
 
 /// The settings that [`connect`] uses, for clients with further layers.

@@ -1,14 +1,15 @@
 //! Creates all watches. Clippy's disallowed-methods forbids creating them elsewhere (scope.md S31).
 
+mod pages;
+mod pauses;
+mod rebound;
+
 use std::fmt::Debug;
 
-use futures::{Stream, StreamExt, pin_mut};
+use futures::{Stream, StreamExt, TryStreamExt, pin_mut};
 use kube::{
     Api, Resource, ResourceExt,
-    runtime::{
-        WatchStreamExt,
-        watcher::{self, Config, Event},
-    },
+    runtime::watcher::{self, Config, Event},
 };
 use prometheus::IntCounterVec;
 use serde::de::DeserializeOwned;
@@ -16,8 +17,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::ScopeHandle;
 use crate::scope::Verdict;
+use rebound::Rebound;
 
-/// Objects on one page of a list. An object can have 1.5 megabytes, and decoding needs several copies of a page.
+/// Objects on one page of a list, unless they are known to be small. An object can have 1.5 megabytes, and decoding needs several copies of a page.
 pub const PAGE: u32 = 20;
 
 /// Watches a cluster-scoped kind. After an error, the stream restarts the watch with backoff, so errors only need to be
@@ -29,14 +31,16 @@ where
     watch_in_pages(api, config.page_size(PAGE))
 }
 
-/// As [`watch_cluster`], with the page size of `config`: larger pages take more memory and less time.
+/// As [`watch_cluster`], with the page size of `config` for large objects.
 pub fn watch_in_pages<K>(api: Api<K>, config: Config) -> impl Stream<Item = watcher::Result<Event<K>>> + Send
 where
     K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
 {
+    let smallest = config.page_size.unwrap_or(PAGE);
+    let api = Rebound::api(api, |client| pages::paging(client, smallest));
     #[allow(clippy::disallowed_methods, reason = "this is the constructor")]
     let events = watcher::watcher(api, config);
-    events.default_backoff()
+    pauses::after_errors(events.map_ok(Rebound::event))
 }
 
 /// Watches a kind in the operator's own namespace, which is always in scope (S04).

@@ -8,7 +8,7 @@ use kube::{
     Api, Client,
     api::{DynamicObject, Patch, PatchParams},
 };
-use nsclass_shared::plan::Desired;
+use nsclass_shared::{names::FIELD_MANAGER, plan::Desired};
 use nsclass_testkit::audit::Request;
 use nsclass_testkit::{ControlPlane, Identity};
 
@@ -81,7 +81,8 @@ impl Bare {
     async fn one(&self, object: &Desired) -> Result<()> {
         let namespace = object.identity.namespace.as_deref().context("a namespace")?;
         let api = Api::<DynamicObject>::namespaced_with(self.client.clone(), namespace, &class::resource(object));
-        let params = PatchParams::apply("bare").force().validation_ignore();
+        // With the controller's field manager, the admission policies treat both alike.
+        let params = PatchParams::apply(FIELD_MANAGER).force().validation_ignore();
         api.patch(&object.identity.name, &params, &Patch::Apply(&object.manifest)).await?;
         Ok(())
     }

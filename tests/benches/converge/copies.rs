@@ -26,7 +26,9 @@ pub(crate) async fn measure(fleet: &mut Fleet, namespaces: usize, concurrency: u
     fleet.world.namespace("source").create().await?;
     set_source(fleet, "one").await?;
     fleet.world.class("copies", json!({ "resources": [item] })).await?;
-    let made = fleet.namespaces("copies", count, false).await?;
+    fleet.namespaces("copies", count, false).await?;
+    // In a namespace with a class, the controller would report the marked objects of the bare loop as unrecorded.
+    let made = fleet.namespaces("bare-copies", count, false).await?;
     let world = &fleet.world;
     let join = |i| async move { world.join(&format!("copies-{i}"), "copies").await.map(drop) };
     stream::iter((0..count).map(join)).buffer_unordered(concurrency).try_collect::<Vec<()>>().await?;

@@ -11,6 +11,8 @@
 //! 4. [`copies`]: a changed `Secret` that a class copies, alternating with the bare loop.
 //! 5. [`restart`]: a restart without changes; and the leader's memory.
 //! 6. [`plan`]: `nsclass plan` for all of these namespaces.
+//!
+//! The admission policies are installed. Before these steps, [`policies`] measures what they cost, on a control plane of its own.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark talks to the person at the terminal")]
 
 mod alone;
@@ -22,6 +24,7 @@ mod cost;
 mod fleet;
 mod garbage;
 mod plan;
+mod policies;
 mod rates;
 mod restart;
 mod window;
@@ -63,6 +66,12 @@ struct Args {
     /// depends on how much processor time the client takes from the API server. In a cluster, the API server has machines of its own.
     #[arg(long)]
     separate_cores: bool,
+    /// Runs without the admission policies that the chart installs.
+    #[arg(long)]
+    without_policies: bool,
+    /// How often writes are measured with and without the admission policies; 0 leaves that out.
+    #[arg(long, default_value_t = 8)]
+    policy_rounds: u32,
     /// Passed by `cargo bench`.
     #[arg(long, hide = true)]
     bench: bool,
@@ -78,7 +87,14 @@ async fn main() -> Result<()> {
     // Programs stay on the core on which they are started.
     let start_on = |core| if args.separate_cores { cpu::pin(std::process::id(), core) } else { Ok(()) };
     start_on(CONTROL_PLANE)?;
+    if args.policy_rounds > 0 {
+        policies::measure(args.policy_rounds).await?;
+    }
     let mut fleet = Fleet::begin(args.workers).await?;
+    if !args.without_policies {
+        fleet.cp.install_crds(&nsclass_shared::api::crds()).await?;
+        fleet.cp.install_policies().await?;
+    }
     start_on(CLIENTS)?;
     alone::measure(&mut fleet, args.alone, args.rest_seconds).await?;
     let concurrency = rates::measure(&mut fleet, &args).await?;

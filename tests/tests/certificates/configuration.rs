@@ -5,8 +5,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::events::v1::Event;
 use kube::Api;
-use kube::api::{DeleteParams, ListParams, PostParams};
-use nsclass_testkit::{eventually, eventually_within, holds_for};
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
+use nsclass_testkit::{eventually, eventually_within, holds_for, says};
 use serde_json::{Value, json};
 
 use crate::certificates::stage::{ALONE, Stage, harmless, metric};
@@ -144,6 +144,36 @@ async fn a21_with_external_certificates_the_controller_writes_neither_secrets_no
     holds_for(Duration::from_secs(4), "nothing is written", async || {
         ensure!(stage.configurations().get_opt("a21").await?.is_none(), "a webhook configuration");
         ensure!(stage.secrets().list(&ListParams::default()).await?.items.is_empty(), "something was issued");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a24_a_fight_over_the_configuration_is_paced_and_does_not_hold_up_certificates() -> Result<()> {
+    let stage = Stage::open("enforcer").await?;
+    let operator = stage.operator("enforcer", ALONE).await?;
+    stage.template(&harmless("enforcer")).await?;
+    stage.in_order("enforcer").await?;
+    let (api, began) = (stage.configurations(), std::time::Instant::now());
+    let theirs = json!({ "matchExpressions": [{ "key": "control-plane", "operator": "DoesNotExist" }] });
+    let patch = Patch::Strategic(json!({ "webhooks": [{ "name": "things.nsclass.io", "namespaceSelector": theirs }] }));
+    let enforce = async || anyhow::Ok(api.patch("enforcer", &PatchParams::default(), &patch).await.map(drop)?);
+    eventually("a repair waits", async || {
+        enforce().await?;
+        says(&operator.log()?, &["keeps changing the webhook configuration"])
+    })
+    .await?;
+    holds_for(Duration::from_secs(5), "the enforcer writes", enforce).await?;
+    stage.secrets().delete("nsclass-webhook-tls", &DeleteParams::default()).await?;
+    eventually("a certificate is issued meanwhile", async || {
+        enforce().await.and(stage.file("nsclass-webhook-tls", "tls.crt").await)
+    })
+    .await?;
+    let repairs = operator.metric(REPAIRED).await?;
+    ensure!(repairs <= 6.0 + began.elapsed().as_secs_f64() / 10.0, "{repairs} repairs in {:?}", began.elapsed());
+    eventually("the last change is repaired too", async || {
+        ensure!(api.get("enforcer").await?.data["webhooks"][0]["namespaceSelector"] != theirs);
         Ok(())
     })
     .await

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
-use nsclass_testkit::rights::{manifests, own_objects};
+use nsclass_testkit::rights::manifests;
 use nsclass_testkit::{Operator, OperatorOptions, eventually};
 use serde_json::json;
 
@@ -13,7 +13,7 @@ use crate::certificates::stage::{ALONE, Stage, harmless};
 async fn a15_permissions_for_its_own_objects_suffice_and_its_writes_are_not_validated() -> Result<()> {
     let stage = Stage::open("a15").await?;
     let config = stage.config("a15", ALONE);
-    let own = own_objects(&Config::parse(&config)?, "a15");
+    let own = Config::parse(&config)?.own_objects("a15");
     // Permissions by name where possible: it can read no other `Secret` and change no other configuration.
     stage.cp.apply_yaml(&manifests(&Grant::CONTROLLER, &own, [&stage.name, "controller"], &[])).await?;
     let identity = Some(stage.cp.service_account(&stage.name, "controller").await?);

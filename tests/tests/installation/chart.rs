@@ -1,6 +1,9 @@
 //! The chart: rendered by Helm, refused with contradictory values, and installed on a real API server.
 
+mod argo;
 mod audit;
+mod check;
+mod extras;
 mod installed;
 mod instances;
 mod metrics;

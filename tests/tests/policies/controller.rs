@@ -7,7 +7,7 @@ use nsclass_shared::class::rights::RBAC_GROUP;
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::rights::{for_kinds, manifests, own_objects};
+use nsclass_testkit::rights::{for_kinds, manifests};
 use nsclass_testkit::{OPERATOR_NAMESPACE, Operator, OperatorOptions};
 use tokio::sync::OnceCell;
 
@@ -26,7 +26,7 @@ pub(crate) async fn open(prefix: &str) -> Result<Stage> {
             for_kinds("networking.k8s.io", &["networkpolicies"]),
             for_kinds(RBAC_GROUP, &["clusterroles"]),
         ];
-        let own = own_objects(&Config::default(), "nsclass");
+        let own = Config::default().own_objects("nsclass");
         ensure_namespace(&stage.cp.admin(), OPERATOR_NAMESPACE).await?;
         stage.cp.apply_yaml(&manifests(&Grant::CONTROLLER, &own, account, &kinds)).await?;
         let identity = Some(stage.cp.service_account(account[0], account[1]).await?);

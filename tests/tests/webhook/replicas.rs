@@ -11,7 +11,7 @@ use kube::api::{DeleteParams, DynamicObject, ObjectMeta, Patch, PatchParams, Pos
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
 use nsclass_shared::names::{FINALIZER, SUSPEND_ANNOTATION};
-use nsclass_testkit::rights::{manifests, own_objects};
+use nsclass_testkit::rights::manifests;
 use nsclass_testkit::webhook::{Balancer, ServingFiles, Webhook, ask_about_classes};
 use nsclass_testkit::{ControlPlane, World, eventually, holds_for};
 use serde_json::{Value, json};
@@ -134,7 +134,7 @@ async fn fault18_without_webhook_replicas_only_class_specs_cannot_be_written() -
     change(&classes_of_collector(cp), &json!({ "ownerReferences": null })).await?;
     // The uninstall job removes the finalizer.
     let account = [&*world.name("nsclass-system"), "release"];
-    let own = own_objects(&Config::default(), "nsclass");
+    let own = Config::default().own_objects("nsclass");
     cp.apply_yaml(&manifests(&[Grant::ReleaseCluster], &own, account, &[])).await?;
     let job = World::on(cp.client(&cp.service_account(account[0], account[1]).await?), "");
     let released = json!({ "finalizers": null });

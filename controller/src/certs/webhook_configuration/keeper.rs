@@ -120,6 +120,12 @@ impl Keeper {
         Ok(why)
     }
 
+    /// Whether another client has changed or deleted what [`Self::keep`] wrote.
+    pub fn needs_repair(&self, live: Option<&Live>, wanted: &Value) -> bool {
+        self.last.as_ref().is_some_and(|last| last.wanted == *wanted)
+            && !live.is_some_and(|live| self.is_in_step(live, wanted))
+    }
+
     fn is_in_step(&self, live: &Live, wanted: &Value) -> bool {
         let has = |field: &str, live: &Option<std::collections::BTreeMap<String, String>>| {
             let wanted = wanted["metadata"][field].as_object().into_iter().flatten();

@@ -31,10 +31,14 @@ spec:
     - { apiGroups: ["", events.k8s.io], apiVersions: ["*"], operations: ["*"], resources: [events] }
     - { apiGroups: [authentication.k8s.io, authorization.k8s.io], apiVersions: ["*"], operations: ["*"], resources: ["*"] }
   matchConditions:
+  # The operator passes every validation, so its writes are decided here, which is much cheaper. The field manager only
+  # spares other clients the check of the permission.
   - name: it-is-marked
     expression: >-
-      object.?metadata.?annotations[?'nsclass.io/object'].hasValue() ||
-      (oldObject != null && oldObject.?metadata.?annotations[?'nsclass.io/object'].hasValue())
+      (object.?metadata.?annotations[?'nsclass.io/object'].hasValue() ||
+      (oldObject != null && oldObject.?metadata.?annotations[?'nsclass.io/object'].hasValue())) &&
+      !(request.options.?fieldManager.orValue('') == 'nsclass-controller' &&
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed())
   variables:
   - name: ns
     expression: object.metadata.?namespace.orValue('')

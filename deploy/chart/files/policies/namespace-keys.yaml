@@ -56,6 +56,12 @@ spec:
       object.metadata.?finalizers != oldObject.metadata.?finalizers ||
       object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences ||
       object.?spec.?finalizers != oldObject.?spec.?finalizers
+  # The operator's writes are decided here, as in marks.yaml. It must not change owners.
+  - name: not-the-operator
+    expression: >-
+      !((oldObject == null || object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences) &&
+      request.options.?fieldManager.orValue('') == 'nsclass-controller' &&
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed())
   variables:
   # For example ['example.com/owner', 'cost-centre'].
   - name: guardedKeys

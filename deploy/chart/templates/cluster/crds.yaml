@@ -3,7 +3,7 @@
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
 ---
 {{ $crd := $.Files.Get $path | fromYaml }}
-{{- $_ := set $crd.metadata "annotations" (dict "helm.sh/resource-policy" "keep") }}
+{{- $_ := set $crd.metadata "annotations" (dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Delete=false,Prune=false") }}
 {{- $_ := set $crd.metadata "labels" (include "nsclass.labels" $ | fromYaml) }}
 {{- toYaml $crd }}
 {{- end }}

@@ -8,6 +8,9 @@ metadata:
   labels:
     {{- include "nsclass.labels" . | nindent 4 }}
     app.kubernetes.io/component: controller
+  {{- with .Values.controller.deploymentAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   replicas: {{ .Values.controller.replicas }}
   selector:
@@ -17,9 +20,7 @@ spec:
     rollingUpdate: { maxUnavailable: 1, maxSurge: 1 }
   template:
     metadata:
-      labels:
-        {{- with .Values.controller.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-        {{- $selector | nindent 8 }}
+      labels: {{- include "nsclass.podLabels" (list . "controller") | nindent 8 }}
       annotations:
         # Restarts pods for settings that need it. Other changes take effect without a restart.
         checksum/restart: {{ cat (include "nsclass.config.fixed" .) (include "nsclass.certificateSource" .) | sha256sum }}
@@ -28,7 +29,7 @@ spec:
       serviceAccountName: {{ include "nsclass.controllerName" . }}
       # Current reconciles can take 25 s.
       terminationGracePeriodSeconds: 40
-      securityContext: {{- include "nsclass.podSecurity" . | nindent 8 }}
+      securityContext: {{- include "nsclass.podSecurity" .Values.controller | nindent 8 }}
       topologySpreadConstraints: {{- include "nsclass.spread" (list . "controller") | nindent 6 }}
       {{- include "nsclass.placement" (list . .Values.controller) | nindent 6 }}
       containers:
@@ -36,13 +37,19 @@ spec:
         image: {{ include "nsclass.image" . }}
         imagePullPolicy: {{ .Values.image.pullPolicy }}
         command: [/nsclass-controller]
-        args: [--config=/etc/nsclass/config/nsclass.yaml]
+        args:
+        - --config=/etc/nsclass/config/nsclass.yaml
+        {{- with .Values.controller.extraArgs }}{{ toYaml . | nindent 8 }}{{ end }}
         env:
         # Needed for events about the licence.
         - { name: NSCLASS_POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
         - { name: NSCLASS_POD_UID, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
         {{- with .Values.controller.log }}
         - { name: NSCLASS_LOG, value: {{ quote . }} }
+        {{- end }}
+        {{- with .Values.controller.extraEnv }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- with .Values.controller.extraEnvFrom }}
+        envFrom: {{- toYaml . | nindent 8 }}
         {{- end }}
         ports:
         - { name: admin, containerPort: 8080 }
@@ -51,7 +58,7 @@ spec:
         {{- end }}
         {{- include "nsclass.probes" . | nindent 8 }}
         resources: {{- toYaml .Values.controller.resources | nindent 10 }}
-        securityContext: {{- include "nsclass.containerSecurity" . | nindent 10 }}
+        securityContext: {{- include "nsclass.containerSecurity" .Values.controller | nindent 10 }}
         volumeMounts:
         - { name: config, mountPath: /etc/nsclass/config, readOnly: true }
         {{- if .Values.writeback.enabled }}
@@ -60,6 +67,7 @@ spec:
         {{- if include "nsclass.audits" . }}
         - { name: audit, mountPath: /etc/nsclass/audit, readOnly: true }
         {{- end }}
+        {{- with .Values.controller.volumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
       - name: config
         configMap: { name: {{ include "nsclass.fullname" . }}-config }
@@ -71,3 +79,4 @@ spec:
       - name: audit
         secret: { secretName: {{ quote .Values.writeback.audit.secret }} }
       {{- end }}
+      {{- with .Values.controller.volumes }}{{ toYaml . | nindent 6 }}{{ end }}

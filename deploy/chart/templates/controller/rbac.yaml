@@ -7,6 +7,9 @@ metadata:
   name: {{ $account }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
+  {{- with (.Values.controller.serviceAccount).annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 ---
 # The permissions that the controller needs independent of classes.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -3,7 +3,9 @@
 {{- if eq .Values.certificates.source "BuiltIn" -}}
 {{- $release = append $release (printf "--delete-certificates-of=%s" (include "nsclass.webhookName" .)) -}}
 {{- end -}}
-{{- $jobs := dict "release" (dict "when" "pre-delete" "args" $release) "undo" (dict "when" "post-install,post-upgrade,post-rollback" "args" (list "release" "--undo")) -}}
+{{- /* Pods of a released instance may never become ready, so a hook that follows them would never run. */ -}}
+{{- $undo := dict "when" "pre-install,pre-upgrade,pre-rollback" "account" "-undo" "args" (list "release" "--undo" "--if-exists") -}}
+{{- $jobs := dict "release" (dict "when" "pre-delete" "account" "" "args" $release) "undo" $undo -}}
 {{- range $name, $job := $jobs }}
 ---
 apiVersion: batch/v1
@@ -21,11 +23,14 @@ spec:
   backoffLimit: 3
   template:
     metadata:
-      labels: {{- include "nsclass.selector" (list $ "hooks") | nindent 8 }}
+      labels: {{- include "nsclass.podLabels" (list $ "hooks") | nindent 8 }}
+      {{- with $.Values.hooks.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
-      serviceAccountName: {{ include "nsclass.hooksName" $ }}
+      serviceAccountName: {{ include "nsclass.hooksName" $ }}{{ $job.account }}
       restartPolicy: Never
-      securityContext: {{- include "nsclass.podSecurity" $ | nindent 8 }}
+      securityContext: {{- include "nsclass.podSecurity" $.Values.controller | nindent 8 }}
       {{- include "nsclass.placement" (list $ $.Values.controller) | nindent 6 }}
       containers:
       - name: nsclass
@@ -39,6 +44,6 @@ spec:
         resources:
           requests: { cpu: 10m, memory: 16Mi }
           limits: { memory: 128Mi }
-        securityContext: {{- include "nsclass.containerSecurity" $ | nindent 10 }}
+        securityContext: {{- include "nsclass.containerSecurity" $.Values.controller | nindent 10 }}
 {{- end }}
 {{- end }}

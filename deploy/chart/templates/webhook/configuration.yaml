@@ -49,6 +49,7 @@ metadata:
   name: {{ include "nsclass.clusterName" . }}
   labels:
     {{- include "nsclass.labels" . | nindent 4 }}
+    {{- toYaml $configuration.metadata.labels | nindent 4 }}
     nsclass.io/instance: {{ quote .Values.instance }}
   {{- if eq .Values.certificates.source "CertManager" }}
   annotations:

@@ -6,6 +6,9 @@ metadata:
   name: {{ $account }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
+  {{- with (.Values.webhook.serviceAccount).annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -43,6 +43,8 @@ pub enum Grant {
     ReleaseCluster,
     /// `nsclass release`, in the operator's namespace.
     ReleaseNamespace,
+    /// `nsclass release --undo --if-exists`.
+    ReleaseUndo,
 }
 
 /// Where rules apply.
@@ -73,7 +75,7 @@ pub struct OwnObjects {
 
 impl Grant {
     /// All grants.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::ControllerCluster,
         Self::ControllerNamespace,
         Self::ControllerCertificates,
@@ -87,6 +89,7 @@ impl Grant {
         Self::Webhook,
         Self::ReleaseCluster,
         Self::ReleaseNamespace,
+        Self::ReleaseUndo,
     ];
     /// The grants of the controller in the default installation.
     pub const CONTROLLER: [Self; 6] = [
@@ -114,6 +117,7 @@ impl Grant {
             Self::Webhook => "webhook",
             Self::ReleaseCluster => "release-cluster",
             Self::ReleaseNamespace => "release-namespace",
+            Self::ReleaseUndo => "release-undo",
         }
     }
 
@@ -124,7 +128,8 @@ impl Grant {
             | Self::ControllerCertificates
             | Self::ControllerUsage
             | Self::ControllerLicence
-            | Self::ReleaseNamespace => Place::Home,
+            | Self::ReleaseNamespace
+            | Self::ReleaseUndo => Place::Home,
             Self::ControllerEvents => Place::Default,
             Self::ControllerCluster
             | Self::ControllerWebhooks
@@ -139,6 +144,8 @@ impl Grant {
     /// The rules, limited to named objects where possible. RBAC cannot limit `create` and `list` to names.
     pub fn rules(self, own: &OwnObjects) -> Vec<PolicyRule> {
         let events = rule("events.k8s.io", &["events"], &["create", "patch"]);
+        // Some clusters require `delete` to change the owners of an object.
+        let mark = named(LEASE_GROUP, "leases", &["get", "patch", "delete"], &[&own.lease]);
         let secrets = [&*own.secrets[0], &*own.secrets[1]];
         match self {
             Self::ControllerCluster => vec![
@@ -218,9 +225,12 @@ impl Grant {
             ],
             Self::ReleaseNamespace => vec![
                 rule(LEASE_GROUP, &["leases"], &["create"]),
-                named(LEASE_GROUP, "leases", &["get", "patch"], &[&own.lease]),
+                mark,
+                // To make the configuration the owner of the Lease.
+                rule("", &["configmaps"], &["list"]),
                 named("", "secrets", &["delete"], &secrets),
             ],
+            Self::ReleaseUndo => vec![mark],
         }
     }
 }

@@ -23,6 +23,14 @@ impl Stage<'_> {
         self.helm(&["upgrade", RELEASE, &chart, "--wait", "--timeout=180s", "-f", &file]).await
     }
 
+    /// `helm upgrade` that changes only these values.
+    pub async fn helm_change(&self, values: &Value) -> Result<String> {
+        let file = self.values("values.yaml", values)?;
+        self.screen
+            .command(&format!("helm upgrade {RELEASE} chart -n {NAMESPACE} --wait --reuse-values -f values.yaml"));
+        self.helm(&["upgrade", RELEASE, CHART, "--wait", "--timeout=180s", "--reuse-values", "-f", &file]).await
+    }
+
     /// `helm uninstall`.
     pub async fn helm_uninstall(&self) -> Result<String> {
         self.screen.command(&format!("helm uninstall {RELEASE} -n {NAMESPACE} --wait"));

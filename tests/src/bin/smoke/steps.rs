@@ -5,6 +5,7 @@ pub mod image;
 mod install;
 mod metrics;
 mod outage;
+mod platforms;
 mod protected;
 mod readme;
 mod rights;
@@ -36,6 +37,7 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
     rotation::play(stage).await?;
     outage::play(stage).await?;
     upgrade::play(stage).await?;
+    platforms::play(stage).await?;
     uninstall::play(stage).await?;
     rights::play(stage).await?;
     writeback::play(stage).await?;

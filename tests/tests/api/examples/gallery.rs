@@ -5,7 +5,7 @@ use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{Operator, World};
 use serde_json::{Value, json};
 
-use super::files::{class, gallery, labels};
+use super::files::{CLASSES, class, gallery, labels};
 
 /// The objects that classes of the gallery copy.
 const SOURCES: &str = r#"
@@ -47,5 +47,27 @@ async fn each_gallery_class_works_with_the_labels_in_its_file() -> Result<()> {
     for name in &names {
         world.ready(name, name).await?;
     }
+    Ok(())
+}
+
+#[test]
+fn every_example_that_restricts_egress_allows_dns_outside_of_pods_and_on_openshift() -> Result<()> {
+    let mut restricting = 0;
+    for name in gallery()?.iter().map(|name| format!("gallery/{name}")).chain(CLASSES.map(str::to_owned)) {
+        let class: Value = class(&name)?;
+        let specs = || class["spec"]["resources"].as_array().into_iter().flatten().map(|item| &item["spec"]);
+        if !specs().any(|spec| spec["policyTypes"].to_string().contains("Egress")) {
+            continue;
+        }
+        restricting += 1;
+        let openshift =
+            json!([{ "namespaceSelector": { "matchLabels": { "kubernetes.io/metadata.name": "openshift-dns" } } }]);
+        for (port, to) in [(53, Value::Null), (5353, openshift)] {
+            let ports = json!([{ "protocol": "UDP", "port": port }, { "protocol": "TCP", "port": port }]);
+            let mut rules = specs().filter_map(|spec| spec["egress"].as_array()).flatten();
+            ensure!(rules.any(|rule| rule["ports"] == ports && rule["to"] == to), "{name} blocks port {port}");
+        }
+    }
+    ensure!(restricting >= 4, "{restricting}");
     Ok(())
 }

@@ -82,7 +82,12 @@ async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -
             let is_foreign = version.starts_with("cert-manager.io/") || version.starts_with("monitoring.coreos.com/");
             // Done in full above, and slow.
             if !is_foreign && object["kind"] != "CustomResourceDefinition" && asked.insert(object.to_string()) {
-                ensure_accepted(&client, object).await.with_context(|| format!("{name}: {}", title(object)))?;
+                let mut new = object.clone();
+                if new["kind"] == "Deployment" {
+                    // Otherwise its ports would be merged with those that Helm has applied.
+                    new["metadata"]["name"] = "new".into();
+                }
+                ensure_accepted(&client, &new).await.with_context(|| format!("{name}: {}", title(object)))?;
             }
         }
     }

@@ -12,7 +12,7 @@ use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
 use nsclass_testkit::audit::Requests;
 use nsclass_testkit::helm::{Helm, RELEASE};
-use nsclass_testkit::rights::{for_kinds, own_objects, unused};
+use nsclass_testkit::rights::{for_kinds, unused};
 use nsclass_testkit::webhook::{ServingFiles, Webhook};
 use nsclass_testkit::{
     ControlPlane, GENEROUS, Identity, Operator, Options, Program, World, eventually, until_rule_denies,
@@ -25,7 +25,8 @@ use crate::installation::chart::stage::Rendered;
 const KINDS: &str = "rbac.kinds=[{\"apiGroups\":[\"\"],\"resources\":[\"configmaps\"]},{\"apiGroups\":[\"networking.k8s.io\"],\"resources\":[\"networkpolicies\"]},{\"apiGroups\":[\"rbac.authorization.k8s.io\"],\"resources\":[\"clusterroles\"]}]";
 
 /// Permissions that this test does not use, and why they are granted.
-const UNUSED_HERE: [(&str, &str); 17] = [
+const UNUSED_HERE: [(&str, &str); 18] = [
+    ("delete leases.coordination.k8s.io", "some clusters require it to change the owners of the Lease"),
     ("create configmaps", "the first usage report, a minute after the election"),
     ("update configmaps", "every later usage report"),
     ("get configmaps", "the usage report and the template are both ConfigMaps"),
@@ -97,7 +98,7 @@ async fn install_hook_rights(cp: &ControlPlane, rendered: &Rendered) -> Result<(
 }
 
 fn ensure_all_used(who: &str, grants: &[Grant], config: &Config, requests: &Requests) -> Result<()> {
-    let own = own_objects(config, "nsclass-default");
+    let own = config.own_objects("nsclass-default");
     let mut rules: Vec<_> = grants.iter().flat_map(|grant| grant.rules(&own)).collect();
     if grants.contains(&Grant::ControllerCluster) {
         let kinds = [("", "configmaps"), ("networking.k8s.io", "networkpolicies"), (RBAC_GROUP, "clusterroles")];
@@ -114,6 +115,7 @@ async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -
     let cp = ControlPlane::start(Options::default()).await?;
     let mark = cp.audit().mark().await?;
     let admin = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
+    super::check::before(&cp).await?;
     helm(&admin, &["install"], RELEASE, &[KINDS])?;
     let account = async |name: &str| cp.service_account(RELEASE[1], name).await;
 
@@ -151,6 +153,8 @@ async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -
     })
     .await?;
 
+    super::check::installed(&cp, &world).await?;
+
     install_hook_rights(&cp, &rendered).await?;
     let kubeconfig = cp.kubeconfig("hooks", &account("nsclass-hooks").await?)?;
     let release = ["release", "--delete-certificates-of", "nsclass-webhook"];
@@ -161,6 +165,7 @@ async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -
     for name in ["nsclass-webhook-ca", "nsclass-webhook-tls"] {
         ensure!(secrets.get_opt(name).await?.is_none(), "Secret {name} is left behind");
     }
+    super::check::released(&cp).await?;
     let undo = Program::named("nsclass").args(["release", "--undo"]).env("KUBECONFIG", kubeconfig).start().await?;
     ensure!(undo.wait(GENEROUS).await?.success(), "{}{}", undo.stdout()?, undo.stderr()?);
 

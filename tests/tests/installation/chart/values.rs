@@ -15,9 +15,28 @@ pub(crate) const FILES: &str = concat!(
     "\\n-----END CERTIFICATE-----\\n\"}"
 );
 
+/// Additions to all pods and objects.
+pub(crate) const EXTRAS: &[&str] = &[
+    r#"controller={ "securityContext": { "runAsUser": 1000680000 }, "extraArgs": ["--log-format=text"],
+        "extraEnv": [{ "name": "extra", "value": "1" }], "extraEnvFrom": [{ "secretRef": { "name": "extra" } }],
+        "volumes": [{ "name": "extra", "emptyDir": {} }], "volumeMounts": [{ "name": "extra", "mountPath": "/extra" }],
+        "deploymentAnnotations": { "a": "b" }, "serviceAccount": { "annotations": { "a": "b" } } }"#,
+    r#"webhook={ "securityContext": { "runAsUser": 1000680000 }, "extraArgs": ["--log-format=text"],
+        "extraEnv": [{ "name": "extra", "value": "1" }], "extraEnvFrom": [{ "secretRef": { "name": "extra" } }],
+        "volumes": [{ "name": "extra", "emptyDir": {} }], "volumeMounts": [{ "name": "extra", "mountPath": "/extra" }],
+        "deploymentAnnotations": { "a": "b" }, "serviceAccount": { "annotations": { "a": "b" } } }"#,
+    r#"commonLabels={ "team": "platform" }"#,
+    r#"extraObjects=["apiVersion: v1\nkind: ConfigMap\nmetadata: { name: {{ .Release.Name }}-extra }"]"#,
+];
+
+/// The webhook on the network of its node.
+pub(crate) const HOST_NETWORK: &[&str] = &[r#"webhook={ "hostNetwork": true, "port": 10260, "adminPort": 10261 }"#];
+
 /// Each of them renders.
 pub(crate) const COMBINATIONS: &[Combination] = &[
     ("defaults", &[]),
+    ("extras", EXTRAS),
+    ("host network", HOST_NETWORK),
     ("another instance", &["instance=\"blue\"", "crds.enabled=false", "policies.enabled=false"]),
     (
         "a digest",

@@ -6,7 +6,7 @@ use kube::api::PostParams;
 use nsclass_shared::api::ClusterWatchRule;
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
-use nsclass_testkit::rights::{own_objects, unused};
+use nsclass_testkit::rights::unused;
 use nsclass_testkit::{OPERATOR_NAMESPACE, eventually};
 use serde_json::json;
 
@@ -56,7 +56,7 @@ async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -
     .await?;
 
     let user = format!("system:serviceaccount:{OPERATOR_NAMESPACE}:{}", stage.name("controller"));
-    let granted = Grant::ControllerWriteback.rules(&own_objects(&Config::default(), ""));
+    let granted = Grant::ControllerWriteback.rules(&Config::default().own_objects(""));
     eventually("every right of it is used", async || {
         let requests = stage.cp.audit().since(mark).await?.by_user(&user);
         let mut left = unused(&granted, &requests);

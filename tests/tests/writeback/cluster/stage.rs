@@ -15,7 +15,7 @@ use nsclass_shared::config::Config;
 pub(crate) use nsclass_testkit::git_server::SETTINGS;
 use nsclass_testkit::git_server::{Https, Origin, Right};
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::rights::{manifests, own_objects};
+use nsclass_testkit::rights::manifests;
 use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, Operator, OperatorOptions, World, eventually};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -83,7 +83,7 @@ impl Stage {
             "writeback": { "enabled": true, "allowLocal": true, "directory": self.directory.path(), "pollSeconds": 5 },
         })
         .to_string();
-        let own = own_objects(&Config::parse(&config)?, &self.name("webhooks"));
+        let own = Config::parse(&config)?.own_objects(&self.name("webhooks"));
         ensure_namespace(&self.cp.admin(), OPERATOR_NAMESPACE).await?;
         let account = self.name("controller");
         self.cp.apply_yaml(&manifests(&Self::grants(), &own, [OPERATOR_NAMESPACE, &account], &self.reads())).await?;

@@ -35,7 +35,10 @@ const NO_REQUEST: &str = "the authorizer checks it for other requests";
 const CONFLICT: &str = "after a conflict";
 const LEASE_DELETED: &str = "the chart creates it; used only after it was deleted";
 
-const EXCEPTIONS: [Exception; 17] = [
+const EXCEPTIONS: [Exception; 20] = [
+    but("hooks", "delete", LEASES, NO_REQUEST),
+    but("undo", "delete", LEASES, NO_REQUEST),
+    but("undo", "patch", LEASES, "only if the instance is released"),
     but("controller", "manage", BINDINGS, NO_REQUEST),
     but("hooks", "manage", BINDINGS, NO_REQUEST),
     but("controller", "escalate", "roles.rbac.authorization.k8s.io", NO_REQUEST),

@@ -9,13 +9,13 @@ use tokio::time::sleep;
 const PAUSE: Duration = Duration::from_millis(300);
 
 /// The wanted state, or a description of the current one.
-pub(super) type Observed<T> = Result<T, String>;
+pub(crate) type Observed<T> = Result<T, String>;
 
 /// Calls `observe` until it finds the wanted state, for at most `timeout`. Returns its last result.
 ///
 /// # Errors
 /// The first error of `observe`. Errors are not retried.
-pub(super) async fn until<T>(
+pub(crate) async fn until<T>(
     timeout: Duration,
     mut observe: impl AsyncFnMut() -> Result<Observed<T>>,
 ) -> Result<Observed<T>> {

@@ -6,14 +6,14 @@ use anyhow::Error;
 
 /// A failed check.
 #[derive(Debug)]
-pub(super) struct Failure {
+pub(crate) struct Failure {
     what: String,
     remedy: String,
 }
 
 impl Failure {
     /// Creates the error. Both texts have no full stop at the end.
-    pub(super) fn error(what: impl Into<String>, remedy: impl Into<String>) -> Error {
+    pub(crate) fn error(what: impl Into<String>, remedy: impl Into<String>) -> Error {
         Error::new(Self { what: what.into(), remedy: remedy.into() })
     }
 }
@@ -27,7 +27,7 @@ impl fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 /// The message of an error. For a response of the API server, only the message in it.
-pub(super) fn message_of(error: &Error) -> String {
+pub(crate) fn message_of(error: &Error) -> String {
     let mut parts = Vec::new();
     for cause in error.chain() {
         if let Some(kube::Error::Api(status)) = cause.downcast_ref() {
@@ -40,7 +40,7 @@ pub(super) fn message_of(error: &Error) -> String {
 }
 
 /// The remedy for an error, with a general one for unexpected errors.
-pub(super) fn remedy_of(error: &Error) -> String {
+pub(crate) fn remedy_of(error: &Error) -> String {
     if let Some(wrong) = error.downcast_ref::<Failure>() {
         return wrong.remedy.clone();
     }

@@ -1,0 +1,101 @@
+//! `nsclass check`: checks a cluster before or after an install, and changes nothing. `nsclass smoke` begins with some of
+//! these checks.
+
+pub(crate) mod failure;
+mod operator;
+mod policies;
+pub(crate) mod report;
+mod rights;
+pub(crate) mod wait;
+mod webhook;
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use kube::Client;
+use nsclass_shared::runtime::{client_of, cluster, ensure_supported};
+
+use crate::cluster::block_on;
+use crate::installation::Installation;
+use crate::output::Output;
+use failure::Failure;
+use report::{Outcome, Report};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Before an install (--pre), it checks the version of Kubernetes, your permissions to install the
+chart, and what an earlier installation has left.
+
+After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your
+permissions and those of the controller, that a controller leads, that the API server reaches the
+webhook, and the webhook's certificate.
+
+It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
+
+Examples:
+  nsclass check --pre
+  nsclass check
+  nsclass check --instance blue --operator-namespace blue-system
+
+Exit code 0: no check failed; 1: a check failed; 2: the checks could not run.")]
+pub(crate) struct Check {
+    #[command(flatten)]
+    installation: Installation,
+    /// Check whether the operator can be installed
+    #[arg(long)]
+    pre: bool,
+    /// How long to wait for the leader and for the webhook, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
+    timeout: u64,
+}
+
+/// The installation that is checked.
+pub(crate) struct Subject<'a> {
+    pub(crate) client: Client,
+    pub(crate) installation: &'a Installation,
+    pub(crate) timeout: Duration,
+}
+
+pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
+    block_on(async {
+        let client = client_of(cluster("nsclass").await?)?;
+        let version = client.apiserver_version().await.context("cannot read the version of Kubernetes")?.git_version;
+        let mut report = Report::new(out);
+        report.add(match ensure_supported(&client).await {
+            Ok(()) => Ok(Outcome::Passed(format!("Kubernetes {version} is supported"))),
+            Err(error) => Err(Failure::error(error.to_string(), "upgrade Kubernetes")),
+        })?;
+        let subject =
+            Subject { client, installation: &command.installation, timeout: Duration::from_secs(command.timeout) };
+        if command.pre {
+            report.add(subject.user_can_install().await)?;
+            report.add(subject.is_not_released().await)?;
+        } else if let Err(error) = installed(&subject, &mut report).await {
+            report.add(Err(error))?;
+        }
+        report.finish()
+    })
+}
+
+/// Stops only at a failure that the remaining checks depend on.
+async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()> {
+    let installation = subject.installation;
+    report.add(Ok(subject.definitions_are_current().await?))?;
+    report.add(subject.policies_deny().await)?;
+    report.add(subject.user_can_write_classes().await)?;
+    report.add(subject.controller_leads().await)?;
+    let found =
+        installation.configuration(&subject.client).await.context("cannot read the operator's configuration")?;
+    let config = found.map_or_else(|| installation.defaults(), |(config, _)| config);
+    report.add(subject.controller_has_rights(&config).await)?;
+    let configuration = subject.webhook_configuration().await?.ok_or_else(|| {
+        Failure::error(
+            format!("instance {} has no webhook configuration, so classes and their authors are not checked", config.instance),
+            "with built-in certificates, /readyz?verbose of the leading controller shows what it waits for; otherwise run helm upgrade",
+        )
+    })?;
+    report.add(subject.invalid_class_is_rejected(&configuration).await)?;
+    report.add(subject.certificate_is_trusted(&config, &configuration).await)?;
+    Ok(())
+}

@@ -1,0 +1,51 @@
+//! Checks that the admission policies are installed.
+
+use anyhow::{Context, Result};
+use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding};
+use kube::api::ListParams;
+use kube::{Api, ResourceExt};
+
+use super::Subject;
+use super::failure::Failure;
+use super::report::Outcome;
+
+/// The policies that every installation needs.
+const REQUIRED: [&str; 6] = [
+    "nsclass-bindings",
+    "nsclass-git-secrets",
+    "nsclass-marks",
+    "nsclass-namespace-class",
+    "nsclass-namespace-keys",
+    "nsclass-rule-authors",
+];
+
+impl Subject<'_> {
+    pub(super) async fn policies_deny(&self) -> Result<Outcome> {
+        let all = ListParams::default();
+        let policies = Api::<ValidatingAdmissionPolicy>::all(self.client.clone()).list_metadata(&all).await;
+        let policies = policies.context("cannot list ValidatingAdmissionPolicies")?;
+        let bindings = Api::<ValidatingAdmissionPolicyBinding>::all(self.client.clone()).list(&all).await;
+        let bindings = bindings.context("cannot list ValidatingAdmissionPolicyBindings")?;
+        let denies = |name: &str| {
+            let bound =
+                bindings.iter().filter_map(|it| it.spec.as_ref()).filter(|it| it.policy_name.as_deref() == Some(name));
+            let mut actions = bound.flat_map(|spec| spec.validation_actions.iter().flatten());
+            policies.iter().any(|policy| policy.name_any() == name) && actions.any(|action| action == "Deny")
+        };
+        let missing: Vec<&str> = REQUIRED.into_iter().filter(|name| !denies(name)).collect();
+        if !missing.is_empty() {
+            return Err(Failure::error(
+                format!("these admission policies are missing, or have no binding that denies: {}", missing.join(", ")),
+                "run helm upgrade with policies.enabled, or kubectl apply -f deploy/policies",
+            ));
+        }
+        Ok(if denies("nsclass-lock") {
+            Outcome::Passed("the admission policies are installed".to_owned())
+        } else {
+            Outcome::Warning(
+                "the admission policies are installed, but guardrails are not locked; set the value policies.lock"
+                    .to_owned(),
+            )
+        })
+    }
+}

@@ -1,0 +1,159 @@
+//! Checks the permissions of the user and of the controller.
+
+use anyhow::{Context, Result};
+use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec};
+use k8s_openapi::api::rbac::v1::{ClusterRoleBinding, PolicyRule};
+use kube::Api;
+use kube::api::PostParams;
+use nsclass_shared::class::rights::own::{Grant, Place};
+use nsclass_shared::config::{CertificateSource, Config};
+use nsclass_shared::licence::GateMode;
+
+use super::Subject;
+use super::failure::Failure;
+use super::report::Outcome;
+use crate::rbac_check::{classes_without_rights, holder::account_may};
+
+/// What `helm install` does in the whole cluster, as `VERB RESOURCE.GROUP`.
+const INSTALL: [&str; 7] = [
+    "create customresourcedefinitions.apiextensions.k8s.io",
+    "create validatingadmissionpolicies.admissionregistration.k8s.io",
+    "create validatingadmissionpolicybindings.admissionregistration.k8s.io",
+    "create clusterroles.rbac.authorization.k8s.io",
+    "escalate clusterroles.rbac.authorization.k8s.io",
+    "bind clusterroles.rbac.authorization.k8s.io",
+    "create clusterrolebindings.rbac.authorization.k8s.io",
+];
+/// What it does in the operator's namespace.
+const INSTALL_AT_HOME: [&str; 11] = [
+    "create configmaps",
+    "create secrets",
+    "create services",
+    "create serviceaccounts",
+    "create deployments.apps",
+    "create jobs.batch",
+    "create leases.coordination.k8s.io",
+    "create networkpolicies.networking.k8s.io",
+    "create poddisruptionbudgets.policy",
+    "create roles.rbac.authorization.k8s.io",
+    "create rolebindings.rbac.authorization.k8s.io",
+];
+/// What a first class takes.
+const FIRST_CLASS: [&str; 3] =
+    ["create namespaceclasses.nsclass.io", "use namespaceclasses.nsclass.io", "patch namespaces"];
+
+impl Subject<'_> {
+    pub(super) async fn user_can_install(&self) -> Result<Outcome> {
+        let mut missing = self.user_lacks(&INSTALL, None).await?;
+        missing.extend(self.user_lacks(&INSTALL_AT_HOME, Some(&self.installation.operator_namespace)).await?);
+        if missing.is_empty() {
+            return Ok(Outcome::Passed("you may install the chart".to_owned()));
+        }
+        Err(Failure::error(format!("you may not {}", missing.join(", ")), "install the chart as a cluster admin"))
+    }
+
+    pub(super) async fn user_can_write_classes(&self) -> Result<Outcome> {
+        let missing = self.user_lacks(&FIRST_CLASS, None).await?;
+        Ok(if missing.is_empty() {
+            Outcome::Passed("you may create classes and put namespaces into them".to_owned())
+        } else {
+            Outcome::Warning(format!("you may not {}; docs/rights.md has the roles for that", missing.join(", ")))
+        })
+    }
+
+    async fn user_lacks<'r>(&self, rights: &[&'r str], namespace: Option<&str>) -> Result<Vec<&'r str>> {
+        let (api, mut missing) = (Api::<SelfSubjectAccessReview>::all(self.client.clone()), Vec::new());
+        for right in rights {
+            let spec = SelfSubjectAccessReviewSpec {
+                resource_attributes: Some(attributes(right, namespace)),
+                non_resource_attributes: None,
+            };
+            let review = SelfSubjectAccessReview { spec, ..SelfSubjectAccessReview::default() };
+            let answer =
+                api.create(&PostParams::default(), &review).await.context("cannot ask for your permissions")?;
+            if !answer.status.is_some_and(|status| status.allowed) {
+                missing.push(*right);
+            }
+        }
+        Ok(missing)
+    }
+
+    pub(super) async fn controller_has_rights(&self, config: &Config) -> Result<Outcome> {
+        let (instance, home) = (&config.instance, &config.operator_namespace);
+        let prefix = format!("nsclass-{instance}");
+        let binding =
+            Api::<ClusterRoleBinding>::all(self.client.clone()).get_opt(&format!("{prefix}-controller")).await;
+        let binding = binding.context("cannot read the controller's ClusterRoleBinding")?;
+        let name = binding.and_then(|binding| binding.subjects?.into_iter().next());
+        let account = [home.clone(), name.map_or_else(|| "nsclass-controller".to_owned(), |subject| subject.name)];
+        let (own, mut missing) = (config.own_objects(&prefix), Vec::new());
+        for grant in grants(config) {
+            let namespace = match grant.place() {
+                Place::Cluster => None,
+                Place::Home => Some(home.as_str()),
+                Place::Default => Some("default"),
+            };
+            for rule in grant.rules(&own) {
+                for right in rights_in(&rule) {
+                    let name = rule.resource_names.iter().flatten().next().cloned();
+                    let asked = ResourceAttributes { name, ..attributes(&right, namespace) };
+                    if !missing.contains(&right) && !account_may(&self.client, &account, asked).await? {
+                        missing.push(right);
+                    }
+                }
+            }
+        }
+        let shown = account.join("/");
+        if !missing.is_empty() {
+            let what = format!("the controller's ServiceAccount {shown} may not {}", missing.join(", "));
+            return Err(Failure::error(what, "run helm upgrade, which restores its roles"));
+        }
+        let classes = classes_without_rights(&self.client, &account).await?;
+        if classes.is_empty() {
+            return Ok(Outcome::Passed("the controller has its own permissions, and those for all classes".to_owned()));
+        }
+        Err(Failure::error(
+            format!("the controller lacks permissions for these classes: {}", classes.join(", ")),
+            format!(
+                "run nsclass rbac-check --instance {instance} --service-account {shown}, and apply the roles that it prints"
+            ),
+        ))
+    }
+}
+
+/// The grants that the controller needs with this configuration.
+fn grants(config: &Config) -> impl Iterator<Item = Grant> {
+    Grant::ALL.into_iter().filter(|grant| match grant {
+        Grant::ControllerCluster | Grant::ControllerNamespace | Grant::ControllerEvents => true,
+        Grant::ControllerCertificates | Grant::ControllerWebhooks => {
+            config.certificates.source == CertificateSource::BuiltIn
+        }
+        Grant::ControllerUsage => config.usage.enabled,
+        Grant::ControllerLicence => config.gate.mode != GateMode::None,
+        Grant::ControllerWriteback => config.writeback.enabled,
+        _ => false,
+    })
+}
+
+/// Each permission of a rule with one group, as `VERB RESOURCE.GROUP`.
+fn rights_in(rule: &PolicyRule) -> Vec<String> {
+    let group = rule.api_groups.clone().unwrap_or_default().concat();
+    let dot = if group.is_empty() { "" } else { "." };
+    let resources = rule.resources.iter().flatten().map(|resource| format!("{resource}{dot}{group}"));
+    resources.flat_map(|resource| rule.verbs.iter().map(move |verb| format!("{verb} {resource}"))).collect()
+}
+
+fn attributes(right: &str, namespace: Option<&str>) -> ResourceAttributes {
+    let (verb, resource) = right.split_once(' ').unwrap_or_default();
+    let (resource, group) = resource.split_once('.').unwrap_or((resource, ""));
+    let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
+    let [verb, resource, subresource, group] = [verb, resource, subresource, group].map(|it| Some(it.to_owned()));
+    ResourceAttributes {
+        verb,
+        resource,
+        subresource,
+        group,
+        namespace: namespace.map(str::to_owned),
+        ..ResourceAttributes::default()
+    }
+}

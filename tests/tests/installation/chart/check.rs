@@ -1,0 +1,52 @@
+//! `nsclass check` at each stage of the installation that `rights` makes.
+
+use anyhow::{Result, ensure};
+use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicyBinding;
+use kube::Api;
+use kube::api::DeleteParams;
+use nsclass_testkit::{ControlPlane, Identity, Program, World, says};
+use serde_json::json;
+
+async fn check(cp: &ControlPlane, user: &Identity, flags: &[&str], code: i32) -> Result<String> {
+    let mark = cp.audit().mark().await?;
+    let program = Program::named("nsclass").arg("check").args(flags).env("KUBECONFIG", cp.kubeconfig("check", user)?);
+    let said = program.exits_with(code).await?;
+    let own = cp.audit().since(mark).await?.filter(|request| request.agent.starts_with("nsclass/"));
+    ensure!(!own.is_empty() && own.writes().iter().all(|it| it.resource.contains("accessreviews.")), "{own}");
+    ensure!(said.matches("FAILED").count() == said.matches("Remedy: ").count(), "{said}");
+    Ok(said)
+}
+
+pub(super) async fn before(cp: &ControlPlane) -> Result<()> {
+    says(
+        &check(cp, &Identity::Admin, &["--pre"], 0).await?,
+        &["is supported", "you may install", "all checks passed"],
+    )?;
+    says(
+        &check(cp, &Identity::user("tenant", &[]), &["--pre"], 1).await?,
+        &["you may not create customresourcedefinitions"],
+    )?;
+    says(&check(cp, &Identity::Admin, &[], 1).await?, &["does not serve NamespaceClass", "install the chart"])
+}
+
+pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
+    let said = check(cp, &Identity::Admin, &[], 0).await?;
+    ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 8, "{said}");
+
+    // One failure does not hide the next.
+    let item = json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": { "name": "limits" } });
+    world.class("limits", json!({ "resources": [item] })).await?;
+    Api::<ValidatingAdmissionPolicyBinding>::all(cp.admin())
+        .delete("nsclass-git-secrets", &DeleteParams::default())
+        .await?;
+    let said = check(cp, &Identity::Admin, &[], 1).await?;
+    says(
+        &said,
+        &["denies: nsclass-git-secrets\n", &world.name("limits"), "nsclass rbac-check", "certificate is trusted"],
+    )
+}
+
+pub(super) async fn released(cp: &ControlPlane) -> Result<()> {
+    says(&check(cp, &Identity::Admin, &["--pre"], 1).await?, &["nsclass release --undo"])?;
+    says(&check(cp, &Identity::Admin, &[], 1).await?, &["nsclass release --undo", "has no webhook configuration"])
+}

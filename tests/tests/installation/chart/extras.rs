@@ -1,0 +1,86 @@
+//! The values that platforms need.
+
+use std::fs;
+
+use anyhow::{Context, Result, ensure};
+use nsclass_shared::config::Config;
+use nsclass_testkit::ScratchDir;
+use serde_json::{Value, json};
+
+use super::stage::{Rendered, helm, title};
+use super::values::{EXTRAS, HOST_NETWORK};
+
+fn pods(chart: &Rendered) -> Vec<&Value> {
+    chart.all().iter().filter_map(|object| object.pointer("/spec/template/spec")).collect()
+}
+
+#[test]
+fn pods_have_a_user_id_only_if_the_values_set_one() -> Result<()> {
+    for (values, user) in [(&[][..], Value::Null), (EXTRAS, json!(1_000_680_000))] {
+        let chart = Rendered::with(values)?;
+        ensure!(pods(&chart).len() == 4);
+        for security in pods(&chart).iter().map(|pod| &pod["securityContext"]) {
+            ensure!(security["runAsUser"] == user && security["runAsGroup"].is_null(), "{security}");
+        }
+    }
+    let chart = Rendered::with(&["controller.containerSecurityContext.readOnlyRootFilesystem=false"])?;
+    let security = &pods(&chart)[0]["containers"][0]["securityContext"];
+    ensure!(security["readOnlyRootFilesystem"] == false && security["allowPrivilegeEscalation"] == false, "{security}");
+    Ok(())
+}
+
+#[test]
+fn extra_values_are_added_to_our_own() -> Result<()> {
+    let chart = Rendered::with(EXTRAS)?;
+    for name in ["nsclass-controller", "nsclass-webhook"] {
+        let pod = &chart.get("Deployment", name)?["spec"]["template"]["spec"];
+        let container = &pod["containers"][0];
+        for list in [&pod["volumes"], &container["volumeMounts"], &container["env"]] {
+            let list = list.as_array().context("no list")?;
+            ensure!(list.len() > 1 && list[list.len() - 1]["name"] == "extra", "{list:?}");
+        }
+        ensure!(container["args"][1] == "--log-format=text" && container["envFrom"].is_array(), "{container}");
+        ensure!(chart.get("ServiceAccount", name)?["metadata"]["annotations"]["a"] == "b");
+    }
+    let unlabelled = chart.all().iter().filter(|object| object["metadata"]["labels"]["team"] != "platform");
+    ensure!(unlabelled.map(title).collect::<Vec<_>>() == ["ConfigMap /nsclass-extra"]);
+    ensure!(Rendered::with(&["lease.create=false"])?.kind("Lease").is_empty());
+    Ok(())
+}
+
+#[test]
+fn the_webhook_can_use_other_ports_on_the_node() -> Result<()> {
+    let chart = Rendered::with(HOST_NETWORK)?;
+    let config = Config::parse(&chart.config()?)?.webhook;
+    ensure!([config.address, config.admin_address].map(|it| it.to_string()) == ["[::]:10260", "[::]:10261"]);
+    let spec = &chart.get("Deployment", "nsclass-webhook")?["spec"];
+    let ports = &spec["template"]["spec"]["containers"][0]["ports"];
+    ensure!(ports[0]["containerPort"] == 10260 && ports[1]["containerPort"] == 10261, "{ports}");
+    ensure!(spec["template"]["spec"]["hostNetwork"] == true && spec["strategy"]["rollingUpdate"]["maxSurge"] == 0);
+    Ok(())
+}
+
+#[test]
+fn both_forms_of_the_webhook_configuration_opt_out_of_the_enforcer_of_aks() -> Result<()> {
+    let (built_in, external) = (Rendered::with(&[])?, Rendered::with(&["certificates.source=\"CertManager\""])?);
+    let template = &built_in.get("ConfigMap", "nsclass-webhook-configuration")?["data"]["webhook-configuration.yaml"];
+    let template: Value = serde_saphyr::from_str(template.as_str().context("no template")?)?;
+    for configuration in [&template, external.get("ValidatingWebhookConfiguration", "nsclass-default")?] {
+        ensure!(configuration["metadata"]["labels"]["admissions.enforcer/disabled"] == "true");
+    }
+    Ok(())
+}
+
+#[test]
+fn the_chart_works_as_a_subchart() -> Result<()> {
+    let parent = ScratchDir::new("nsclass-parent-")?;
+    let dependency = json!({ "name": "nsclass", "version": env!("CARGO_PKG_VERSION"), "condition": "nsclass.enabled" });
+    let chart = json!({ "apiVersion": "v2", "name": "platform", "version": "1.0.0", "dependencies": [dependency] });
+    fs::write(parent.path().join("Chart.yaml"), chart.to_string())?;
+    helm()?.package(&parent.path().join("charts"))?;
+    for (value, deployments) in [("nsclass.enabled=true,global.any=thing", 2), ("nsclass.enabled=false", 0)] {
+        let text = helm()?.run(["template", &parent.path().display().to_string(), "--set", value])?.ok()?;
+        ensure!(Rendered::parse(&text)?.kind("Deployment").len() == deployments, "{value}");
+    }
+    Ok(())
+}
