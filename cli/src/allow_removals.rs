@@ -10,12 +10,13 @@ use kube::api::{Patch, PatchParams};
 use kube::{Api, Client};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, OptOutDelay};
 use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
-use nsclass_shared::runtime::connect;
 use serde_json::{Value, json};
 
 use crate::cluster::block_on;
+use crate::connection::connect;
 use crate::output::Output;
 use crate::pages::{self, ignore_not_found};
+use crate::words;
 
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
@@ -33,10 +34,10 @@ namespace, the verb manage on its NamespaceClassBinding.
 If the class was deleted, the annotation is set on each namespace that still has objects of it.")]
 pub(crate) struct AllowRemovals {
     /// The name of the class
-    #[arg(required_unless_present = "namespace", conflicts_with = "namespace")]
+    #[arg(required_unless_present = "namespace", conflicts_with = "namespace", value_parser = words::class)]
     class: Option<String>,
     /// The name of a namespace, instead of a class
-    #[arg(short, long, value_name = "NAME")]
+    #[arg(short, long, value_name = "NAME", value_parser = words::namespace)]
     namespace: Option<String>,
     /// How long removals are not limited, such as 90s, 10m or 1h30m
     #[arg(long = "for", value_name = "DURATION")]
@@ -47,9 +48,10 @@ pub(crate) struct AllowRemovals {
 pub(crate) fn run(command: &AllowRemovals, out: &mut Output) -> Result<ExitCode> {
     let until = Timestamp::now().round(Unit::Second)?.checked_add(SignedDuration::try_from(command.span.0)?)?;
     let what = block_on(async {
-        let client = connect("nsclass").await?;
+        let client = connect().await?;
         annotate(client, command, until).await
     })?;
+    out.data(&json!({ "class": command.class, "namespace": command.namespace, "until": until }))?;
     out.line(format!("{what}: removals are not limited until {until}"))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -73,7 +75,7 @@ async fn annotate(client: Client, command: &AllowRemovals, until: Timestamp) -> 
     // The annotation of a deleted class is gone before its objects are.
     let count = annotate_namespaces(client, name, &patch).await.with_context(|| what.clone())?;
     ensure!(class.is_some() || count > 0, "{what}: not found, and no namespace has objects of it");
-    Ok(format!("{count} namespace{} of the deleted {what}", if count == 1 { "" } else { "s" }))
+    Ok(format!("{} of the deleted {what}", nsclass_shared::text::counted(count, "namespace")))
 }
 
 /// Patches the namespaces that have objects of a class. Returns their number.

@@ -1,6 +1,6 @@
 use std::path::PathBuf;
 
-use clap::{Args as ClapArgs, Parser, Subcommand, ValueEnum};
+use clap::{Arg, ArgMatches, Args as ClapArgs, Parser, Subcommand, ValueEnum, value_parser};
 use clap_complete::Shell;
 
 use crate::allow_removals::AllowRemovals;
@@ -8,6 +8,7 @@ use crate::check::Check;
 use crate::dashboard::Dashboard;
 use crate::explain::Explain;
 use crate::import::Import;
+use crate::input::Recursion;
 use crate::licence::LicenceCommand;
 use crate::output::{Color, Format};
 use crate::plan::Plan;
@@ -27,6 +28,33 @@ pub(crate) struct Args {
     /// When to use colours
     #[arg(long, global = true, value_enum, default_value_t = Color::Auto)]
     pub(crate) color: Color,
+    #[command(flatten)]
+    pub(crate) connection: crate::connection::Flags,
+}
+
+/// Gives every command with a result `--output`. `-n` names the operator's namespace where it has no other meaning.
+pub(crate) fn with_common_flags(mut command: clap::Command) -> clap::Command {
+    if command.has_subcommands() {
+        return command.mut_subcommands(with_common_flags);
+    }
+    let has = |command: &clap::Command, id: &str| command.get_arguments().any(|arg| arg.get_id() == id);
+    if has(&command, "operator_namespace") && !has(&command, "namespace") {
+        command = command.mut_arg("operator_namespace", |arg| arg.short('n').visible_alias("namespace"));
+    }
+    if has(&command, "output") || ["dashboard", "completions"].contains(&command.get_name()) {
+        return command;
+    }
+    let output = Arg::new("output").short('o').long("output").value_name("OUTPUT").help("The output format");
+    command.arg(output.value_parser(value_parser!(Format)).default_value("text"))
+}
+
+/// The value of `--output`. Formats that only one command has count as text.
+pub(crate) fn format(matches: &ArgMatches) -> Format {
+    if let Some((_, inner)) = matches.subcommand() {
+        return format(inner);
+    }
+    let word = matches.try_get_raw("output").ok().flatten().and_then(|mut values| values.next()?.to_str());
+    word.and_then(|word| Format::from_str(word, false).ok()).unwrap_or(Format::Text)
 }
 
 #[derive(Debug, Subcommand)]
@@ -114,9 +142,11 @@ Exit code 0: written, or nothing to write; 1: refused; 2: another error.")]
     Put {
         #[command(flatten)]
         target: Target,
-        /// A file with one or more live objects; - for standard input
-        #[arg(short = 'f', long = "filename", value_name = "FILE")]
-        file: PathBuf,
+        /// Files or directories with live objects; - for standard input
+        #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
+        files: Vec<PathBuf>,
+        #[command(flatten)]
+        recursion: Recursion,
         #[command(flatten)]
         write: Write,
         /// How to write objects that have no document yet
@@ -160,7 +190,7 @@ pub(crate) struct Target {
     /// A file with the output of `kubectl api-resources`, for all kinds of the cluster and their scope
     #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
     pub(crate) api_resources: Option<PathBuf>,
-    /// Get the kinds from the cluster of the current context (runs `kubectl api-resources`)
+    /// Get the kinds from the cluster
     #[arg(long)]
     pub(crate) cluster: bool,
     /// The namespace for documents that get no other one (`namespaceContext: {type: Fixed}`)
@@ -173,9 +203,6 @@ pub(crate) struct Target {
     /// are searched in the Git repository of the directory, or from where --repository-path begins
     #[arg(long)]
     pub(crate) overlays: bool,
-    /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Text)]
-    pub(crate) output: Format,
 }
 
 #[derive(Debug, ClapArgs)]

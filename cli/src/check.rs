@@ -14,9 +14,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use kube::Client;
-use nsclass_shared::runtime::{client_of, cluster, ensure_supported};
+use nsclass_shared::runtime::ensure_supported;
 
 use crate::cluster::block_on;
+use crate::connection;
 use crate::installation::Installation;
 use crate::output::Output;
 use failure::Failure;
@@ -45,9 +46,9 @@ pub(crate) struct Check {
     /// Check whether the operator can be installed
     #[arg(long)]
     pre: bool,
-    /// How long to wait for the leader and for the webhook, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
-    timeout: u64,
+    /// How long to wait for the leader and for the webhook, in seconds or such as 5m
+    #[arg(long, value_name = "DURATION", value_parser = crate::words::duration, default_value = "30")]
+    timeout: Duration,
 }
 
 /// The installation that is checked.
@@ -59,15 +60,14 @@ pub(crate) struct Subject<'a> {
 
 pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
-        let client = client_of(cluster("nsclass").await?)?;
+        let client = connection::client(connection::find().await?.config.clone())?;
         let version = client.apiserver_version().await.context("cannot read the version of Kubernetes")?.git_version;
         let mut report = Report::new(out);
         report.add(match ensure_supported(&client).await {
             Ok(()) => Ok(Outcome::Passed(format!("Kubernetes {version} is supported"))),
             Err(error) => Err(Failure::error(error.to_string(), "upgrade Kubernetes")),
         })?;
-        let subject =
-            Subject { client, installation: &command.installation, timeout: Duration::from_secs(command.timeout) };
+        let subject = Subject { client, installation: &command.installation, timeout: command.timeout };
         if command.pre {
             report.add(subject.user_can_install().await)?;
             report.add(subject.is_not_released().await)?;

@@ -13,11 +13,10 @@ use std::process::{Command, ExitCode, Stdio};
 
 use anyhow::{Context, Result};
 use clap::Args as ClapArgs;
-use kube::config::Kubeconfig;
-use nsclass_shared::runtime::connect;
 use tokio::net::TcpListener;
 
 use crate::cluster::block_on;
+use crate::connection::connect;
 use crate::output::{Output, Style};
 use crate::plan::cluster::{Operator, Reader};
 use access::Access;
@@ -47,13 +46,12 @@ pub(crate) struct Dashboard {
 /// Serves the dashboard until the process ends.
 pub(crate) fn run(command: &Dashboard, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
-        let client = connect("nsclass").await?;
+        let client = connect().await?;
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, command.port)).await;
         let listener = listener.with_context(|| format!("port {} on 127.0.0.1 cannot be used", command.port))?;
         let access = Access::new(listener.local_addr()?)?;
         let address = access.address();
-        // A pod has no kubeconfig.
-        let context = Kubeconfig::read().ok().and_then(|config| config.current_context).unwrap_or_default();
+        let context = crate::connection::find().await?.context.clone();
         out.line(format!("Dashboard: {}", out.paint(Style::Strong, &address)))?;
         out.line("It changes nothing in the cluster. Press Ctrl+C to stop it.")?;
         out.flush_now()?;

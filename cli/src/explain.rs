@@ -7,15 +7,17 @@ mod objects;
 
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
 use nsclass_shared::plan::Failure;
-use nsclass_shared::runtime::connect;
 
 use crate::cluster::block_on;
+use crate::connection::connect;
+use crate::escape::one_line;
 use crate::output::{Output, Style};
 use crate::plan::classes::Classes;
 use crate::plan::cluster::{Operator, Reader};
+use crate::words;
 pub(crate) use explanation::{Explained, Explanation};
 pub(crate) use look::look;
 use objects::fields;
@@ -25,18 +27,43 @@ use objects::fields;
 Examples:
   nsclass explain payments                            # its class, and the state of every object
   nsclass explain payments networkpolicy/allow-dns    # where each field of an object comes from
+  nsclass explain -n payments netpol/allow-dns        # the same
 
 The command only reads, with your own permissions, and says which permission would show more.
 
-Exit code 0: everything is as it should be; 1: something is not; 2: the command failed.")]
+Exit code 0: everything is as it should be; 1: something is not, or you may not see enough to tell;
+2: the command failed.")]
 pub(crate) struct Explain {
-    /// The namespace
-    namespace: String,
+    /// The namespace; by default that of -n, or of the context
+    #[arg(value_name = "NAMESPACE")]
+    first: Option<String>,
     /// An object of its class, to show where each field comes from
     #[arg(value_name = "KIND/NAME")]
     object: Option<String>,
+    /// The namespace, as with kubectl
+    #[arg(short, long, value_name = "NAME", value_parser = words::namespace)]
+    namespace: Option<String>,
     #[command(flatten)]
     operator: Operator,
+}
+
+impl Explain {
+    /// The namespace and the object.
+    fn subject(&self, default: &str) -> Result<(String, Option<&str>)> {
+        let chosen = self.namespace.as_deref().unwrap_or(default).to_owned();
+        let Some(first) = self.first.as_deref() else { return Ok((chosen, None)) };
+        match words::namespace(first) {
+            Ok(name) if self.namespace.is_some() && name != chosen => {
+                bail!("pass either the namespace {name} or -n {chosen}")
+            }
+            Ok(name) => Ok((name, self.object.as_deref())),
+            Err(_) if words::class(first).is_ok() => {
+                bail!("this command explains namespaces; for a class, run nsclass rollout status {first}")
+            }
+            Err(_) if first.contains('/') && self.object.is_none() => Ok((chosen, Some(first))),
+            Err(why) => Err(anyhow!("{first}: {why}")),
+        }
+    }
 }
 
 /// Prints the explanation.
@@ -45,24 +72,28 @@ pub(crate) fn run(command: &Explain, out: &mut Output) -> Result<ExitCode> {
 }
 
 async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
-    let mut reader = Reader::new(connect("nsclass").await?);
-    let (seen, classes) = look(&reader, &command.namespace).await?;
+    let mut reader = Reader::new(connect().await?);
+    let (namespace, object) = command.subject(reader.client.default_namespace())?;
+    let (seen, classes) = look(&reader, &namespace).await?;
     let environment = reader.environment(&command.operator, classes.values()).await?;
     let classes = Classes::new(&classes, &environment);
-    if let Some(object) = &command.object {
-        let found = seen.objects.iter().find(|found| found.is_called(object));
+    if let Some(object) = object {
+        let found = objects::called(&reader, &seen.objects, object).await;
         let found =
             found.with_context(|| format!("no object {object} of a class was found in namespace {}", seen.name))?;
         fields(found, seen.namespace.as_ref(), seen.binding.as_deref(), &classes, out)?;
         return Ok(ExitCode::SUCCESS);
     }
+    let is_complete = seen.missing.is_empty();
     let mut explanation = seen.explain(&classes);
     explanation.notes.append(&mut reader.notes);
-    print(&explanation, out)
+    print(&explanation, out)?;
+    out.data(&explanation.data(is_complete))?;
+    Ok(ExitCode::from(u8::from(!(is_complete && explanation.is_fine()))))
 }
 
-fn print(explanation: &Explanation, out: &mut Output) -> Result<ExitCode> {
-    let Explanation { name, class, revision, ready, removal, objects, failures, events, notes } = explanation;
+fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
+    let Explanation { name, class, revision, ready, removal, objects, failures, events, notes, .. } = explanation;
     out.line(out.paint(Style::Strong, &format!("Namespace {name}")))?;
     if let Some(class) = class {
         out.line(format!("Class: {class}"))?;
@@ -74,20 +105,26 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<ExitCode> {
     }
     if let Some(ready) = ready {
         let style = if ready.status == "True" { Style::Good } else { Style::Bad };
-        out.line(format!("Ready: {} ({}): {}", out.paint(style, &ready.status), ready.reason, ready.message))?;
+        out.line(format!(
+            "Ready: {} ({}): {}",
+            out.paint(style, &ready.status),
+            ready.reason,
+            one_line(&ready.message)
+        ))?;
     }
     if let Some(at) = removal {
-        out.line(format!("The objects are removed at {at}"))?;
+        out.line(format!("The objects are removed at {at:.0}"))?;
     }
     out.line(format!("\n{}", out.paint(Style::Strong, "Objects")))?;
     for Explained { identity, faults, others, .. } in objects {
         let mark = if faults.is_empty() { out.paint(Style::Good, "ok") } else { out.paint(Style::Bad, "!!") };
         out.line(format!("  {mark} {}", identity.readable()))?;
         for state in faults.iter().chain(others) {
-            out.line(format!("       {state}"))?;
+            out.line(format!("       {}", one_line(state)))?;
         }
     }
     for Failure { object, reason, message } in failures {
+        let message = one_line(message);
         let object = object.as_ref().map(|object| format!("{}: ", object.readable())).unwrap_or_default();
         out.line(format!("  {} {object}{message}\n       Remedy: {}", out.paint(Style::Bad, "!!"), reason.remedy()))?;
     }
@@ -97,10 +134,10 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<ExitCode> {
     for event in events {
         let (reason, message) =
             (event.reason.as_deref().unwrap_or_default(), event.message.as_deref().unwrap_or_default());
-        out.line(format!("  {reason}: {message}"))?;
+        out.line(format!("  {reason}: {}", one_line(message)))?;
     }
     for note in notes {
         out.line(format!("\n{}: {note}", out.paint(Style::Warning, "Note")))?;
     }
-    Ok(ExitCode::from(u8::from(!explanation.is_fine())))
+    Ok(())
 }

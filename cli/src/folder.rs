@@ -20,9 +20,9 @@ pub(crate) fn run(command: FolderCommand, out: &mut Output) -> Result<ExitCode> 
         FolderCommand::Check(target) => check::run(&target, out),
         FolderCommand::Identify(target) => identify::run(&target, out),
         FolderCommand::Render(target) => render::run(&target, out),
-        FolderCommand::Put { target, file, write, new_files, existing, new_patches } => {
+        FolderCommand::Put { target, files, recursion, write, new_files, existing, new_patches } => {
             let policy = put::policy(new_files, existing, new_patches);
-            put::run(&target, &file, &write, policy, out)
+            put::run(&target, &files, recursion, &write, policy, out)
         }
         FolderCommand::Delete { target, object, namespace, write, new_patches } => {
             delete::run(&target, &object, namespace.as_deref(), &write, new_patches, out)

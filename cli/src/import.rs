@@ -29,6 +29,7 @@ use nsclass_shared::identity::Gvk;
 use nsclass_shared::scope::Selector;
 use serde_json::{Value, json};
 
+use crate::escape::{comment, shell};
 use crate::input;
 use crate::output::{Output, Style};
 use crate::render::scope;
@@ -56,6 +57,8 @@ pub(crate) struct Kyverno {
     /// Files or directories with the policies, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    recursion: crate::input::Recursion,
     /// The name of the class
     #[arg(long, value_name = "CLASS", default_value = "from-kyverno")]
     name: String,
@@ -70,9 +73,10 @@ pub(crate) struct Kyverno {
 /// Prints the classes, and what to do next.
 pub(crate) fn run(command: &Import, out: &mut Output) -> Result<ExitCode> {
     let Import::Kyverno(command) = command;
-    let mut objects = Vec::new();
-    for file in command.files.iter().map(|path| input::files(path)).collect::<Result<Vec<_>>>()?.concat() {
-        objects.extend(input::documents(&file)?);
+    let objects: Vec<Value> = input::read(&command.files, command.recursion)?.into_iter().map(|it| it.value).collect();
+    if command.cluster {
+        // A cluster that cannot be reached is an error of the command, not of one rule.
+        crate::cluster::block_on(crate::connection::connect())?;
     }
     let list: List<'_> = &list::names;
     let import = import(&objects, &GuardedKeys::new(&command.guarded_keys)?, command.cluster.then_some(list))?;
@@ -80,7 +84,9 @@ pub(crate) fn run(command: &Import, out: &mut Output) -> Result<ExitCode> {
     for (title, why) in &import.refused {
         out.complain(Style::Warning, "not imported", &format!("{title}: {why}"));
     }
-    out.line(import.yaml(&command.name).trim_end())?;
+    let yaml = import.yaml(&command.name);
+    out.line(yaml.trim_end())?;
+    out.objects(&input::parse("the classes", &yaml)?.into_iter().map(|it| it.value).collect::<Vec<_>>())?;
     out.complain(Style::Strong, "imported", &import.summary(&command.name));
     Ok(ExitCode::from(u8::from(!import.refused.is_empty())))
 }
@@ -198,7 +204,7 @@ impl Imports {
 
     /// The classes, below comments with the rules that are not in them.
     fn yaml(&self, name: &str) -> String {
-        let refused = self.refused.iter().map(|(title, why)| format!("# Not imported: {title}: {why}.\n"));
+        let refused = self.refused.iter().map(|(title, why)| comment(&format!("Not imported: {title}: {why}.")) + "\n");
         let classes = if self.imported.is_empty() { Vec::new() } else { classes::write(name, &self.imported) };
         refused.collect::<String>() + &classes.join("---\n")
     }
@@ -224,7 +230,8 @@ impl Imports {
                 json!({ "op": "replace", "path": path, "value": false })
             };
             let patch: Value = indexes.iter().map(off).collect();
-            lines.push(format!("  kubectl patch {} --type=json -p '{patch}'", policy.to_lowercase()));
+            let (kind, name) = policy.split_once(' ').unwrap_or_default();
+            lines.push(format!("  kubectl patch {} {} --type=json -p '{patch}'", kind.to_lowercase(), shell(name)));
         }
         lines.push("- Switch: kubectl apply -f FILE".to_owned());
         lines.join("\n")

@@ -1,24 +1,56 @@
-//! Reads files with manifests, and standard input.
+//! How every command reads files and standard input: as kubectl does (class.md C83).
 
-use std::fs;
+mod documents;
+
+use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
+use nsclass_manifests::kinds::KindTable;
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::deprecated::config_warnings;
-use serde_json::Value;
 
 use crate::output::print_warning;
+pub(crate) use documents::{Document, parse};
+
+/// The largest file, in MiB.
+const MOST_MEBIBYTES: u64 = 128;
+
+/// Whether `-f` reads the directories within a directory.
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
+pub(crate) struct Recursion {
+    /// Also read the directories within a directory
+    #[arg(short = 'R', long)]
+    recursive: bool,
+}
 
 /// The text of a file, or of standard input.
 pub(crate) fn text(path: &Path) -> Result<String> {
-    if path == Path::new("-") {
-        let mut text = String::new();
-        io::stdin().read_to_string(&mut text).context("standard input cannot be read")?;
-        return Ok(text);
+    let read = || {
+        let is_url = path.starts_with("http://") || path.starts_with("https://");
+        ensure!(!is_url, "URLs are not supported; download the file, or pipe it to -f -");
+        let source: Box<dyn Read> =
+            if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
+        let (mut source, mut bytes) = (source.take((MOST_MEBIBYTES << 20) + 1), Vec::new());
+        source.read_to_end(&mut bytes)?;
+        ensure!(source.limit() > 0, "it has more than {MOST_MEBIBYTES} MiB; split it");
+        decode(bytes).context("it is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8")
+    };
+    read().with_context(|| format!("{} cannot be read", shown(path)))
+}
+
+fn decode(bytes: Vec<u8>) -> Option<String> {
+    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
+        let (pairs, []) = bytes.as_chunks() else { return None };
+        char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<_, _>>().ok()
+    };
+    match &bytes[..] {
+        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
+        [0xef, 0xbb, 0xbf, rest @ ..] => String::from_utf8(rest.to_vec()).ok(),
+        _ => String::from_utf8(bytes).ok(),
     }
-    fs::read_to_string(path).with_context(|| format!("{} cannot be read", path.display()))
 }
 
 /// Reads a configuration file of the operator, and warns about its deprecated keys.
@@ -30,10 +62,37 @@ pub(crate) fn settings(path: &Path) -> Result<Settings> {
     Config::parse(&text).and_then(Config::settings).with_context(|| path.display().to_string())
 }
 
-/// Reads every document of a file as the API server reads YAML: 0644 is an octal number.
-pub(crate) fn documents(path: &Path) -> Result<Vec<Value>> {
-    let options = serde_saphyr::options! { legacy_octal_numbers: true };
-    serde_saphyr::from_multiple_with_options(&text(path)?, options).with_context(|| shown(path))
+/// The built-in kinds, and those in a file with the output of `kubectl api-resources`.
+pub(crate) fn kinds(path: Option<&Path>) -> Result<KindTable> {
+    let mut table = KindTable::builtin();
+    if let Some(path) = path {
+        table.add_api_resources(&text(path)?).with_context(|| shown(path))?;
+    }
+    Ok(table)
+}
+
+/// The objects in these files and directories. Lists are replaced by their items.
+pub(crate) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Vec<Document>> {
+    let mut files = Vec::new();
+    for path in paths {
+        match path.to_str().filter(|_| !path.exists()) {
+            Some(list) => list.split(',').try_for_each(|path| add_files(Path::new(path), recursion, &mut files))?,
+            None => add_files(path, recursion, &mut files)?,
+        }
+    }
+    let mut all = Vec::new();
+    for file in files {
+        all.extend(parse(&shown(&file), &text(&file)?)?);
+    }
+    for document in all.iter().filter(|document| !document.value["kind"].is_string()) {
+        print_warning(&format!("{}: this document has no kind, so it is not an object", document.place("")));
+    }
+    Ok(all)
+}
+
+/// The names of files in messages.
+pub(crate) fn all_shown(paths: &[PathBuf]) -> String {
+    paths.iter().map(|path| shown(path)).collect::<Vec<_>>().join(", ")
 }
 
 /// The name of a file in messages.
@@ -41,18 +100,22 @@ pub(crate) fn shown(path: &Path) -> String {
     if path == Path::new("-") { "standard input".to_owned() } else { path.display().to_string() }
 }
 
-/// The file, or the manifests of the directory, like `kubectl -f`.
-pub(crate) fn files(path: &Path) -> Result<Vec<PathBuf>> {
+/// Adds the file, or the manifests of the directory. Links to other directories are not followed.
+fn add_files(path: &Path, recursion: Recursion, files: &mut Vec<PathBuf>) -> Result<()> {
     if !path.is_dir() {
-        return Ok(vec![path.to_owned()]);
+        files.push(path.to_owned());
+        return Ok(());
     }
-    let mut files = Vec::new();
-    for entry in path.read_dir().with_context(|| shown(path))? {
-        let path = entry?.path();
-        if path.extension().is_some_and(|end| ["yaml", "yml", "json"].iter().any(|known| end == *known)) {
-            files.push(path);
+    let entries = path.read_dir().and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
+    let mut entries: Vec<PathBuf> = entries.with_context(|| format!("{} cannot be read", shown(path)))?;
+    entries.sort();
+    for entry in entries {
+        let is_manifest =
+            entry.extension().is_some_and(|end| ["yaml", "yml", "json"].iter().any(|known| end == *known));
+        let is_wanted = if entry.is_dir() { recursion.recursive && !entry.is_symlink() } else { is_manifest };
+        if is_wanted {
+            add_files(&entry, recursion, files)?;
         }
     }
-    files.sort();
-    Ok(files)
+    Ok(())
 }

@@ -1,11 +1,14 @@
 //! The command-line tool. Commands that check folders and classes need no API server: they know kinds from a built-in
-//! list, from CRDs in the folder, from a file, or from `kubectl`.
+//! list, from CRDs in the folder, from a file, or from the cluster.
 
 mod allow_removals;
 mod args;
 mod check;
 mod cluster;
+mod connection;
 mod dashboard;
+mod errors;
+mod escape;
 mod explain;
 mod folder;
 mod import;
@@ -21,6 +24,7 @@ mod render;
 mod rollout;
 mod smoke;
 mod usage;
+mod words;
 
 use std::process::ExitCode;
 
@@ -34,7 +38,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The definition of the command line, for a tool with this name.
 pub fn command(name: &'static str) -> Definition {
-    Args::command().name(name).bin_name(name)
+    args::with_common_flags(Args::command()).name(name).bin_name(name)
 }
 
 /// Runs the tool under the name that the user called it by. The exit code is 0 for success, 1 if there is
@@ -45,7 +49,8 @@ pub fn run(name: &'static str) -> ExitCode {
         Ok(args) => args,
         Err(error) => error.exit(),
     };
-    let mut out = output::Output::stdout(args.color);
+    let mut out = output::Output::stdout(args.color).with_format(args::format(&matches));
+    args.connection.install();
     let result = match args.command {
         Command::Folder { command } => folder::run(command, &mut out),
         Command::Render(command) => render::run(&command, &mut out),
@@ -63,12 +68,12 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::Usage(command) => usage::run(&command, &mut out),
         Command::Completions { shell } => {
             let program = name.replace(' ', "-");
-            clap_complete::generate(shell, &mut Args::command(), program, &mut out);
+            clap_complete::generate(shell, &mut command(name), program, &mut out);
             Ok(ExitCode::SUCCESS)
         }
     };
     result.and_then(|code| out.finish().map(|()| code)).unwrap_or_else(|error| {
-        output::print_error(&error);
+        out.complain(output::Style::Bad, "error", &errors::describe(&error));
         ExitCode::from(2)
     })
 }

@@ -13,6 +13,7 @@ use anyhow::Result;
 use clap::Subcommand;
 use jiff::Timestamp;
 use nsclass_shared::licence::{Document, State, state};
+use serde_json::{Value, json};
 
 use crate::output::{Output, Style};
 use issue::Issue;
@@ -39,6 +40,19 @@ pub(crate) fn run(command: &LicenceCommand, out: &mut Output) -> Result<ExitCode
         LicenceCommand::Show(command) => show::run(command, out),
         LicenceCommand::Verify(command) => verify::run(command, out),
     }
+}
+
+/// Each document, for programs.
+fn data(documents: &[Document]) -> Vec<Value> {
+    let of = |document: &Document| {
+        let state = state(slice::from_ref(document), Timestamp::now());
+        let mut data = json!({ "source": document.source, "state": state.name(), "message": state.to_string() });
+        if let State::Valid(licence) | State::Expired(licence) = state {
+            (data["holder"], data["expiry"]) = (json!(licence.holder), json!(licence.expiry));
+        }
+        data
+    };
+    documents.iter().map(of).collect()
 }
 
 /// Prints a line for each document. Returns whether all of them are valid licences.

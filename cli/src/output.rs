@@ -1,7 +1,13 @@
+//! Prints results. A command writes its lines for people and its data for programs, and `--output` decides which appear.
+
 use std::io::{self, BufWriter, IsTerminal, Write};
 
 use anyhow::Result;
 use clap::ValueEnum;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::escape;
 
 /// The values of `--color`.
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -16,6 +22,7 @@ pub(crate) enum Color {
 pub(crate) enum Format {
     Text,
     Json,
+    Yaml,
 }
 
 /// The style of a text on a terminal.
@@ -33,6 +40,11 @@ pub(crate) struct Output {
     out: BufWriter<io::Stdout>,
     is_colored: bool,
     is_error_colored: bool,
+    /// Stands for the escape character in painted text until it is printed. The text of users cannot contain it.
+    escape: String,
+    format: Format,
+    /// The lines that were not printed because of the format. They are the result of a command that has no data.
+    messages: Option<Vec<String>>,
 }
 
 impl Output {
@@ -47,19 +59,30 @@ impl Output {
             out: BufWriter::new(io::stdout()),
             is_colored: is_colored(io::stdout().is_terminal()),
             is_error_colored: is_colored(io::stderr().is_terminal()),
+            escape: format!("\0{:x}", nsclass_shared::backoff::random()),
+            format: Format::Text,
+            messages: None,
+        }
+    }
+
+    pub(crate) fn with_format(self, format: Format) -> Self {
+        if format == Format::Text {
+            self
+        } else {
+            Self { format, is_colored: false, messages: Some(Vec::new()), ..self }
         }
     }
 
     pub(crate) fn paint(&self, style: Style, text: &str) -> String {
-        Self::painted(self.is_colored, style, text)
+        self.painted(self.is_colored, style, text)
     }
 
     /// As [`Self::paint`], but for standard error.
     pub(crate) fn paint_error(&self, style: Style, text: &str) -> String {
-        Self::painted(self.is_error_colored, style, text)
+        self.painted(self.is_error_colored, style, text)
     }
 
-    fn painted(is_colored: bool, style: Style, text: &str) -> String {
+    fn painted(&self, is_colored: bool, style: Style, text: &str) -> String {
         if !is_colored || text.is_empty() {
             return text.to_owned();
         }
@@ -70,51 +93,83 @@ impl Output {
             Style::Quiet => "2",
             Style::Strong => "1",
         };
-        format!("\u{1b}[{code}m{text}\u{1b}[0m")
+        format!("{0}[{code}m{text}{0}[0m", self.escape)
     }
 
+    /// Prints a line for people.
     pub(crate) fn line(&mut self, text: impl AsRef<str>) -> Result<()> {
-        Ok(writeln!(self.out, "{}", text.as_ref())?)
+        if self.format == Format::Text {
+            let text = self.printable(text.as_ref());
+            writeln!(self, "{text}")?;
+        } else if let Some(messages) = &mut self.messages {
+            messages.push(text.as_ref().to_owned());
+        }
+        Ok(())
+    }
+
+    fn printable(&self, text: &str) -> String {
+        text.split(&self.escape).map(escape::terminal).collect::<Vec<_>>().join("\u{1b}")
+    }
+
+    /// Prints the result for programs.
+    pub(crate) fn data(&mut self, data: &impl Serialize) -> Result<()> {
+        let text = match self.format {
+            Format::Text => return Ok(()),
+            Format::Json => serde_json::to_string_pretty(data)? + "\n",
+            Format::Yaml => nsclass_manifests::edit::new_file(&serde_json::to_value(data)?),
+        };
+        self.messages = None;
+        Ok(self.write_all(text.as_bytes())?)
+    }
+
+    /// Prints objects for programs, as a list that kubectl reads.
+    pub(crate) fn objects(&mut self, items: &[Value]) -> Result<()> {
+        self.data(&json!({ "apiVersion": "v1", "kind": "List", "items": items }))
     }
 
     /// Prints a line to standard error that begins with a word in colour.
     pub(crate) fn complain(&self, style: Style, word: &str, text: &str) {
         // If standard error is closed, there is nothing left to do.
-        let _ = writeln!(io::stderr(), "{}: {text}", self.paint_error(style, word));
+        let _ = writeln!(io::stderr(), "{}", self.printable(&format!("{}: {text}", self.paint_error(style, word))));
     }
 
     /// Prints the buffered output.
     pub(crate) fn flush_now(&mut self) -> Result<()> {
-        Ok(self.out.flush()?)
+        Ok(self.flush()?)
     }
 
-    pub(crate) fn finish(mut self) -> Result<()> {
-        match self.out.flush() {
-            // The reader has closed the pipe, as in `nsclass … | head`.
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-            other => Ok(other?),
+    pub(crate) fn finish(&mut self) -> Result<()> {
+        if let Some(messages) = self.messages.take() {
+            self.data(&json!({ "messages": messages }))?;
         }
+        self.flush_now()
     }
 }
 
 impl Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.out.write(bytes)
+        unless_closed(self.out.write_all(bytes)).map(|()| bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.out.flush()
+        unless_closed(self.out.flush())
     }
 }
 
-/// Prints an error to standard error.
-pub(crate) fn print_error(error: &anyhow::Error) {
-    // If standard error is closed, there is nothing left to do.
-    let _ = writeln!(io::stderr(), "error: {error:#}");
+/// If the reader has closed the pipe, as in `nsclass … | head`, the command still finishes its work.
+fn unless_closed(result: io::Result<()>) -> io::Result<()> {
+    result.or_else(|error| if error.kind() == io::ErrorKind::BrokenPipe { Ok(()) } else { Err(error) })
 }
 
 /// Prints a warning to standard error.
 pub(crate) fn print_warning(text: &str) {
     // If standard error is closed, there is nothing left to do.
-    let _ = writeln!(io::stderr(), "warning: {text}");
+    let _ = writeln!(io::stderr(), "warning: {}", escape::terminal(text));
+}
+
+/// Shows how far a long task has come, if standard error is a terminal. An empty text clears the line.
+pub(crate) fn progress(text: &str) {
+    if io::stderr().is_terminal() {
+        let _ = write!(io::stderr(), "\r\u{1b}[K{text}");
+    }
 }

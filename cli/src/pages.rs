@@ -8,13 +8,20 @@ const PAGE: u32 = 500;
 
 /// Lists all objects. The list is empty if the API server does not serve the kind.
 pub(crate) async fn all<K: Clone>(list: impl AsyncFn(ListParams) -> kube::Result<ObjectList<K>>) -> Result<Vec<K>> {
+    Ok(ignore_not_found(served(list).await)?.unwrap_or_default())
+}
+
+/// Lists all objects of a kind that must be served.
+pub(crate) async fn served<K: Clone>(
+    list: impl AsyncFn(ListParams) -> kube::Result<ObjectList<K>>,
+) -> kube::Result<Vec<K>> {
     let (mut all, mut next) = (Vec::new(), None::<String>);
     loop {
         let mut params = ListParams::default().limit(PAGE);
         if let Some(token) = &next {
             params = params.continue_token(token);
         }
-        let Some(page) = ignore_not_found(list(params).await)? else { return Ok(all) };
+        let page = list(params).await?;
         next = page.metadata.continue_.filter(|token| !token.is_empty());
         all.extend(page.items);
         if next.is_none() {

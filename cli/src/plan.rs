@@ -13,8 +13,10 @@ pub(crate) mod classes;
 pub(crate) mod cluster;
 mod effect;
 pub(crate) mod existing;
+mod files;
 mod print;
 mod report;
+mod schema;
 pub(crate) mod simulation;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -31,18 +33,20 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
-use nsclass_shared::runtime::connect;
-use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::scope::{Verdict, WatchedNamespace};
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::cluster::block_on;
-use crate::output::Output;
+use crate::connection::connect;
+use crate::output::{Color, Output, Style};
+use crate::words;
 use check::Server;
 use classes::{Classes, Environment, class_of, with_class};
 use cluster::{Operator, Reader};
 use effect::Comparison;
 use existing::ExistingObjects;
+use files::{ClassFiles, InvalidClasses};
 use report::{Groups, Report};
 
 /// How many namespaces are checked at the same time.
@@ -57,6 +61,7 @@ Examples:
   nsclass plan --delete team-standard
   nsclass plan --namespace payments --class team-large
   nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
+  nsclass plan -f classes/ --fail-on blocked,removals   # for a pipeline
 
 The command only reads, with your own permissions: it lists namespaces, bindings and classes, during
 a rollout also the revisions in the operator's namespace, and says what it could not see.
@@ -65,19 +70,22 @@ With --check, it sends the changes as dry runs. This requires the permission to 
 and the verb manage on namespaceclassbindings. With --adopt, it also reads the objects that the
 classes would create, and sends dry runs for those that differ.
 
-Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.")]
+Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
+With --fail-on, 0: nothing that it names was found; 3: something was.")]
 pub(crate) struct Plan {
     /// Files or directories with new or changed classes, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present_any = ["delete", "namespace", "adopt"])]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    recursion: crate::input::Recursion,
     /// A class to delete
-    #[arg(long, value_name = "CLASS")]
+    #[arg(long, value_name = "CLASS", value_parser = words::class)]
     delete: Vec<String>,
     /// A namespace that gets another class
-    #[arg(short, long, value_name = "NAME", requires = "class")]
+    #[arg(short, long, value_name = "NAME", requires = "class", value_parser = words::namespace)]
     namespace: Option<String>,
     /// The new class of that namespace; an empty text for none
-    #[arg(long, value_name = "CLASS", requires = "namespace")]
+    #[arg(long, value_name = "CLASS", requires = "namespace", value_parser = words::class)]
     class: Option<String>,
     /// Show the existing objects that the classes take over with `adoption: Adopt`; without -f, those of all classes
     #[arg(long)]
@@ -85,6 +93,9 @@ pub(crate) struct Plan {
     /// Also send the changes to the API server as dry runs: for one namespace of each group, or for all
     #[arg(long, value_enum, value_name = "WHICH", num_args = 0..=1, require_equals = true, default_missing_value = "one")]
     check: Option<Check>,
+    /// Exit with 3 if the plan has one of these, and with 0 for other changes
+    #[arg(long, value_enum, value_name = "WHAT", value_delimiter = ',')]
+    fail_on: Vec<FailOn>,
     #[command(flatten)]
     operator: Operator,
     /// The output format
@@ -104,21 +115,43 @@ enum Format {
     Text,
     Markdown,
     Json,
+    Yaml,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum FailOn {
+    /// An object cannot be applied
+    Blocked,
+    /// An object is deleted, or a namespace loses its Pod Security level
+    Removals,
 }
 
 /// Prints the plan.
 pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     let report = block_on(plan(command))?;
-    out.line(match command.output {
-        Format::Json => serde_json::to_string_pretty(&report)?,
-        format => print::readable(&report, format == Format::Markdown, out),
-    })?;
-    Ok(ExitCode::from(u8::from(!report.groups.is_empty())))
+    match command.output {
+        Format::Text => out.line(print::readable(&report, false, out))?,
+        Format::Markdown => out.line(print::readable(&report, true, &Output::stdout(Color::Never)))?,
+        Format::Json | Format::Yaml => out.data(&report)?,
+    }
+    if command.fail_on.is_empty() {
+        return Ok(ExitCode::from(u8::from(!report.groups.is_empty())));
+    }
+    let any = |has: fn(&effect::Effect) -> bool| report.groups.iter().any(|group| has(&group.effect));
+    let found = command.fail_on.iter().find_map(|what| match what {
+        FailOn::Blocked => any(|it| !it.problems.is_empty()).then_some("blocked namespaces"),
+        FailOn::Removals => (!report.removals().is_empty() || any(|it| it.paced.is_some())).then_some("removals"),
+    });
+    let Some(found) = found else { return Ok(ExitCode::SUCCESS) };
+    out.flush_now()?;
+    out.complain(Style::Bad, "error", &format!("the plan has {found} (--fail-on)"));
+    Ok(ExitCode::from(3))
 }
 
 async fn plan(command: &Plan) -> Result<Report> {
-    let mut changed = cluster::of_files(&command.files)?;
-    let mut reader = Reader::new(connect("nsclass").await?);
+    let files = ClassFiles::read(&command.files, command.recursion)?;
+    let mut changed = files.objects()?;
+    let mut reader = Reader::new(connect().await?);
     // One namespace is enough if no class changes.
     let only = command.namespace.as_deref().filter(|_| changed.is_empty() && command.delete.is_empty());
     let classes = reader.classes().await?;
@@ -142,7 +175,7 @@ async fn plan(command: &Plan) -> Result<Report> {
     let server = Server { client: reader.client.clone(), kinds: reader.kinds.clone() };
     let existing =
         if command.adopt { adopt::find(&server, &cluster, &edit, &environment).await? } else { ExistingObjects::new() };
-    let (mut report, next) = compare(&cluster, &edit, &environment, &existing)?;
+    let (mut report, next) = compare(&cluster, &edit, &environment, &existing).map_err(|error| files.locate(error))?;
     if command.adopt {
         report.adoption = Some(report.adoption());
     }
@@ -150,8 +183,8 @@ async fn plan(command: &Plan) -> Result<Report> {
         report.notes.push(format!("to take the objects over, set adoption: Adopt on {}", refusing.join(", ")));
     }
     if let Some(check) = command.check {
-        report.groups = check::groups(report.groups, check, &server, &cluster, &edit, &next).await;
-        report.sort();
+        report.notes.extend(files.dry_run(&server.client).await?);
+        check::ask(&mut report, check, &server, &cluster, &edit, &next).await;
     }
     report.notes.append(&mut reader.notes);
     Ok(report)
@@ -222,12 +255,12 @@ fn compare<'a>(
 ) -> Result<(Report, Classes<'a>)> {
     let now = Classes::new(&cluster.classes, environment);
     let next = now.changed_to(&edit.apply(&cluster.classes, environment)?);
-    let errors: Vec<String> = edit
+    let errors: Vec<_> = edit
         .changed
         .keys()
-        .flat_map(|name| next.catalog.errors(name).iter().map(move |error| format!("NamespaceClass {name}: {error}")))
+        .flat_map(|name| next.catalog.errors(name).iter().map(move |error| (name.clone(), error.clone())))
         .collect();
-    ensure!(errors.is_empty(), "{}", errors.join("\nerror: "));
+    ensure!(errors.is_empty(), InvalidClasses(errors));
     if let Some((name, _)) = &edit.labelled {
         let exists = cluster.namespaces.iter().any(|namespace| namespace.name_any() == *name);
         ensure!(exists, "namespace {name} does not exist");
@@ -245,6 +278,11 @@ fn compare<'a>(
             let mut classes = class_of(&old).into_iter().chain(binding.map(|binding| binding.spec.class_name.as_str()));
             let is_concerned = |class| now.has_part(class, &edited) || next.has_part(class, &edited);
             if class_of(&old) != class_of(&new) || classes.any(is_concerned) {
+                if environment.scope(after) != Verdict::InScope {
+                    groups.out_of_scope.push(name.clone());
+                } else if now.is_suspended(&old) || next.is_suspended(&new) {
+                    groups.suspended.push(name.clone());
+                }
                 groups.add(&name, comparison.effect(&old, &new, binding));
             }
         }

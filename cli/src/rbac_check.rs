@@ -13,9 +13,9 @@ use clap::Args as ClapArgs;
 use kube::Client;
 use nsclass_shared::class::rights::grant::Spelled;
 use nsclass_shared::class::rights::{Needed, Object, Verb, needed_by_controller};
-use nsclass_shared::runtime::connect;
 
 use crate::cluster::block_on;
+use crate::connection::connect;
 use crate::output::Output;
 use classes::Class;
 use holder::Holder;
@@ -41,10 +41,12 @@ admin.
 
 Exit code 0: no permissions are missing; 1: permissions are missing; 2: the check failed.")]
 pub(crate) struct RbacCheck {
-    /// Files with classes, which can contain other objects too; - for standard input. By default, the classes of the
+    /// Files or directories with classes, which can contain other objects too; - for standard input. By default, the classes of the
     /// cluster
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    recursion: crate::input::Recursion,
     /// Files with the roles of the controller, to check without a cluster
     #[arg(long, value_name = "FILE", requires = "files")]
     roles: Vec<PathBuf>,
@@ -94,12 +96,12 @@ pub(crate) fn run(command: &RbacCheck, out: &mut Output) -> Result<ExitCode> {
 }
 
 async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
-    let client: Option<Client> = if command.roles.is_empty() { Some(connect("nsclass").await?) } else { None };
+    let client: Option<Client> = if command.roles.is_empty() { Some(connect().await?) } else { None };
     let classes = match &client {
         Some(client) if command.files.is_empty() => {
             classes::of_cluster(client).await.context("cannot list NamespaceClasses")?
         }
-        _ => classes::of_files(&command.files)?,
+        _ => classes::of_files(&command.files, command.recursion)?,
     };
     let resources = match &client {
         Some(client) => Resources::of_cluster(client),
@@ -107,7 +109,7 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
     };
     let holder = match client {
         Some(client) => Holder::Account(client, command.service_account.clone()),
-        None => Holder::of_files(&command.roles)?,
+        None => Holder::of_files(&command.roles, command.recursion)?,
     };
     let mut verdicts = Vec::new();
     for class in &classes {

@@ -11,9 +11,10 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use clap::Args as ClapArgs;
 use kube::Client;
-use nsclass_shared::runtime::connect;
+use nsclass_shared::text::counted;
 
 use crate::cluster::block_on;
+use crate::connection::connect;
 use crate::installation::Installation;
 use crate::output::{Output, Style};
 use leader::Unmarked;
@@ -61,9 +62,9 @@ pub(crate) struct Release {
     /// Also delete the CA and the serving certificate that the controller created for this webhook Service
     #[arg(long, value_name = "SERVICE", conflicts_with = "undo")]
     delete_certificates_of: Option<String>,
-    /// How long to wait for the leader to stop, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 120)]
-    timeout: u64,
+    /// How long to wait for the leader to stop, in seconds or such as 5m
+    #[arg(long, value_name = "DURATION", value_parser = crate::words::duration, default_value = "120")]
+    timeout: Duration,
 }
 
 /// What every step needs.
@@ -75,7 +76,7 @@ struct Task<'a> {
 /// Releases the instance, or removes the mark.
 pub(crate) fn run(command: &Release, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
-        let task = Task { client: connect("nsclass").await?, command };
+        let task = Task { client: connect().await?, command };
         if command.undo { task.undo(out).await } else { task.release(out).await }
     })?;
     Ok(ExitCode::SUCCESS)
@@ -101,22 +102,22 @@ impl Task<'_> {
         if self.end_with_installation().await.is_err() {
             self.say(out, "cannot give the Lease an owner; run nsclass release --undo after the next install")?;
         }
-        let timeout = Duration::from_secs(self.command.timeout);
+        let timeout = self.command.timeout;
         let free = if self.command.dry_run { self.holder().await? } else { self.until_free(timeout, out).await? };
         self.say(out, &free)?;
         let bindings =
             Bindings::read(&self.client, &self.command.installation.instance).await.context("cannot list bindings")?;
         let namespaces = self.free_namespaces(&bindings).await.context("cannot release namespaces")?;
-        self.done(out, &format!("removed the finalizer from {}", count(namespaces, "namespace")))?;
+        self.done(out, &format!("removed the finalizer from {}", counted(namespaces, "namespace")))?;
         let classes = self.free_classes(&bindings).await.context("cannot release classes")?;
-        self.done(out, &format!("removed the finalizer from {}", count(classes, "class")))?;
+        self.done(out, &format!("removed the finalizer from {}", counted(classes, "class")))?;
         let freed = self.free_bindings(&bindings).await.context("cannot free bindings")?;
-        self.done(out, &format!("freed {} for another instance", count(freed, "binding")))?;
+        self.done(out, &format!("freed {} for another instance", counted(freed, "binding")))?;
         let hooks = self.delete_hooks().await.context("cannot delete webhook configurations")?;
-        self.done(out, &format!("deleted {}", count(hooks, "webhook configuration")))?;
+        self.done(out, &format!("deleted {}", counted(hooks, "webhook configuration")))?;
         if let Some(service) = &self.command.delete_certificates_of {
             let secrets = self.delete_certificates(service).await.context("cannot delete certificates")?;
-            self.done(out, &format!("deleted {} with certificates", count(secrets, "Secret")))?;
+            self.done(out, &format!("deleted {} with certificates", counted(secrets, "Secret")))?;
         }
         if !bindings.others.is_empty() {
             let names: BTreeSet<&str> = bindings.others.values().map(|other| other.instance.as_str()).collect();
@@ -138,9 +139,4 @@ impl Task<'_> {
         // Print this now, because the next step can take a while.
         out.flush_now()
     }
-}
-
-fn count(number: usize, what: &str) -> String {
-    let plural = if what.ends_with('s') { format!("{what}es") } else { format!("{what}s") };
-    if number == 1 { format!("1 {what}") } else { format!("{number} {plural}") }
 }

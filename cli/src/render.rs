@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::Args as ClapArgs;
 use kube::api::{ApiResource, DynamicObject};
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope as Place};
@@ -22,7 +22,7 @@ use nsclass_shared::kinds::Scope;
 use nsclass_shared::wanted::{Catalog, ClassSnapshot, Lookups, Target, Version};
 use serde_json::json;
 
-use crate::input::text;
+use crate::escape::comment;
 use crate::output::{Output, Style};
 use input::Input;
 
@@ -42,9 +42,11 @@ adds. Errors and warnings are printed to standard error, all of them at once.
 
 Exit code 0: rendered; 1: the class is not valid for this namespace; 2: a file could not be read.")]
 pub(crate) struct Render {
-    /// A file with the class and those that it includes, which can contain other objects too; - for standard input
-    #[arg(short = 'f', long = "filename", value_name = "FILE")]
-    class: PathBuf,
+    /// Files or directories with the class and those that it includes, which can contain other objects too; - for standard input
+    #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
+    class: Vec<PathBuf>,
+    #[command(flatten)]
+    recursion: crate::input::Recursion,
     /// A file with the namespace; - for standard input. By default, the namespace is in the same file as the class
     #[arg(short, long, value_name = "FILE")]
     namespace: Option<PathBuf>,
@@ -59,8 +61,9 @@ pub(crate) struct Render {
 /// Renders the class, or prints why that is not possible.
 pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
     let settings = settings(command)?;
-    let kinds = kinds(command)?;
-    let Input { class_name, classes, namespace } = input::read(&command.class, command.namespace.as_deref())?;
+    let kinds = crate::input::kinds(command.api_resources.as_deref())?;
+    let Input { class_name, classes, namespace } =
+        input::read(&command.class, command.namespace.as_slice(), command.recursion)?;
     if settings.is_reserved(&namespace.name) {
         let text = format!(
             "namespace {} is reserved: the operator manages it only if scope.allowReserved contains it",
@@ -100,13 +103,15 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
         return Ok(ExitCode::from(1));
     }
     let metadata = class.compiled.namespace_metadata();
-    if !metadata.is_empty() {
+    let own = (!metadata.is_empty()).then(|| metadata.manifest(&namespace.name));
+    out.objects(&own.iter().cloned().chain(rendered.objects.iter().map(|it| json!(it.manifest))).collect::<Vec<_>>())?;
+    if let Some(own) = &own {
         out.line("---\n# labels and annotations of the namespace itself")?;
-        out.line(nsclass_manifests::edit::new_file(&metadata.manifest(&namespace.name)).trim_end())?;
+        out.line(nsclass_manifests::edit::new_file(own).trim_end())?;
     }
     for object in &rendered.objects {
         out.line("---")?;
-        out.line(format!("# {}", object.item.label))?;
+        out.line(comment(&object.item.label))?;
         out.line(nsclass_manifests::edit::new_file(&object.manifest).trim_end())?;
     }
     Ok(ExitCode::SUCCESS)
@@ -142,14 +147,6 @@ fn settings(command: &Render) -> Result<Settings> {
         None => Ok(Config::default().settings()?),
         Some(path) => crate::input::settings(path),
     }
-}
-
-fn kinds(command: &Render) -> Result<KindTable> {
-    let mut kinds = KindTable::builtin();
-    if let Some(path) = &command.api_resources {
-        kinds.add_api_resources(&text(path)?).with_context(|| path.display().to_string())?;
-    }
-    Ok(kinds)
 }
 
 /// Whether a kind is namespaced, according to a table.

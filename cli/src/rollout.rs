@@ -13,12 +13,12 @@ use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams, Post
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision};
 use nsclass_shared::names::REVISION_LABEL;
-use nsclass_shared::runtime::connect;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use self::progress::Progress;
 use crate::cluster::{block_on, with_managers};
+use crate::connection::connect;
 use crate::output::{Output, Style};
 use crate::pages;
 
@@ -37,10 +37,11 @@ class is suspended or not accepted, the rollout is halted, or the time is over; 
         class: Class,
         /// Whether to wait until the rollout is over
         #[arg(short, long, default_value_t = true, action = clap::ArgAction::Set, value_name = "BOOL")]
+        #[arg(num_args = 0..=1, default_missing_value = "true")]
         watch: bool,
-        /// How long to wait, in seconds; 0 for no limit
-        #[arg(long, default_value_t = 0, value_name = "SECONDS")]
-        timeout: u64,
+        /// How long to wait, in seconds or such as 5m; 0 for no limit
+        #[arg(long, value_name = "DURATION", value_parser = crate::words::duration, default_value = "0")]
+        timeout: Duration,
     },
     /// List the revisions of a class, or show one
     History {
@@ -72,7 +73,7 @@ Exit code 0: restored; 1: there is something to commit; 2: an error.")]
 #[derive(Debug, ClapArgs)]
 pub(crate) struct Class {
     /// The name of the class
-    #[arg(value_name = "CLASS")]
+    #[arg(value_name = "CLASS", value_parser = crate::words::class)]
     name: String,
     /// The operator's namespace
     #[arg(long, env = "NSCLASS_OPERATOR_NAMESPACE", value_name = "NAME", default_value = "nsclass-system")]
@@ -81,7 +82,7 @@ pub(crate) struct Class {
 
 pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
-        let client = connect("nsclass").await?;
+        let client = connect().await?;
         match command {
             Rollout::Status { class, watch, timeout } => status(&client, &class.name, *watch, *timeout, out).await,
             Rollout::History { class, revision } => history(&client, class, *revision, out).await,
@@ -100,23 +101,30 @@ async fn class(client: &Client, name: &str) -> Result<DynamicObject> {
     classes(client).get(name).await.with_context(|| format!("NamespaceClass {name}"))
 }
 
-async fn status(client: &Client, name: &str, watch: bool, timeout: u64, out: &mut Output) -> Result<ExitCode> {
+async fn status(client: &Client, name: &str, watch: bool, timeout: Duration, out: &mut Output) -> Result<ExitCode> {
     let (start, mut last) = (Instant::now(), String::new());
     loop {
         let class = class(client, name).await?;
         let status = ClassStatus::of(&class).unwrap_or_default();
         let (progress, message) = progress::of(&status, class.metadata.generation);
-        let message = format!("NamespaceClass {name}: {message}");
-        if message != last {
-            out.line(&message)?;
+        let counts =
+            progress::counts(&status).filter(|counts| progress == Progress::Underway && !message.contains(counts));
+        let line =
+            format!("NamespaceClass {name}: {message}{}", counts.map(|it| format!("; {it}")).unwrap_or_default());
+        if line != last {
+            out.line(&line)?;
             out.flush_now()?;
-            last = message;
+            last = line;
         }
-        if progress == Progress::Complete || (progress == Progress::Underway && !watch) {
-            return Ok(ExitCode::SUCCESS);
-        }
-        if progress == Progress::Failed || (timeout > 0 && start.elapsed() > Duration::from_secs(timeout)) {
-            return Ok(ExitCode::from(1));
+        let is_waiting = progress == Progress::Underway && watch;
+        if !is_waiting || (!timeout.is_zero() && start.elapsed() > timeout) {
+            out.data(
+                &json!({ "class": name, "progress": progress, "message": message, "namespaces": status.namespaces }),
+            )?;
+            if is_waiting {
+                out.complain(Style::Bad, "error", &format!("the rollout is not over after {timeout:?}"));
+            }
+            return Ok(ExitCode::from(u8::from(is_waiting || progress == Progress::Failed)));
         }
         sleep(Duration::from_secs(1)).await;
     }
@@ -138,9 +146,17 @@ pub(crate) fn specs(revision: &ControllerRevision) -> BTreeMap<String, Value> {
 
 async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut Output) -> Result<ExitCode> {
     let all = revisions(client, &class.operator_namespace, &class.name).await?;
+    if all.is_empty() {
+        let Class { name, operator_namespace } = class;
+        self::class(client, name).await?;
+        bail!(
+            "namespace {operator_namespace} has no revision of NamespaceClass {name}; check that the class is accepted, or pass --operator-namespace"
+        );
+    }
     if let Some(number) = number {
         let found = all.iter().find(|revision| revision.revision == number);
         let found = found.with_context(|| format!("NamespaceClass {} has no revision {number}", class.name))?;
+        out.objects(&specs(found).iter().map(|(name, spec)| object(name, spec)).collect::<Vec<_>>())?;
         for (name, spec) in specs(found) {
             out.line(format!("---\n{}", manifest(&name, &spec)))?;
         }
@@ -150,6 +166,7 @@ async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut 
     let of_class = format!("spec.className={}", class.name);
     let bindings = pages::all(async |page| bindings.list(&page.fields(&of_class)).await).await?;
     out.line(out.paint(Style::Strong, &format!("{:<10} {:<22} {:>10}", "REVISION", "CREATED", "NAMESPACES")))?;
+    let mut rows = Vec::new();
     for revision in &all {
         let has = |binding: &&NamespaceClassBinding| {
             let has = binding.status.as_ref().and_then(|status| status.revision);
@@ -158,15 +175,18 @@ async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut 
         let created = revision.creation_timestamp().map(|time| time.0.to_string()).unwrap_or_default();
         let count = bindings.iter().filter(has).count();
         out.line(format!("{:<10} {created:<22} {count:>10}", revision.revision))?;
+        rows.push(json!({ "revision": revision.revision, "created": created, "namespaces": count }));
     }
+    out.data(&json!({ "class": class.name, "revisions": rows }))?;
     Ok(ExitCode::SUCCESS)
 }
 
 pub(crate) fn manifest(name: &str, spec: &Value) -> String {
-    let api_version = "nsclass.io/v1alpha1";
-    let class =
-        json!({ "apiVersion": api_version, "kind": "NamespaceClass", "metadata": { "name": name }, "spec": spec });
-    nsclass_manifests::edit::new_file(&class)
+    nsclass_manifests::edit::new_file(&object(name, spec))
+}
+
+fn object(name: &str, spec: &Value) -> Value {
+    json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": name }, "spec": spec })
 }
 
 async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> Result<ExitCode> {
@@ -183,6 +203,7 @@ async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> R
         .patch(name, &PatchParams::default(), &patch)
         .await
         .with_context(|| format!("NamespaceClass {name}"))?;
+    out.data(&json!({ "class": name, "paused": paused }))?;
     out.line(format!("NamespaceClass {name} {word}"))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -9,6 +9,7 @@ mod policies;
 mod trial;
 
 use std::process::ExitCode;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use clap::Args as ClapArgs;
@@ -61,14 +62,14 @@ pub(crate) struct Smoke {
     #[arg(long = "label", value_name = "KEY=VALUE", value_parser = label)]
     labels: Vec<(String, String)>,
     /// The name of the namespace and of the class; neither may exist
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", value_parser = crate::words::namespace)]
     name: Option<String>,
     /// Grant the controller permissions for config maps while this runs
     #[arg(long)]
     grant: bool,
-    /// How long to wait for each check, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
-    timeout: u64,
+    /// How long to wait for each check, in seconds or such as 5m
+    #[arg(long, value_name = "DURATION", value_parser = crate::words::duration, default_value = "60")]
+    timeout: Duration,
 }
 
 fn label(text: &str) -> Result<(String, String), String> {

@@ -7,11 +7,12 @@ use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use nsclass_shared::names::usage_report;
-use nsclass_shared::runtime::connect;
 use nsclass_shared::usage::{REPORT_KEY, UsageReport};
 
 use crate::cluster::block_on;
-use crate::output::{Format, Output, Style};
+use crate::connection::connect;
+use crate::installation::Installation;
+use crate::output::{Output, Style};
 
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
@@ -24,46 +25,41 @@ The report is a ConfigMap in the operator's namespace, written every ten minutes
 
 Exit code 0: printed; 1: there is no report; 2: it could not be read.")]
 pub(crate) struct Usage {
-    /// The instance of the operator
-    #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
-    instance: String,
-    /// The operator's namespace
-    #[arg(long, env = "NSCLASS_OPERATOR_NAMESPACE", value_name = "NAME", default_value = "nsclass-system")]
-    operator_namespace: String,
-    /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Text)]
-    output: Format,
+    #[command(flatten)]
+    installation: Installation,
 }
 
 pub(crate) fn run(command: &Usage, out: &mut Output) -> Result<ExitCode> {
     let text = block_on(read(command))?;
-    let name = format!("ConfigMap {}/{}", command.operator_namespace, usage_report(&command.instance));
+    let name = format!(
+        "ConfigMap {}/{}",
+        command.installation.operator_namespace,
+        usage_report(&command.installation.instance)
+    );
     let Some(text) = text else {
         out.line(format!(
             "{name} does not exist: usage.enabled is false, or the controller of instance {} has led for less than a minute",
-            command.instance
+            command.installation.instance
         ))?;
         return Ok(ExitCode::from(1));
     };
     let report: UsageReport = serde_json::from_str(&text).context(name)?;
-    match command.output {
-        // The stored text, which may have fields of a later version.
-        Format::Json => out.line(text)?,
-        Format::Text => table(&report, out)?,
-    }
+    // The stored report may have fields of a later version.
+    out.data(&serde_json::from_str::<serde_json::Value>(&text)?)?;
+    table(&report, out)?;
     Ok(ExitCode::SUCCESS)
 }
 
 async fn read(command: &Usage) -> Result<Option<String>> {
-    let client = connect("nsclass").await?;
-    let maps: Api<ConfigMap> = Api::namespaced(client, &command.operator_namespace);
-    let name = usage_report(&command.instance);
+    let client = connect().await?;
+    let maps: Api<ConfigMap> = Api::namespaced(client, &command.installation.operator_namespace);
+    let name = usage_report(&command.installation.instance);
     let map = maps.get_opt(&name).await.with_context(|| format!("ConfigMap {name}"))?;
     Ok(map.and_then(|map| map.data?.remove(REPORT_KEY)))
 }
 
 fn table(report: &UsageReport, out: &mut Output) -> Result<()> {
-    out.line(format!("instance {}, at {}, digest {}", report.instance, report.time, report.digest))?;
+    out.line(format!("instance {}, at {:.0}, digest {}", report.instance, report.time, report.digest))?;
     let heading = |out: &mut Output, text: &str| {
         out.line("")?;
         let text = out.paint(Style::Strong, text);

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use kube::config::{KubeConfigOptions, Kubeconfig};
-use kube::{Client, Config};
+use kube::Client;
+use nsclass_shared::runtime::{ClusterChoice, client_of};
 use nsclass_testkit::{ControlPlane, Identity, Options, assets};
 use tempfile::TempDir;
 
@@ -76,10 +76,8 @@ impl Stage {
     pub async fn guest(screen: &Screen, file: &Path, args: &Args) -> Result<Self> {
         screen.step("An existing cluster", "The demo first checks that it does not conflict with anything there.");
         let file = std::path::absolute(file)?;
-        let place = || file.display().to_string();
-        let options = KubeConfigOptions { context: args.context.clone(), ..KubeConfigOptions::default() };
-        let config = Config::from_custom_kubeconfig(Kubeconfig::read_from(&file).with_context(place)?, &options);
-        let client = Client::try_from(config.await.with_context(place)?).with_context(place)?;
+        let choice = ClusterChoice { kubeconfig: Some(file.clone()), context: args.context.clone() };
+        let client = client_of(choice.find("nsclass-demo").await?.config)?;
         let (kubeconfig, context) = with_context(file, args.context.as_deref())?;
         let (pair, admission) = (OnceCell::new(), OnceCell::new());
         let repositories = scratch()?;

@@ -17,6 +17,7 @@ mod requests;
 mod retry_after;
 mod scope;
 mod scoped_client;
+mod sentence;
 mod supervise;
 mod telemetry;
 mod trim;
@@ -24,7 +25,9 @@ mod watch;
 
 pub use admin::{Readiness, serve_admin};
 pub use args::{CommonArgs, ConfigSource, Format, LoadError};
-pub use connect::{UNUSABLE, WATCH_SECONDS, client_of, cluster, connect, ensure_supported};
+pub use connect::{
+    ClusterChoice, FoundCluster, UNUSABLE, WATCH_SECONDS, client_of, cluster, connect, ensure_supported, tcp, transport,
+};
 pub use handshake::served_certificate;
 pub use kinds::{Listed, Scopes, ServedKinds};
 pub use latch::Latch;
@@ -37,6 +40,7 @@ pub use requests::{RequestsEnd, serve_requests};
 pub use retry_after::KeepRetryAfter;
 pub use scope::{ChangeQueue, Leads, Scope, ScopeHandle, ScopeTask};
 pub use scoped_client::{Scoped, ScopedClient, Unscoped};
+pub use sentence::sentence;
 pub use supervise::{Ended, Supervisor, stop_on_signal};
 pub use telemetry::{LogFormat, init_logs};
 pub use trim::{KeepManagedFields, TrimAnswers};

@@ -7,5 +7,5 @@ mod hex;
 
 pub(crate) use compare::{order, same};
 pub(crate) use excerpt::excerpt;
-pub use few::{and_more, few, first_few};
+pub use few::{and_more, counted, few, first_few};
 pub use hex::hex;

@@ -21,6 +21,11 @@ pub(crate) struct Denier {
 impl Denier {
     /// Serves from a thread of its own until the test process ends.
     pub(crate) fn start() -> Result<Self> {
+        Self::answering(|_, path, review| denial(path, &review["request"]))
+    }
+
+    /// The same server with other answers, from its port, the path and the JSON body of the request.
+    pub(crate) fn answering(answer: impl Fn(u16, &str, &Value) -> Value + Clone + Send + 'static) -> Result<Self> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::default();
         params.subject_alt_names.push(SanType::IpAddress(Ipv4Addr::LOCALHOST.into()));
@@ -33,9 +38,9 @@ impl Denier {
         let port = listener.local_addr()?.port();
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let config = config.clone();
+                let (config, answer) = (config.clone(), answer.clone());
                 // A broken connection is handled by the API server.
-                thread::spawn(move || serve(stream, config));
+                thread::spawn(move || serve(stream, config, |path, body| answer(port, path, body)));
             }
         });
         Ok(Self { port, ca: certificate.pem() })
@@ -43,7 +48,7 @@ impl Denier {
 }
 
 /// Answers one connection's requests, one after the other.
-fn serve(stream: TcpStream, config: Arc<ServerConfig>) -> Result<()> {
+fn serve(stream: TcpStream, config: Arc<ServerConfig>, answer: impl Fn(&str, &Value) -> Value) -> Result<()> {
     let mut stream = BufReader::new(StreamOwned::new(ServerConnection::new(config)?, stream));
     loop {
         let mut first = String::new();
@@ -63,9 +68,9 @@ fn serve(stream: TcpStream, config: Arc<ServerConfig>) -> Result<()> {
         }
         let mut body = vec![0; length];
         stream.read_exact(&mut body)?;
-        let review: Value = serde_json::from_slice(&body)?;
+        let review: Value = serde_json::from_slice(&body).unwrap_or_default();
         let path = first.split(' ').nth(1).context("a request without a path")?;
-        let answer = denial(path, &review["request"]).to_string();
+        let answer = answer(path, &review).to_string();
         let head =
             format!("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\r\n", answer.len());
         stream.get_mut().write_all((head + &answer).as_bytes())?;

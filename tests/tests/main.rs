@@ -4,6 +4,7 @@
 
 mod api;
 mod certificates;
+mod command_line;
 mod dashboard;
 mod demo;
 mod denier;

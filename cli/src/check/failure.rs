@@ -28,15 +28,7 @@ impl std::error::Error for Failure {}
 
 /// The message of an error. For a response of the API server, only the message in it.
 pub(crate) fn message_of(error: &Error) -> String {
-    let mut parts = Vec::new();
-    for cause in error.chain() {
-        if let Some(kube::Error::Api(status)) = cause.downcast_ref() {
-            parts.push(status.message.clone());
-            break;
-        }
-        parts.push(cause.to_string());
-    }
-    parts.join(": ")
+    nsclass_shared::runtime::sentence(error.as_ref())
 }
 
 /// The remedy for an error, with a general one for unexpected errors.
@@ -52,8 +44,8 @@ pub(crate) fn remedy_of(error: &Error) -> String {
         Some(kube::Error::Api(status)) if status.code == 409 => {
             "choose another name with --name, or delete the existing object if nobody uses it".to_owned()
         }
-        Some(kube::Error::Api(_)) => "follow the message of the API server".to_owned(),
-        _ => "check that the API server is available, and run this again".to_owned(),
+        Some(other) => crate::errors::remedy(other).to_owned(),
+        None => "check that the API server is available, and run this again".to_owned(),
     }
 }
 

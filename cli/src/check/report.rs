@@ -69,6 +69,7 @@ impl<'o> Report<'o> {
 
     /// Prints the verdict.
     pub(crate) fn finish(mut self) -> Result<ExitCode> {
+        self.out.data(&serde_json::json!({ "checks": self.checks }))?;
         let has = |state| self.checks.iter().any(|check| check.result == state);
         if has(State::Failed) {
             return Ok(ExitCode::from(1));

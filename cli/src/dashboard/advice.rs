@@ -3,6 +3,7 @@
 use nsclass_shared::reason::{Reason, Remark};
 
 use super::cluster::State;
+use crate::escape::shell;
 
 /// What a reason means, and what to do.
 pub(super) struct Advice {
@@ -14,6 +15,7 @@ pub(super) struct Advice {
 /// For the reason of a binding's condition `Ready`.
 pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option<Advice> {
     let reason = *Reason::ALL.iter().find(|known| known.as_str() == reason)?;
+    let (class, namespace) = (shell(class), shell(namespace));
     let command = match reason {
         Reason::BindingRecorded | Reason::Applying | Reason::NamespaceTerminating => None,
         Reason::ClassNotFound => Some("kubectl get namespaceclasses".to_owned()),
@@ -21,7 +23,7 @@ pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option
         Reason::DuplicateResource | Reason::GVKDenied | Reason::InvalidManifest | Reason::InventoryTooLarge => {
             Some(format!("kubectl edit namespaceclass {class}"))
         }
-        Reason::OptingOut => Some(format!("kubectl label namespace {namespace} nsclass.io/name={class}")),
+        Reason::OptingOut => Some(format!("kubectl label namespace {namespace} nsclass.io/name={class} --overwrite")),
         Reason::KindNotFound => Some("kubectl get customresourcedefinitions".to_owned()),
         Reason::KindUnreachable => Some("kubectl get apiservices".to_owned()),
         Reason::Forbidden => Some("nsclass rbac-check".to_owned()),
@@ -48,6 +50,7 @@ pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option
 /// For the reason of a class's condition, if it needs attention. With [`State::Waiting`], it can be intended.
 pub(super) fn of_class(reason: &str, class: &str) -> Option<(State, Advice)> {
     let remark = *Remark::ALL.iter().find(|known| known.as_str() == reason)?;
+    let class = shell(class);
     let (state, command) = match remark {
         Remark::Invalid => (State::Failing, Some(format!("kubectl edit namespaceclass {class}"))),
         Remark::RolloutHalted => (State::Failing, Some(format!("nsclass rollout undo {class}"))),

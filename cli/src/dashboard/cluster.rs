@@ -9,6 +9,7 @@ use kube::runtime::watcher::{Error, Event, Result};
 use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_shared::plan::class_status::NamespaceSummary;
 use nsclass_shared::reason::Reason;
+use nsclass_shared::runtime::sentence;
 
 use crate::plan::cluster::binding;
 
@@ -144,7 +145,7 @@ impl<T> Kept<T> {
                 self.is_complete = true;
             }
             Err(Error::InitialListFailed(error) | Error::WatchStartFailed(error)) => {
-                self.error = Some(error.to_string());
+                self.error = Some(sentence(&error));
                 return;
             }
             // The watch starts again, which is normal after a while.

@@ -9,6 +9,7 @@ use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
 use nsclass_shared::plan::Failure;
 use nsclass_shared::scope::WatchedNamespace;
+use serde_json::{Value, json};
 
 use super::look::Seen;
 use crate::plan::classes::{Classes, class_of};
@@ -19,6 +20,8 @@ pub(crate) struct Explanation {
     pub(crate) name: String,
     /// The class, and who chose it. Nothing if the user cannot see the namespace.
     pub(crate) class: Option<String>,
+    /// Only the name of the class.
+    pub(crate) class_name: Option<String>,
     /// The revision of the class that it has, and whether this is an earlier one.
     pub(crate) revision: Option<(Revision, bool)>,
     pub(crate) ready: Option<Condition>,
@@ -45,6 +48,29 @@ pub(crate) struct Explained {
 }
 
 impl Explanation {
+    /// For programs. It is complete if the user may see the namespace, its binding and the classes.
+    pub(super) fn data(&self, is_complete: bool) -> Value {
+        let object = |Explained { identity, class, faults, others, is_leaving }: &Explained| {
+            json!({
+                "group": identity.group, "kind": identity.kind, "name": identity.name, "class": class,
+                "problems": faults, "otherManagers": others, "leaving": is_leaving,
+            })
+        };
+        let failure = |Failure { object, reason, message }: &Failure| {
+            json!({
+                "object": object.as_ref().map(|it| it.readable()), "reason": reason.as_str(),
+                "message": message, "remedy": reason.remedy(),
+            })
+        };
+        json!({
+            "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
+            "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": self.notes,
+            "objects": self.objects.iter().map(object).collect::<Value>(),
+            "failures": self.failures.iter().map(failure).collect::<Value>(),
+            "events": self.events.iter().map(|it| json!({ "reason": it.reason, "message": it.message })).collect::<Value>(),
+        })
+    }
+
     /// Whether everything is as it should be.
     pub(crate) fn is_fine(&self) -> bool {
         let is_ready = self.ready.as_ref().is_none_or(|ready| ready.status == "True");
@@ -95,6 +121,7 @@ impl Seen {
         Explanation {
             name,
             class: namespace.as_ref().map(choice),
+            class_name: requested.map(|(class, _)| class.to_owned()),
             revision: status.and_then(|status| status.revision).map(|revision| (revision, is_earlier)),
             ready: status.and_then(|status| get_condition(&status.conditions, "Ready")).cloned(),
             removal: status.and_then(|status| status.objects_go.as_ref()).map(|gone| gone.at.0),

@@ -13,8 +13,9 @@ use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
 use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Ownership};
+use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::cluster::with_managers;
 use crate::output::{Output, Style};
@@ -49,7 +50,7 @@ pub(super) async fn recorded(reader: &Reader, binding: &NamespaceClassBinding) -
                 match with_managers(&reader.client, &api, &object.identity.name).await {
                     Ok(found) => Ok(live(&found.metadata)),
                     Err(kube::Error::Api(status)) if status.code == 404 => Err("it does not exist".to_owned()),
-                    Err(error) => Err(format!("it cannot be read: {error}")),
+                    Err(error) => Err(format!("it cannot be read: {}", sentence(&error))),
                 }
             }
         };
@@ -95,17 +96,24 @@ fn api(reader: &Reader, namespace: Option<&str>, resource: &ApiResource) -> Api<
     }
 }
 
-impl Found {
-    /// Whether the user means this object by KIND/NAME or RESOURCE/NAME.
-    pub(super) fn is_called(&self, text: &str) -> bool {
-        let Some((kind, name)) = text.split_once('/') else { return false };
-        let identity = &self.object.identity;
-        let kind = kind.split('.').next().unwrap_or_default();
-        let is_kind = identity.kind.eq_ignore_ascii_case(kind)
-            || self.resource.as_ref().is_some_and(|resource| resource.plural.eq_ignore_ascii_case(kind));
-        is_kind && identity.name == name
+/// The object that the user means by KIND/NAME, RESOURCE/NAME or a short name.
+pub(super) async fn called<'f>(reader: &Reader, objects: &'f [Found], text: &str) -> Option<&'f Found> {
+    let (word, name) = text.split_once('/')?;
+    for found in objects.iter().filter(|found| found.object.identity.name == name) {
+        let (gvk, resource) = (found.object.gvk(), found.resource.as_ref().map_or("", |resource| &resource.plural));
+        if crate::words::means(word, [&gvk.group, &gvk.kind, resource]) {
+            return Some(found);
+        }
+        // Only the API server knows the short names of custom kinds.
+        let served = reader.client.list_api_group_resources(&gvk.api_version()).await.unwrap_or_default().resources;
+        if served.iter().any(|it| it.name == resource && it.short_names.iter().flatten().any(|short| short == word)) {
+            return Some(found);
+        }
     }
+    None
+}
 
+impl Found {
     /// What is not as it should be. `changes` is what the operator would do now.
     pub(super) fn states(&self, namespace: &str, changes: &BTreeMap<ObjectIdentity, Change>) -> Vec<String> {
         let mut states = Vec::new();
@@ -173,13 +181,16 @@ pub(super) fn fields(
     let class = live.labels.get(OBJECT_CLASS_LABEL).map_or("", String::as_str);
     let origin = namespace
         .and_then(|namespace| classes.origin(&classes.version(class, namespace, binding), namespace, identity));
+    let (mut fields, mut managers) = (Vec::new(), Vec::new());
     match &origin {
         Some(origin) => {
             out.line(format!("From NamespaceClass {class}: {} ({})\n", origin.item.root(), origin.item.label))?;
             let mut all = Vec::new();
             leaves(&origin.manifest, &mut FieldPath::default(), &mut all);
             for (path, value) in all {
-                let from = origin.templates.get(&path).map(|template| format!("   from {template}"));
+                let template = origin.templates.get(&path);
+                fields.push(json!({ "path": path.to_string(), "value": value, "template": template }));
+                let from = template.map(|template| format!("   from {template}"));
                 out.line(format!("  {path}: {value}{}", out.paint(Style::Quiet, &from.unwrap_or_default())))?;
             }
         }
@@ -188,8 +199,9 @@ pub(super) fn fields(
     for held in &live.others {
         let all = paths(&held.fields.read(), usize::MAX);
         out.line(format!("\nManager {:?} sets {all}", held.manager))?;
+        managers.push(json!({ "manager": held.manager, "fields": all }));
     }
-    Ok(())
+    out.data(&json!({ "kind": identity.kind, "name": identity.name, "class": class, "fields": fields, "otherManagers": managers }))
 }
 
 /// Every value that is not a map or a list with content, with its path.

@@ -3,20 +3,18 @@ use std::process::ExitCode;
 use anyhow::Result;
 use nsclass_manifests::folder::Folder;
 use nsclass_manifests::verdict::{Finding, Severity, Validity};
+use nsclass_shared::text::counted;
 use serde_json::{Value, json};
 
 use super::{exit, load, supply};
 use crate::args::Target;
-use crate::output::{Format, Output, Style};
+use crate::output::{Output, Style};
 
 /// Prints the verdict, all findings, and where namespaces come from.
 pub(super) fn run(target: &Target, out: &mut Output) -> Result<ExitCode> {
     let folder = load::load(target)?.folder;
-    if target.output == Format::Json {
-        out.line(serde_json::to_string_pretty(&as_json(&folder))?)?;
-    } else {
-        text(&folder, out)?;
-    }
+    out.data(&as_json(&folder))?;
+    text(&folder, out)?;
     Ok(exit(folder.verdict().is_valid()))
 }
 
@@ -25,11 +23,11 @@ fn text(folder: &Folder, out: &mut Output) -> Result<()> {
     supply::print(folder, out)?;
     findings(folder.verdict().findings(), out)?;
     let (refusals, all) = (folder.verdict().refusals().len(), folder.verdict().findings().len());
-    let documents = count(folder.documents().len(), "document");
+    let documents = counted(folder.documents().len(), "document");
     out.line(if folder.verdict().is_valid() {
-        format!("{}: {documents}, {}", out.paint(Style::Good, "valid"), count(all, "finding"))
+        format!("{}: {documents}, {}", out.paint(Style::Good, "valid"), counted(all, "finding"))
     } else {
-        let refusals = format!("{refusals} of {} must be fixed", count(all, "finding"));
+        let refusals = format!("{refusals} of {} must be fixed", counted(all, "finding"));
         format!("{}: {documents}, {refusals}", out.paint(Style::Bad, "not valid"))
     })
 }
@@ -46,10 +44,6 @@ pub(super) fn findings(findings: &[Finding], out: &mut Output) -> Result<()> {
         out.line(format!("{label}: {finding} {reason}"))?;
     }
     Ok(())
-}
-
-fn count(number: usize, what: &str) -> String {
-    if number == 1 { format!("1 {what}") } else { format!("{number} {what}s") }
 }
 
 fn as_json(folder: &Folder) -> Value {

@@ -48,8 +48,6 @@ fn find(folder: &Folder, object: &str, namespace: Option<&str>) -> Result<LiveId
 
 fn means(document: &Placed, kind: &str, name: &str, namespace: Option<&str>) -> bool {
     let Some(live) = &document.live else { return false };
-    let qualified = format!("{}.{}", live.resource, live.group);
-    let is_kind =
-        [&*document.record().kind, &*live.resource, &*qualified].iter().any(|known| known.eq_ignore_ascii_case(kind));
+    let is_kind = crate::words::means(kind, [&live.group, &document.record().kind, &live.resource]);
     is_kind && *live.name == *name && (namespace.is_none() || live.namespace.as_deref() == namespace)
 }

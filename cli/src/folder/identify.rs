@@ -7,22 +7,18 @@ use serde_json::{Value, json};
 
 use super::{exit, load};
 use crate::args::Target;
-use crate::output::{Format, Output, Style};
+use crate::output::{Output, Style};
 
 /// Prints every document with its identity, as written and with its context.
 pub(super) fn run(target: &Target, out: &mut Output) -> Result<ExitCode> {
     let folder = load::load(target)?.folder;
-    if target.output == Format::Json {
-        let all: Vec<Value> = folder.documents().iter().map(as_json).collect();
-        out.line(serde_json::to_string_pretty(&all)?)?;
-    } else {
-        let rows: Vec<[String; 3]> = folder.documents().iter().map(row).collect();
-        let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default();
-        let (first, second) = (width(0), width(1));
-        for [document, identity, source] in &rows {
-            let source = out.paint(if source.starts_with("None") { Style::Bad } else { Style::Quiet }, source);
-            out.line(format!("{document:first$}  {identity:second$}  {source}"))?;
-        }
+    out.data(&folder.documents().iter().map(as_json).collect::<Vec<_>>())?;
+    let rows: Vec<[String; 3]> = folder.documents().iter().map(row).collect();
+    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default();
+    let (first, second) = (width(0), width(1));
+    for [document, identity, source] in &rows {
+        let source = out.paint(if source.starts_with("None") { Style::Bad } else { Style::Quiet }, source);
+        out.line(format!("{document:first$}  {identity:second$}  {source}"))?;
     }
     Ok(exit(true))
 }

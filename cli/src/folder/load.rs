@@ -1,10 +1,10 @@
-use std::process::Command;
 use std::sync::Arc;
 use std::{env, fs};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
+use kube::discovery::{self, Discovery};
 use nsclass_manifests::folder::{Folder, Options};
-use nsclass_manifests::kinds::KindTable;
+use nsclass_manifests::kinds::{KindTable, Scope};
 use nsclass_manifests::limits::Limits;
 use nsclass_manifests::overlay::Kustomize;
 use nsclass_manifests::path::FolderPath;
@@ -13,6 +13,9 @@ use nsclass_manifests::source::DirSource;
 use nsclass_manifests::{judge, or_overlay};
 
 use crate::args::Target;
+use crate::cluster::block_on;
+use crate::connection::connect;
+use crate::input;
 
 /// A folder with the inputs of its verdict.
 pub(crate) struct Loaded {
@@ -23,10 +26,8 @@ pub(crate) struct Loaded {
 
 /// Reads and evaluates the folder.
 pub(crate) fn load(target: &Target) -> Result<Loaded> {
-    let mut kinds = KindTable::builtin();
-    if let Some(text) = api_resources(target)? {
-        kinds.add_api_resources(&text)?;
-    }
+    let mut kinds =
+        if target.cluster { block_on(served_kinds())? } else { input::kinds(target.api_resources.as_deref())? };
     let mut options = Options {
         fixed: target.namespace_context.as_deref().map(Into::into),
         rules: Vec::new(),
@@ -65,21 +66,16 @@ fn location(path: &str) -> Result<FolderPath> {
     FolderPath::new(path).with_context(|| format!("--repository-path {path}"))
 }
 
-/// The list of kinds from a file or from kubectl, if the user asked for one.
-fn api_resources(target: &Target) -> Result<Option<String>> {
-    if let Some(file) = &target.api_resources {
-        let text = fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()))?;
-        return Ok(Some(text));
+/// All kinds of the cluster.
+async fn served_kinds() -> Result<KindTable> {
+    let found = Discovery::new(connect().await?)
+        .run_aggregated()
+        .await
+        .context("cannot discover the kinds of the API server")?;
+    let mut kinds = KindTable::builtin().ready(true);
+    for (resource, details) in found.groups().flat_map(discovery::ApiGroup::resources_by_stability) {
+        let scope = if details.scope == discovery::Scope::Namespaced { Scope::Namespaced } else { Scope::Cluster };
+        kinds.insert(&resource.group, &resource.kind, &resource.plural, scope);
     }
-    if !target.cluster {
-        return Ok(None);
-    }
-    let output = Command::new("kubectl")
-        .arg("api-resources")
-        .output()
-        .context("kubectl cannot be run; install it, or pass --api-resources FILE")?;
-    if !output.status.success() {
-        bail!("kubectl api-resources failed: {}", String::from_utf8_lossy(&output.stderr).trim());
-    }
-    Ok(Some(String::from_utf8(output.stdout).context("the output of kubectl api-resources is not UTF-8")?))
+    Ok(kinds)
 }

@@ -1,11 +1,10 @@
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
-use serde_json::Value;
 
 use super::{check, exit, load};
 use crate::args::Target;
-use crate::output::{Format, Output};
+use crate::output::Output;
 
 /// Prints every object of the folder with the fields that its context sets.
 pub(super) fn run(target: &Target, out: &mut Output) -> Result<ExitCode> {
@@ -20,14 +19,10 @@ pub(super) fn run(target: &Target, out: &mut Output) -> Result<ExitCode> {
         let values = values.map_err(|(index, error)| error_of(&folder.documents()[index].title(), &error))?;
         objects.extend(values.into_iter().filter(|(index, _)| !folder.documents()[*index].record().is_local));
     }
-    if target.output == Format::Json {
-        let all: Vec<Value> = objects.into_iter().map(|(_, value)| value).collect();
-        out.line(serde_json::to_string_pretty(&all)?)?;
-        return Ok(exit(true));
-    }
+    out.data(&objects.iter().map(|(_, value)| value).collect::<Vec<_>>())?;
     for (index, value) in &objects {
         out.line("---")?;
-        out.line(format!("# {}", folder.documents()[*index].title()))?;
+        out.line(crate::escape::comment(&folder.documents()[*index].title()))?;
         out.line(nsclass_manifests::edit::new_file(value).trim_end())?;
     }
     Ok(exit(true))

@@ -61,7 +61,7 @@ fn class(name: &str, settings: &Value, rules: &[&Imported], is_common: bool) -> 
     });
     let mut text = new_file(&head) + "  resources:\n";
     for rule in rules {
-        text.extend(["  # ", &rule.title, "\n"]);
+        text.extend(["  ", &crate::escape::comment(&rule.title), "\n"]);
         let condition = condition(&rule.namespaces);
         for item in &rule.items {
             let mut item = item.clone();

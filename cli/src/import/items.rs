@@ -3,6 +3,7 @@
 use anyhow::Result;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
 use nsclass_shared::names::FROM_ANNOTATION;
+use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::Selector;
 use serde_json::{Value, json};
 
@@ -69,7 +70,7 @@ fn copies(sources: &CloneList, list: Option<List<'_>>) -> Result<Vec<Value>, Str
     for kind in kinds.iter().filter_map(|kind| kind.rsplit('/').next()) {
         // Checked first, because other kinds cannot be listed.
         copy(kind, "", namespace, "*")?;
-        for name in list(kind, namespace, &selector).map_err(|error| format!("{error:#}"))? {
+        for name in list(kind, namespace, &selector).map_err(|error| sentence(error.as_ref()))? {
             items.push(copy(kind, &name, namespace, &name)?);
         }
     }

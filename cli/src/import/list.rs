@@ -4,17 +4,17 @@ use anyhow::{Context, Result};
 use kube::api::{DynamicObject, ListParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::class::copy::Source;
-use nsclass_shared::runtime::connect;
 use nsclass_shared::scope::Selector;
 
 use crate::cluster::block_on;
+use crate::connection::connect;
 use crate::pages;
 
 /// The names of the Secrets or `ConfigMap`s in a namespace that match a selector.
 pub(super) fn names(kind: &str, namespace: &str, selector: &Selector) -> Result<Vec<String>> {
     let resource = Source::resource_of(kind);
     block_on(async {
-        let api = Api::<DynamicObject>::namespaced_with(connect("nsclass").await?, namespace, &resource);
+        let api = Api::<DynamicObject>::namespaced_with(connect().await?, namespace, &resource);
         let matching =
             |page: ListParams| if selector.is_everything() { page } else { page.labels(&selector.to_string()) };
         let found = pages::all(async |page| api.list_metadata(&matching(page)).await).await;

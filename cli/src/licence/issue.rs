@@ -62,6 +62,10 @@ enum Form {
     Line,
     /// A Secret with the licence
     Secret,
+    /// The Secret as JSON
+    Json,
+    /// The Secret as YAML
+    Yaml,
 }
 
 pub(super) fn run(command: &Issue, out: &mut Output) -> Result<ExitCode> {
@@ -80,7 +84,7 @@ pub(super) fn run(command: &Issue, out: &mut Output) -> Result<ExitCode> {
         sign_with_limit(Licence { holder: command.holder.clone(), not_before, expiry }, command.namespaces, &key)?;
     match command.output {
         Form::Line => out.line(licence)?,
-        Form::Secret => {
+        Form::Secret | Form::Json | Form::Yaml => {
             let secret = json!({
                 "apiVersion": "v1", "kind": "Secret",
                 "metadata": {
@@ -88,6 +92,7 @@ pub(super) fn run(command: &Issue, out: &mut Output) -> Result<ExitCode> {
                 },
                 "stringData": { "licence": licence },
             });
+            out.data(&secret)?;
             out.line("---")?;
             out.line(nsclass_manifests::edit::new_file(&secret).trim_end())?;
         }

@@ -33,6 +33,7 @@ pub(super) fn run(command: &Keygen, out: &mut Output) -> Result<ExitCode> {
     let path = || command.key.display().to_string();
     let mut file = options.open(&command.key).with_context(path)?;
     file.write_all(key.to_pem().as_bytes()).with_context(path)?;
+    out.data(&serde_json::json!({ "publicKey": key.public().to_string() }))?;
     out.line(key.public().to_string())?;
     Ok(ExitCode::SUCCESS)
 }

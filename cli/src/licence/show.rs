@@ -4,17 +4,18 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, ensure};
 use clap::{Args as ClapArgs, ValueEnum};
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use k8s_openapi::api::core::v1::Secret;
 use kube::api::ListParams;
 use kube::{Api, Client};
-use nsclass_shared::config::{Config, Settings};
+use nsclass_shared::config::Settings;
 use nsclass_shared::deprecated;
 use nsclass_shared::licence::{Document, GateMode, PublicKey, documents, state};
 use nsclass_shared::names::LICENCE_LABEL;
-use nsclass_shared::runtime::connect;
 
 use super::files;
 use crate::cluster::block_on;
+use crate::connection::connect;
+use crate::installation::Installation;
 use crate::output::{Output, print_warning};
 
 #[derive(Debug, ClapArgs)]
@@ -27,12 +28,8 @@ ConfigMap with the operator's configuration, as the chart creates it.
 
 Exit code 0: shown; 2: something could not be read.")]
 pub(crate) struct Show {
-    /// The instance of the operator
-    #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
-    instance: String,
-    /// The operator's namespace
-    #[arg(long, env = "NSCLASS_OPERATOR_NAMESPACE", value_name = "NAME", default_value = "nsclass-system")]
-    operator_namespace: String,
+    #[command(flatten)]
+    installation: Installation,
     /// A file with licences to show in place of the cluster's; use `nsclass licence verify` instead
     #[arg(short = 'f', long = "filename", value_name = "FILE", help_heading = "Deprecated")]
     files: Vec<PathBuf>,
@@ -81,6 +78,7 @@ pub(super) fn run(command: &Show, out: &mut Output) -> Result<ExitCode> {
     };
     super::print(&documents, out)?;
     let (mode, state) = (command.mode.map_or(mode, GateMode::from), state(&documents, Timestamp::now()));
+    out.data(&serde_json::json!({ "mode": mode, "state": state.name(), "licences": super::data(&documents) }))?;
     out.line(format!("gate.mode {mode:?}: {state}; {}", mode.effect(&state)))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -88,9 +86,9 @@ pub(super) fn run(command: &Show, out: &mut Output) -> Result<ExitCode> {
 /// The mode and the licences of the instance. Without `keys`, they are verified with the operator's keys.
 fn of_cluster(command: &Show, keys: &[PublicKey]) -> Result<(GateMode, Vec<Document>)> {
     let (settings, secrets) = block_on(async {
-        let client = connect("nsclass").await?;
+        let client = connect().await?;
         let settings = settings(&client, command).await?;
-        let secrets: Api<Secret> = Api::namespaced(client, &command.operator_namespace);
+        let secrets: Api<Secret> = Api::namespaced(client, &command.installation.operator_namespace);
         let secrets =
             secrets.list(&ListParams::default().labels(LICENCE_LABEL)).await.context("cannot list Secrets")?;
         Ok((settings, secrets))
@@ -101,17 +99,10 @@ fn of_cluster(command: &Show, keys: &[PublicKey]) -> Result<(GateMode, Vec<Docum
 
 /// Reads the configuration of the instance.
 async fn settings(client: &Client, command: &Show) -> Result<Settings> {
-    let Show { instance, operator_namespace, .. } = command;
-    let maps: Api<ConfigMap> = Api::namespaced(client.clone(), operator_namespace);
-    let maps = maps
-        .list(&ListParams::default().labels("app.kubernetes.io/name=nsclass"))
-        .await
-        .context("cannot list ConfigMaps")?;
-    for text in maps.iter().filter_map(|map| map.data.as_ref()?.get("nsclass.yaml")) {
-        let settings = Config::parse(text).and_then(Config::settings).context("the operator's configuration")?;
-        if settings.config.instance == *instance {
-            return Ok(settings);
-        }
-    }
-    anyhow::bail!("namespace {operator_namespace} has no ConfigMap with the configuration of instance {instance}")
+    let Installation { instance, operator_namespace } = &command.installation;
+    let found = command.installation.configuration(client).await.context("cannot list ConfigMaps")?;
+    let (config, _) = found.with_context(|| {
+        format!("namespace {operator_namespace} has no ConfigMap with the configuration of instance {instance}")
+    })?;
+    config.settings().context("the operator's configuration")
 }

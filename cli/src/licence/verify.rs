@@ -31,5 +31,6 @@ pub(crate) struct Verify {
 pub(super) fn run(command: &Verify, out: &mut Output) -> Result<ExitCode> {
     let keys = files::keys(&command.public_key, command.config.as_deref())?;
     let documents = files::documents(&command.files, &keys)?;
+    out.data(&serde_json::json!({ "licences": super::data(&documents) }))?;
     Ok(if super::print(&documents, out)? { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }

@@ -22,6 +22,7 @@ use super::effect::diff;
 use super::existing::{Existing, ExistingObjects};
 use super::{CHECKED_AT_ONCE, Cluster, Edit};
 use crate::cluster::with_managers;
+use crate::output::progress;
 use crate::pages::ignore_not_found;
 
 /// Sets `adoption: Adopt` on all classes, and returns the names of those that did not have it.
@@ -51,8 +52,13 @@ pub(super) async fn find(
         is_concerned.then(|| next.situation(&labelled, cluster.bindings.get(&namespace.name_any())).observed)
     });
     let found = stream::iter(observed).map(|observed| server.existing(observed)).buffer_unordered(CHECKED_AT_ONCE);
-    let found: Vec<_> = found.try_collect().await?;
-    Ok(found.into_iter().flatten().collect())
+    let found = found.enumerate().map(|(done, found)| {
+        progress(&format!("reading existing objects: namespace {}", done + 1));
+        found
+    });
+    let found: Result<Vec<_>> = found.try_collect().await;
+    progress("");
+    Ok(found?.into_iter().flatten().collect())
 }
 
 impl Server {

@@ -15,16 +15,18 @@ use nsclass_shared::plan::fields::Tree;
 use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
+use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
 use super::classes::Classes;
 use super::effect::Effect;
 use super::existing::ExistingObjects;
-use super::report::Group;
+use super::report::{self, Group, Report};
 use super::simulation::Simulation;
 use super::{CHECKED_AT_ONCE, Check, Cluster, Edit};
 use crate::cluster::with_managers;
+use crate::output::progress;
 
 /// The API server that is asked.
 pub(super) struct Server {
@@ -33,14 +35,14 @@ pub(super) struct Server {
 }
 
 /// Adds what the API server refuses to the groups, and splits those whose namespaces differ in that.
-pub(super) async fn groups(
-    groups: Vec<Group>,
+pub(super) async fn ask(
+    report: &mut Report,
     check: Check,
     server: &Server,
     cluster: &Cluster,
     edit: &Edit,
     next: &Classes<'_>,
-) -> Vec<Group> {
+) {
     let namespaces: HashMap<String, &WatchedNamespace> =
         cluster.namespaces.iter().map(|namespace| (namespace.name_any(), namespace)).collect();
     let problems = async |name: String| {
@@ -48,24 +50,29 @@ pub(super) async fn groups(
         let relabelled = edit.relabel(namespace);
         let labelled = next.labelled(relabelled.as_ref().unwrap_or(namespace));
         let problems = server.problems(next.simulation(&labelled, cluster.bindings.get(&name))).await;
-        (problems, name)
+        (name, problems)
     };
-    let mut all = Vec::new();
-    for Group { namespaces, effect } in groups {
-        let asked = if check == Check::All { namespaces.clone() } else { vec![namespaces[0].clone()] };
-        let answers: Vec<_> =
-            stream::iter(asked.into_iter().map(&problems)).buffer_unordered(CHECKED_AT_ONCE).collect().await;
-        let mut by_problems: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
-        for (problems, name) in answers {
-            let named = if check == Check::All { vec![name] } else { namespaces.clone() };
-            by_problems.entry(problems).or_default().extend(named);
-        }
-        all.extend(by_problems.into_iter().map(|(problems, namespaces)| {
-            let effect = Effect { problems, ..effect.clone() };
-            Group { namespaces, effect }
-        }));
+    let each = if check == Check::All { usize::MAX } else { 1 };
+    let asked: Vec<String> =
+        report.groups.iter().flat_map(|group| group.namespaces.iter().take(each).cloned()).collect();
+    let mut pending = stream::iter(asked.iter().cloned().map(&problems)).buffer_unordered(CHECKED_AT_ONCE);
+    let mut answers = HashMap::new();
+    while let Some((name, problems)) = pending.next().await {
+        answers.insert(name, problems);
+        progress(&format!("asking the API server: namespace {} of {}", answers.len(), asked.len()));
     }
-    all
+    progress("");
+    let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
+    report.check = Some(report::Asked { asked: asked.clone(), not_asked });
+    for Group { namespaces, effect } in std::mem::take(&mut report.groups) {
+        let mut by_problems: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
+        for name in namespaces {
+            by_problems.entry(answers.remove(&name).unwrap_or_else(|| effect.problems.clone())).or_default().push(name);
+        }
+        let group = |(problems, namespaces)| Group { namespaces, effect: Effect { problems, ..effect.clone() } };
+        report.groups.extend(by_problems.into_iter().map(group));
+    }
+    report.sort();
 }
 
 impl Server {
@@ -179,7 +186,10 @@ pub(super) fn outcome(error: &kube::Error, action: Action, object: &ObjectRef, r
 }
 
 fn refused(error: &kube::Error) -> Outcome {
-    Outcome::Refused(Refusal { reason: Reason::ApplyFailed, message: format!("the request failed: {error}") })
+    Outcome::Refused(Refusal {
+        reason: Reason::ApplyFailed,
+        message: format!("the request failed: {}", sentence(error)),
+    })
 }
 
 /// The metadata of an object, with its managers.

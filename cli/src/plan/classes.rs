@@ -16,7 +16,7 @@ use nsclass_shared::class::selection::{Choice, Selecting};
 use nsclass_shared::config::Settings;
 use nsclass_shared::kinds::Kinds;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
-use nsclass_shared::plan::Situation;
+use nsclass_shared::plan::{Situation, is_suspended};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
 pub(crate) use nsclass_shared::wanted::class_of;
@@ -54,7 +54,7 @@ impl Environment {
         }
     }
 
-    fn scope(&self, namespace: &WatchedNamespace) -> Verdict {
+    pub(crate) fn scope(&self, namespace: &WatchedNamespace) -> Verdict {
         self.settings.scope.judge(&namespace.name_any(), namespace.labels())
     }
 }
@@ -86,6 +86,12 @@ impl<'a> Classes<'a> {
     /// Whether a class is one of `names`, or includes one.
     pub(crate) fn has_part(&self, class: &str, names: &BTreeSet<String>) -> bool {
         !self.catalog.included_in(class).is_disjoint(names)
+    }
+
+    /// Whether a namespace, its class or an included one is suspended.
+    pub(crate) fn is_suspended(&self, namespace: &WatchedNamespace) -> bool {
+        is_suspended(namespace.annotations())
+            || class_of(namespace).is_some_and(|class| self.catalog.suspended_part(class).is_some())
     }
 
     /// Whether the earlier revisions of a class were read.

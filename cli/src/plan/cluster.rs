@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::Namespace;
@@ -18,6 +18,7 @@ use nsclass_shared::identity::Gvk;
 use nsclass_shared::names::{FROM_ANNOTATION, REVISION_LABEL};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
+use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::{ParsedClass, parse_revision};
 use serde_json::{Map, Value};
@@ -147,8 +148,7 @@ impl Reader {
             match api.list(&ListParams::default().labels(&format!("{REVISION_LABEL}={class}"))).await {
                 Ok(list) => drop(all.insert(class, list.into_iter().filter_map(specs).collect())),
                 Err(error) => {
-                    let why =
-                        if let kube::Error::Api(status) = &error { status.message.clone() } else { error.to_string() };
+                    let why = sentence(&error);
                     self.notes.push(format!("all namespaces of NamespaceClass {class} are assumed to have its last revision, because the earlier ones cannot be read: {why}"));
                 }
             }
@@ -171,7 +171,8 @@ impl Reader {
                 return Err((Reason::SourceNotFound, format!("{source} does not exist")));
             }
             Err(error) => {
-                self.notes.push(format!("{source} is assumed to exist, because it cannot be read: {error}"));
+                self.notes
+                    .push(format!("{source} is assumed to exist, because it cannot be read: {}", sentence(&error)));
                 (String::new(), String::new(), Value::Null)
             }
         };
@@ -191,7 +192,7 @@ impl Reader {
                 Err(error) => format!("the operator's configuration is invalid: {error}"),
             },
             Ok(None) => format!("namespace {home} has no configuration of instance {instance}"),
-            Err(error) => format!("the operator's configuration cannot be read: {error}"),
+            Err(error) => format!("the operator's configuration cannot be read: {}", sentence(&error)),
         };
         self.notes.push(format!("default settings are assumed, because {why}. Pass --config with its file"));
         Ok(installation.defaults().settings()?)
@@ -210,25 +211,4 @@ fn named(page: ListParams, only: Option<&str>) -> ListParams {
         Some(name) => page.fields(&format!("metadata.name={name}")),
         None => page,
     }
-}
-
-/// The classes in these files and directories. Other objects are ignored.
-pub(crate) fn of_files(paths: &[PathBuf]) -> Result<BTreeMap<String, DynamicObject>> {
-    let mut classes = BTreeMap::new();
-    for path in paths {
-        for file in input::files(path)? {
-            for document in input::documents(&file)?.into_iter().filter(|it| it["kind"] == "NamespaceClass") {
-                let class: DynamicObject = serde_json::from_value(document).with_context(|| input::shown(&file))?;
-                let name = class.metadata.name.clone().context("a NamespaceClass has no metadata.name");
-                classes.insert(name.with_context(|| input::shown(&file))?, class);
-            }
-        }
-    }
-    if classes.is_empty() && !paths.is_empty() {
-        bail!(
-            "there is no NamespaceClass in {}",
-            paths.iter().map(|path| input::shown(path)).collect::<Vec<_>>().join(", ")
-        );
-    }
-    Ok(classes)
 }

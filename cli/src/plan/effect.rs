@@ -114,7 +114,7 @@ impl Comparison<'_> {
             changes,
             problems,
             paced: then.paced,
-            delay: then.delay.map(|delay| format!("{delay:#}")),
+            delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
         };
         (Some(effect), pending)
     }

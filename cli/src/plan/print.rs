@@ -2,43 +2,52 @@
 
 use std::collections::HashSet;
 
-use nsclass_shared::text::first_few;
+use nsclass_shared::text::{counted, first_few};
 
 use super::effect::{Action, Change, Effect};
-use super::report::{Adoption, Group, Report};
+use super::report::{Adoption, Asked, Group, Report};
+use crate::escape;
 use crate::output::{Output, Style};
 
 /// The report for people. In Markdown, differences are in code blocks.
 pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String {
     let (heading, item, indent) = if markdown { ("### ", "- ", "  ") } else { ("", "  ", "    ") };
+    let text = if markdown { escape::markdown } else { escape::one_line };
     let mut lines = Vec::new();
     for groups in report.groups.chunk_by(|a, b| a.effect.class == b.effect.class) {
         let count = groups.iter().map(|group| group.namespaces.len()).sum();
-        let title = format!("NamespaceClass {}: {}", groups[0].effect.class, namespaces(count));
+        let title = format!("NamespaceClass {}: {}", text(&groups[0].effect.class), namespaces(count));
         lines.push(format!("{heading}{}\n", out.paint(Style::Strong, &title)));
         let mut shown = HashSet::new();
         for Group { namespaces: names, effect } in groups {
-            lines.push(format!("{}: {}{}", namespaces(names.len()), first_few(names, ", "), circumstances(effect)));
+            lines.push(format!(
+                "{}: {}{}",
+                namespaces(names.len()),
+                first_few(names, ", "),
+                circumstances(effect, text)
+            ));
             // Markdown needs an empty line before a list.
             lines.extend(markdown.then(String::new));
             for change in &effect.changes {
                 if change.diff.is_empty() {
-                    lines.push(format!("{item}{}", phrase(change)));
+                    lines.push(format!("{item}{}", phrase(change, text)));
                 } else if !shown.insert(change) {
-                    lines.push(format!("{item}{}, as above", phrase(change)));
+                    lines.push(format!("{item}{}, as above", phrase(change, text)));
                 } else {
-                    lines.push(format!("{item}{}", phrase(change)));
-                    lines.extend(markdown.then(|| format!("{indent}```diff")));
+                    lines.push(format!("{item}{}", phrase(change, text)));
+                    let fence = escape::backticks(&change.diff, 3);
+                    lines.extend(markdown.then(|| format!("{indent}{fence}diff")));
                     lines.extend(change.diff.lines().map(|line| format!("{indent}{}", painted(line, out))));
-                    lines.extend(markdown.then(|| format!("{indent}```")));
+                    lines.extend(markdown.then(|| format!("{indent}{fence}")));
                 }
             }
             let blocked = out.paint(Style::Warning, "blocked");
-            lines.extend(effect.problems.iter().map(|problem| format!("{item}{blocked}: {problem}")));
+            lines.extend(effect.problems.iter().map(|problem| format!("{item}{blocked}: {}", text(problem))));
             lines.push(String::new());
         }
     }
-    let removals = report.removals().into_iter().map(|(object, count)| format!("{object} from {}", namespaces(count)));
+    let removals =
+        report.removals().into_iter().map(|(object, count)| format!("{} from {}", text(object), namespaces(count)));
     let removals = removals.collect::<Vec<_>>().join(", ");
     if !removals.is_empty() {
         lines.push(format!("{}: {removals}\n", out.paint(Style::Bad, "Removals")));
@@ -49,7 +58,22 @@ pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String 
         let (objects, namespaces) = (counted(*objects, "object"), counted(*namespaces, "namespace"));
         lines.push(format!("{objects} in {namespaces} {verb} taken over, {fields} {change}\n"));
     }
-    lines.extend(report.notes.iter().map(|note| format!("{}: {note}\n", out.paint(Style::Warning, "Note"))));
+    let listed = |names: &[String]| format!("{} ({})", namespaces(names.len()), first_few(names, ", "));
+    for (title, names) in [
+        ("Suspended, so not changed until resumed", &report.suspended),
+        ("Out of scope, so not changed", &report.out_of_scope),
+    ] {
+        lines.extend((!names.is_empty()).then(|| format!("{title}: {}\n", listed(names))));
+    }
+    if let Some(Asked { asked, not_asked }) = report.check.as_ref().filter(|check| !check.asked.is_empty()) {
+        let others = (*not_asked > 0).then(|| format!(" Not asked: {}; use --check=all.", namespaces(*not_asked)));
+        lines.push(format!(
+            "Asked the API server about {}, except for copies and deletions.{}\n",
+            listed(asked),
+            others.unwrap_or_default()
+        ));
+    }
+    lines.extend(report.notes.iter().map(|note| format!("{}: {}\n", out.paint(Style::Warning, "Note"), text(note))));
     let end = if report.groups.is_empty() { "No namespace would change." } else { "Nothing was changed." };
     lines.push(end.to_owned());
     lines.join("\n")
@@ -67,19 +91,15 @@ fn namespaces(count: usize) -> String {
     counted(count, "namespace")
 }
 
-fn counted(count: usize, noun: &str) -> String {
-    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
-}
-
 /// The previous class, and when objects are removed.
-fn circumstances(effect: &Effect) -> String {
-    let previous = effect.previous_class.as_ref().map(|class| format!("; before, in NamespaceClass {class}"));
+fn circumstances(effect: &Effect, text: fn(&str) -> String) -> String {
+    let previous = effect.previous_class.as_ref().map(|class| format!("; before, in NamespaceClass {}", text(class)));
     let delay = effect.delay.as_ref().map(|delay| format!("; after {delay}"));
     previous.into_iter().chain(delay).collect()
 }
 
-fn phrase(change: &Change) -> String {
-    let object = &change.object;
+fn phrase(change: &Change, text: fn(&str) -> String) -> String {
+    let object = text(&change.object);
     match change.action {
         Action::Create => format!("{object} is new"),
         Action::Update => format!("{object} changes"),

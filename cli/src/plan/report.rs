@@ -10,14 +10,29 @@ use super::effect::{Action, Effect, Pending};
 
 /// The result of a plan.
 #[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Report {
     /// By class, the largest group first.
     pub(crate) groups: Vec<Group>,
     /// The objects that exist already and are taken over, if they were looked for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) adoption: Option<Adoption>,
+    /// Namespaces of the changed classes in which the operator writes nothing for now.
+    pub(crate) suspended: Vec<String>,
+    pub(crate) out_of_scope: Vec<String>,
+    /// What `--check` has asked the API server about.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) check: Option<Asked>,
     /// What else to know.
     pub(crate) notes: Vec<String>,
+}
+
+/// The namespaces with changes that got dry runs, and the number of the others.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Asked {
+    pub(crate) asked: Vec<String>,
+    pub(crate) not_asked: usize,
 }
 
 /// How many objects are taken over in how many namespaces, and how many of their fields change.
@@ -41,6 +56,8 @@ pub(crate) struct Group {
 pub(crate) struct Groups {
     effects: HashMap<Effect, Vec<String>>,
     pending: BTreeMap<String, Vec<String>>,
+    pub(crate) suspended: Vec<String>,
+    pub(crate) out_of_scope: Vec<String>,
 }
 
 impl Groups {
@@ -54,6 +71,8 @@ impl Groups {
     }
 
     pub(crate) fn merge(&mut self, others: Self) {
+        self.suspended.extend(others.suspended);
+        self.out_of_scope.extend(others.out_of_scope);
         for (effect, namespaces) in others.effects {
             self.effects.entry(effect).or_default().extend(namespaces);
         }
@@ -65,7 +84,12 @@ impl Groups {
     /// The report. `bound` counts the namespaces with objects of a class, and `percent` is the pace of removals.
     pub(crate) fn report(self, bound: impl Fn(&str) -> usize, percent: u8) -> Report {
         let groups = self.effects.into_iter().map(|(effect, namespaces)| Group { namespaces, effect });
-        let mut report = Report { groups: groups.collect(), adoption: None, notes: Vec::new() };
+        let mut report = Report {
+            groups: groups.collect(),
+            suspended: self.suspended,
+            out_of_scope: self.out_of_scope,
+            ..Report::default()
+        };
         report.sort();
         let mut paced: BTreeMap<&str, usize> = BTreeMap::new();
         for group in &report.groups {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::NamespaceClass;
@@ -26,27 +26,22 @@ impl Class {
 }
 
 /// Every class in these files.
-pub(super) fn of_files(files: &[PathBuf]) -> Result<Vec<Class>> {
+pub(super) fn of_files(files: &[PathBuf], recursion: input::Recursion) -> Result<Vec<Class>> {
     let mut classes = Vec::new();
-    for file in files {
-        for document in input::documents(file)?.iter().filter(|document| document["kind"] == "NamespaceClass") {
-            let name = document["metadata"]["name"].as_str().context("a NamespaceClass has no metadata.name");
-            let name = name.with_context(|| input::shown(file))?;
-            classes.push(Class::of(name, document["spec"].clone()).with_context(|| input::shown(file))?);
-        }
-    }
-    if classes.is_empty() {
-        bail!(
-            "there is no NamespaceClass in {}",
-            files.iter().map(|file| input::shown(file)).collect::<Vec<_>>().join(", ")
+    for document in input::read(files, recursion)?.iter().filter(|it| it.value["kind"] == "NamespaceClass") {
+        let name = document.value["metadata"]["name"].as_str().context("a NamespaceClass has no metadata.name");
+        classes.push(
+            name.and_then(|name| Class::of(name, document.value["spec"].clone()))
+                .with_context(|| document.place(""))?,
         );
     }
+    ensure!(!classes.is_empty(), "there is no NamespaceClass in {}", input::all_shown(files));
     Ok(classes)
 }
 
 /// Reads every class of the cluster. They are listed untyped, so that an error names the class that is not valid.
 pub(super) async fn of_cluster(client: &Client) -> Result<Vec<Class>> {
     let api = Api::<DynamicObject>::all_with(client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
-    let all = pages::all(async |page| api.list(&page).await).await?;
+    let all = pages::served(async |page| api.list(&page).await).await?;
     all.into_iter().map(|class| Class::of(&class.name_any(), class.data["spec"].clone())).collect()
 }

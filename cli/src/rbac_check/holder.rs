@@ -8,7 +8,6 @@ use k8s_openapi::api::rbac::v1::PolicyRule;
 use kube::api::PostParams;
 use kube::{Api, Client};
 use nsclass_shared::class::rights::grant::{Spelled, is_given};
-use serde_json::Value;
 
 use crate::input;
 
@@ -22,20 +21,18 @@ pub(super) enum Holder {
 
 impl Holder {
     /// Reads the rules of every `ClusterRole` and `Role` in these files.
-    pub(super) fn of_files(files: &[PathBuf]) -> Result<Self> {
+    pub(super) fn of_files(files: &[PathBuf], recursion: input::Recursion) -> Result<Self> {
         let (mut rules, mut count) = (Vec::new(), 0);
-        for file in files {
-            let documents = input::documents(file)?;
-            let is_role = |document: &&Value| document["kind"] == "ClusterRole" || document["kind"] == "Role";
-            for document in documents.iter().filter(is_role) {
-                count += 1;
-                let namespace = document["metadata"]["namespace"].as_str().map(str::to_owned);
-                if let Some(list) = document["rules"].as_array() {
-                    let list: Vec<PolicyRule> = serde_json::from_value(list.clone().into())
-                        .with_context(|| format!("{}: a role has invalid rules", input::shown(file)))?;
-                    rules.extend(list.into_iter().map(|rule| (namespace.clone(), rule)));
-                }
+        for document in input::read(files, recursion)? {
+            let role = &document.value;
+            if role["kind"] != "ClusterRole" && role["kind"] != "Role" {
+                continue;
             }
+            count += 1;
+            let namespace = role["metadata"]["namespace"].as_str().map(str::to_owned);
+            let list: Option<Vec<PolicyRule>> = serde_json::from_value(role["rules"].clone())
+                .with_context(|| format!("{}: a role has invalid rules", document.place("rules")))?;
+            rules.extend(list.into_iter().flatten().map(|rule| (namespace.clone(), rule)));
         }
         if count == 0 {
             bail!("there is no ClusterRole or Role in the files of --roles");

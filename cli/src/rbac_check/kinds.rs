@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use kube::Client;
 use nsclass_manifests::kinds::{KindTable, Kinds};
 use nsclass_shared::{identity::Gvk, runtime::ServedKinds};
@@ -23,11 +23,7 @@ impl Resources {
 
     /// The resources that are built into Kubernetes, and those from a file.
     pub(super) fn of_file(path: Option<&Path>) -> Result<Self> {
-        let mut table = KindTable::builtin();
-        if let Some(path) = path {
-            table.add_api_resources(&input::text(path)?).with_context(|| input::shown(path))?;
-        }
-        Ok(Self::File(table))
+        Ok(Self::File(input::kinds(path)?))
     }
 
     pub(super) async fn find(&self, gvk: &Gvk) -> Result<Option<String>> {

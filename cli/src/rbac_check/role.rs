@@ -16,6 +16,10 @@ use crate::output::Output;
 
 /// Prints every verdict, and a role for each class that lacks something.
 pub(super) fn print(command: &RbacCheck, verdicts: &[Verdict], out: &mut Output) -> Result<()> {
+    let mut all = Vec::new();
+    if verdicts.is_empty() {
+        out.line("# the cluster has no classes")?;
+    }
     for verdict in verdicts {
         comment(verdict, out)?;
     }
@@ -36,10 +40,11 @@ pub(super) fn print(command: &RbacCheck, verdicts: &[Verdict], out: &mut Output)
             None => vec![cluster_role(command, &name, &rights)],
             Some(namespace) => role(command, &name, &namespace, &rights).to_vec(),
         });
-        let roles: Vec<String> = roles.map(|role| nsclass_manifests::edit::new_file(&role)).collect();
+        let roles: Vec<String> =
+            roles.inspect(|role| all.push(role.clone())).map(|role| nsclass_manifests::edit::new_file(&role)).collect();
         out.line(roles.join("---\n").trim_end())?;
     }
-    Ok(())
+    out.objects(&all)
 }
 
 /// A role for all namespaces. Its label grants it to the controller.
@@ -81,15 +86,15 @@ struct Missing<'a> {
 }
 
 fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
-    let class = &verdict.class;
+    let mut say = |text: String| out.line(crate::escape::comment(&format!("class {}: {text}", verdict.class)));
     for kind in &verdict.unknown {
-        out.line(format!(
-            "# class {class}: the kind {kind} is unknown, so its permissions cannot be checked; install its definition, or \
+        say(format!(
+            "the kind {kind} is unknown, so its permissions cannot be checked; install its definition, or \
              pass --api-resources"
         ))?;
     }
     if verdict.is_fine() {
-        return out.line(format!("# class {class}: no permissions are missing"));
+        return say("no permissions are missing".to_owned());
     }
     let mut missing: BTreeMap<String, Missing<'_>> = BTreeMap::new();
     for requirement in verdict.requirements.iter().filter(|requirement| !requirement.is_granted) {
@@ -106,8 +111,8 @@ fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
         }
     }
     for (resource, Missing { verbs, items }) in missing {
-        let line = format!("# class {class}: the controller cannot {} {resource}", verbs.join(", "));
-        out.line(format!("{line}, which is needed for {}", items.join(", ")))?;
+        let line = format!("the controller cannot {} {resource}", verbs.join(", "));
+        say(format!("{line}, which is needed for {}", items.join(", ")))?;
     }
     Ok(())
 }

@@ -34,7 +34,7 @@ impl Task<'_> {
     pub(super) async fn mark(&self) -> Result<()> {
         let (api, name) = (self.leases(), self.lease_name());
         let dry_run = self.command.dry_run;
-        let mark = Timestamp::now().to_string();
+        let mark = format!("{:.0}", Timestamp::now());
         let found = api.get_opt(&name).await.with_context(|| self.lease_title())?;
         let written = match found {
             Some(lease) if is_marked(&lease) => return Ok(()),

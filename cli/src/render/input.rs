@@ -1,11 +1,11 @@
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail};
 use serde_json::Value;
 
 use super::Namespace;
-use crate::input::{documents, shown};
+use crate::input::{self, Recursion, all_shown as shown};
 
 /// The class to render, and the namespace to render it for.
 #[derive(Debug)]
@@ -18,13 +18,11 @@ pub(super) struct Input {
 
 /// Reads the class and the namespace, from two files or from one. Of several classes, it is the one that no other
 /// includes.
-pub(super) fn read(class: &Path, namespace: Option<&Path>) -> Result<Input> {
-    let own = documents(class)?;
-    let others = match namespace {
-        None => None,
-        Some(path) if path == class => None,
-        Some(path) => Some(documents(path)?),
-    };
+pub(super) fn read(class: &[PathBuf], namespace: &[PathBuf], recursion: Recursion) -> Result<Input> {
+    let values =
+        |paths| input::read(paths, recursion).map(|all| all.into_iter().map(|it| it.value).collect::<Vec<_>>());
+    let (own, place) = (values(class)?, if namespace.is_empty() { class } else { namespace });
+    let others = (place != class).then(|| values(place)).transpose()?;
     let mut classes = BTreeMap::new();
     for found in own.iter().filter(|document| document["kind"] == "NamespaceClass") {
         classes.insert(name(found, "NamespaceClass").with_context(|| shown(class))?, found["spec"].clone());
@@ -36,7 +34,6 @@ pub(super) fn read(class: &Path, namespace: Option<&Path>) -> Result<Input> {
     let candidates = own.iter().filter(|document| !is_included(document));
     let found = the_only("NamespaceClass", candidates).with_context(|| shown(class))?;
     let class_name = name(found, "NamespaceClass").with_context(|| shown(class))?;
-    let place = namespace.unwrap_or(class);
     let found = the_only("Namespace", others.as_ref().unwrap_or(&own).iter()).with_context(|| shown(place))?;
     Ok(Input { class_name, classes, namespace: namespace_of(found).with_context(|| shown(place))? })
 }

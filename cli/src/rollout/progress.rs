@@ -3,11 +3,11 @@
 use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_shared::reason::Remark;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub(super) enum Progress {
     Underway,
     Complete,
-    /// Somebody has to act.
+    /// A person has to act.
     Failed,
 }
 
@@ -29,4 +29,9 @@ pub(super) fn of(status: &ClassStatus, generation: Option<i64>) -> (Progress, &s
         "False" if !is_underway => (Progress::Failed, &ready.message),
         _ => (Progress::Underway, &step.unwrap_or(ready).message),
     }
+}
+
+/// How many namespaces have the last edit, while it is on its way.
+pub(super) fn counts(status: &ClassStatus) -> Option<&str> {
+    get_condition(&status.conditions, "Reconciling").filter(|it| it.status == "True").map(|it| it.message.as_str())
 }

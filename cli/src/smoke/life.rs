@@ -54,7 +54,8 @@ impl Trial<'_> {
             Ok(readiness(binding))
         });
         if let Err(seen) = ready.await? {
-            let what = format!("namespace {} is not ready after {} s: {seen}", self.name, self.command.timeout);
+            let what =
+                format!("namespace {} is not ready after {} s: {seen}", self.name, self.command.timeout.as_secs());
             return Err(Failure::error(what, self.remedy(last.as_ref())));
         }
         match self.data().await? {
@@ -105,7 +106,11 @@ impl Trial<'_> {
         match left.await? {
             Ok(()) => Ok(Outcome::Passed("a namespace that leaves its class loses its ConfigMap".to_owned())),
             Err(seen) => Err(Failure::error(
-                format!("namespace {} left its class, but after {} s {seen}", self.name, self.command.timeout),
+                format!(
+                    "namespace {} left its class, but after {} s {seen}",
+                    self.name,
+                    self.command.timeout.as_secs()
+                ),
                 "fix what this message reports; the controller's log has more",
             )),
         }
@@ -120,7 +125,7 @@ impl Trial<'_> {
 
     fn not_repaired(&self, what: &str, seen: &str) -> anyhow::Error {
         Failure::error(
-            format!("the ConfigMap was {what} manually, but after {} s {seen}", self.command.timeout),
+            format!("the ConfigMap was {what} manually, but after {} s {seen}", self.command.timeout.as_secs()),
             format!(
                 "kubectl describe namespaceclassbinding {} shows the reason; the controller also needs the verbs list and watch for \
                  configmaps, and its log shows watches that fail",

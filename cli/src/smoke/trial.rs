@@ -5,17 +5,16 @@ use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::api::{ApiResource, DynamicObject, PatchParams, PostParams};
-use kube::client::ClientBuilder;
 use kube::{Api, Client, Config};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_shared::runtime::{TrimAnswers, UNUSABLE, cluster, connect};
 use serde_json::{Value, json};
 
 use super::Smoke;
+use crate::connection::{self, connect};
 
 /// The field manager, which is also in the API server's audit log.
 const MANAGER: &str = "nsclass-smoke";
@@ -44,19 +43,19 @@ pub(super) struct Created {
 impl<'a> Trial<'a> {
     pub(super) async fn new(command: &'a Smoke) -> Result<Self> {
         let name = command.name.clone().unwrap_or_else(|| format!("nsclass-smoke-{}", suffix()));
-        Ok(Self { client: connect("nsclass").await?, command, name, created: Created::default() })
+        Ok(Self { client: connect().await?, command, name, created: Created::default() })
     }
 
     /// A client that impersonates another user.
     pub(super) async fn impersonating(&self, user: &str) -> Result<Client> {
-        let mut config: Config = cluster("nsclass").await?;
+        let mut config: Config = connection::find().await?.config.clone();
         config.auth_info.impersonate = Some(user.to_owned());
         config.auth_info.impersonate_groups = Some(vec!["system:authenticated".to_owned()]);
-        Ok(ClientBuilder::try_from(config).context(UNUSABLE)?.with_layer(&TrimAnswers).build())
+        connection::client(config)
     }
 
     pub(super) fn timeout(&self) -> Duration {
-        Duration::from_secs(self.command.timeout)
+        self.command.timeout
     }
 
     /// Whether anything was created.

@@ -3,19 +3,10 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "this is where clients are made")]
 
-use anyhow::{Context, bail};
 use http::{HeaderValue, Request, header::ACCEPT};
-use hyper_timeout::TimeoutConnector;
-use hyper_util::{
-    client::legacy::{Client as HttpClient, connect::HttpConnector},
-    rt::TokioExecutor,
-};
-use kube::{
-    Client, Config,
-    client::{Body, ClientBuilder, ConfigExt},
-};
-use nsclass_shared::runtime::{KeepManagedFields, KeepRetryAfter, TrimAnswers, UNUSABLE, cluster, ensure_supported};
-use tower::{BoxError, ServiceBuilder};
+use kube::{Client, Config, client::Body};
+use nsclass_shared::runtime::{KeepManagedFields, client_of, cluster, ensure_supported, tcp, transport};
+use tower::Layer;
 
 use crate::leader::{Fence, LeaderGuard, RequireLeader};
 
@@ -35,38 +26,17 @@ pub struct Clients {
 /// # Errors
 /// No cluster is configured, it does not respond, or its version is not supported.
 pub async fn connect(guard: &LeaderGuard) -> anyhow::Result<Clients> {
-    let gated = gated(&cluster("nsclass-controller").await?, guard).context(UNUSABLE)?;
-    let lease = ClientBuilder::try_from(cluster("nsclass-leader-election").await?).context(UNUSABLE)?;
-    let lease = lease.with_layer(&TrimAnswers).build();
+    let gated = gated(cluster("nsclass-controller").await?, guard)?;
+    let lease = client_of(cluster("nsclass-leader-election").await?)?;
     ensure_supported(&gated).await?;
     Ok(Clients { gated, lease })
 }
 
-/// Builds a client as kube does, and also checks the leadership before each request ([`RequireLeader`]) and before each
-/// write to a socket ([`Fence`]). kube has no option for the latter.
-fn gated(config: &Config, guard: &LeaderGuard) -> anyhow::Result<Client> {
-    if config.proxy_url.is_some() {
-        bail!("proxy-url in the kubeconfig is not supported; remove it");
-    }
-    let mut tcp = HttpConnector::new();
-    // Allow https URLs. The outer connector adds TLS.
-    tcp.enforce_http(false);
-    let fence = Fence { connector: tcp, guard: guard.clone() };
-    let mut connector = TimeoutConnector::new(config.rustls_https_connector_with_connector(fence)?);
-    connector.set_connect_timeout(config.connect_timeout);
-    connector.set_read_timeout(config.read_timeout);
-    connector.set_write_timeout(config.write_timeout);
-    let http = HttpClient::builder(TokioExecutor::new()).build::<_, Body>(connector);
-    let service = ServiceBuilder::new()
-        .layer(RequireLeader(guard.clone()))
-        .layer(TrimAnswers)
-        .layer(KeepRetryAfter)
-        .layer(config.base_uri_layer())
-        .option_layer(config.auth_layer()?)
-        .layer(config.extra_headers_layer()?)
-        .map_err(BoxError::from)
-        .service(http);
-    Ok(ClientBuilder::new(service, config.default_namespace.clone()).build())
+/// A client that checks the leadership before each request ([`RequireLeader`]) and before each write to a socket
+/// ([`Fence`]).
+fn gated(config: Config, guard: &LeaderGuard) -> anyhow::Result<Client> {
+    let service = transport(&config, Fence { connector: tcp(), guard: guard.clone() })?;
+    Ok(Client::new(RequireLeader(guard.clone()).layer(service), config.default_namespace))
 }
 
 /// A client with the same connections and checks that requests only metadata, including `managedFields`.

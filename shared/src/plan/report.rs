@@ -92,7 +92,11 @@ pub(super) fn ready(failures: &[Failure], kept: &[ObjectIdentity], objects: usiz
         return Assessment {
             status: Some(true),
             reason: Reason::BindingRecorded.to_string(),
-            message: format!("{objects} objects of NamespaceClass {class} are applied"),
+            message: if objects == 1 {
+                format!("1 object of NamespaceClass {class} is applied")
+            } else {
+                format!("{objects} objects of NamespaceClass {class} are applied")
+            },
         };
     };
     let mut parts = vec![first_few(failures.iter().map(Failure::phrase), "; ")];

@@ -1,11 +1,15 @@
 //! Connects to the API server and checks its version.
 
-use std::time::Duration;
+mod exec;
+mod kubeconfig;
+mod proxy;
+mod transport;
 
 use anyhow::{Context, bail};
-use kube::{Client, client::ClientBuilder};
+use kube::Client;
 
-use super::{KeepRetryAfter, TrimAnswers};
+pub use kubeconfig::{ClusterChoice, FoundCluster};
+pub use transport::{tcp, transport};
 
 /// The oldest supported minor version of Kubernetes 1.
 const OLDEST_MINOR: u32 = 33;
@@ -13,8 +17,6 @@ const OLDEST_MINOR: u32 = 33;
 pub const WATCH_SECONDS: u32 = 60;
 /// The error if a client cannot be created.
 pub const UNUSABLE: &str = "the address or credentials of the cluster are invalid";
-/// A request, including a watch, fails if nothing is transferred for this long.
-const SILENCE: Duration = Duration::from_secs(90);
 
 /// Creates a client without retries, which are left to the caller. `agent` is the name of the process for the user
 /// agent.
@@ -32,8 +34,7 @@ pub async fn connect(agent: &str) -> anyhow::Result<Client> {
 /// # Errors
 /// When the address or the credentials are invalid.
 pub fn client_of(config: kube::Config) -> anyhow::Result<Client> {
-    let client = ClientBuilder::try_from(config).context(UNUSABLE)?;
-    Ok(client.with_layer(&KeepRetryAfter).with_layer(&TrimAnswers).build())
+    Ok(Client::new(transport(&config, tcp())?, config.default_namespace))
 }
 
 /// The settings that [`connect`] uses, for clients with further layers.
@@ -41,14 +42,7 @@ pub fn client_of(config: kube::Config) -> anyhow::Result<Client> {
 /// # Errors
 /// When there is no cluster.
 pub async fn cluster(agent: &str) -> anyhow::Result<kube::Config> {
-    let mut config = kube::Config::infer().await.context("cannot find a cluster: set KUBECONFIG, or run in a pod")?;
-    config.default_retry = false;
-    config.connect_timeout = Some(Duration::from_secs(10));
-    config.read_timeout = Some(SILENCE);
-    config.write_timeout = Some(SILENCE);
-    let agent = format!("{agent}/{}", env!("CARGO_PKG_VERSION"));
-    config.headers.push((http::header::USER_AGENT, http::HeaderValue::try_from(agent)?));
-    Ok(config)
+    Ok(ClusterChoice::default().find(agent).await?.config)
 }
 
 /// Checks the version of the API server.
@@ -56,7 +50,7 @@ pub async fn cluster(agent: &str) -> anyhow::Result<kube::Config> {
 /// # Errors
 /// When it is too old or does not respond.
 pub async fn ensure_supported(client: &Client) -> anyhow::Result<()> {
-    let version = client.apiserver_version().await.context("the API server does not respond")?;
+    let version = client.apiserver_version().await.context("cannot read the version of Kubernetes")?;
     if !is_new_enough(&version.major, &version.minor) {
         bail!(
             "the API server has version {}.{}, but 1.{OLDEST_MINOR} or later is required",

@@ -4,7 +4,7 @@ use std::{future::Future, process::ExitCode};
 
 use anyhow::Context as _;
 
-use super::{ConfigSource, init_logs};
+use super::{ConfigSource, init_logs, sentence};
 use crate::config::Settings;
 
 /// Runs `run` on a new runtime. Prints an error to standard error.
@@ -18,7 +18,7 @@ where
         Err(error) => {
             #[allow(clippy::print_stderr, reason = "logging may not be initialised, and this is for the terminal")]
             {
-                eprintln!("{name}: {error:#}");
+                eprintln!("{name}: {}", sentence(&*error));
             }
             ExitCode::FAILURE
         }

@@ -20,6 +20,15 @@ pub fn few(items: impl IntoIterator<Item = impl Display>, most: usize, separator
     }
 }
 
+/// A number with its noun: `1 class`, `2 classes`.
+pub fn counted(number: impl Display, noun: &str) -> String {
+    match number.to_string().as_str() {
+        "1" => format!("1 {noun}"),
+        _ if noun.ends_with('s') => format!("{number} {noun}es"),
+        _ => format!("{number} {noun}s"),
+    }
+}
+
 /// The number of further items after a sentence: ` (and 2 more)`. Empty if there are none.
 pub fn and_more(more: usize) -> String {
     if more > 0 { format!(" (and {more} more)") } else { String::new() }

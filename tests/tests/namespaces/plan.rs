@@ -141,6 +141,9 @@ async fn c80_check_asks_the_api_server() -> Result<()> {
     says(&blocked["problems"].to_string(), &["ConfigMap b: it already exists", "nsclass-tests", "NotOwned"])?;
     ensure!(groups.len() == 2 && groups.iter().any(|group| group["problems"] == json!([])), "{report}");
     ensure!(maps(&world, "x").get_opt("b").await?.is_none(), "the plan has changed something");
+    let (code, said) =
+        nsclass(world.cp, &Identity::Admin, &["plan", "--delete", &world.name("std"), "--fail-on=removals"]).await?;
+    ensure!(code == 3, "{said}");
     Ok(())
 }
 
@@ -169,7 +172,7 @@ async fn c81_explain_shows_objects_fields_and_other_managers() -> Result<()> {
         &[&world.name("std"), "chosen with the label", "ConfigMap about", "\"kubectl-edit\" also sets .data.theirs"],
     )?;
     ensure!(code == 0, "{said}");
-    let (_, said) = nsclass(world.cp, &Identity::Admin, &["explain", &name, "configmap/about"]).await?;
+    let (_, said) = nsclass(world.cp, &Identity::Admin, &["explain", "-n", &name, "cm/about"]).await?;
     let from = format!("v1/ConfigMap about in NamespaceClass {}", world.name("base"));
     says(
         &said,

@@ -136,7 +136,7 @@ pub fn default_message(contents: &Contents, target: &str, author: &str) -> Strin
     match contents {
         Contents::One { operation, object } => format!("[{}] {}", operation.as_str(), one_line(object)),
         Contents::Several(count) => format!("{count} changes to {target} by {author}"),
-        Contents::Resync(count) => format!("reconciled {count} objects of {target}"),
+        Contents::Resync(count) => format!("reconciled {} of {target}", nsclass_shared::text::counted(count, "object")),
     }
 }
 

@@ -6,6 +6,7 @@ use anyhow::Result;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
 use maud::{Markup, html};
+use nsclass_shared::runtime::sentence;
 use serde_json::{Value, json};
 use similar::TextDiff;
 
@@ -25,7 +26,7 @@ pub(in super::super) fn history(
         @match revisions {
             Err(error) => (callout("failing", &html! {
                 strong { "The revisions cannot be read." }
-                p { (format!("{error:#}")) }
+                p { (sentence(error.as_ref())) }
             })),
             Ok(all) if all.is_empty() => p.soft { "The operator has not recorded a revision yet." },
             Ok(all) => {
@@ -62,7 +63,7 @@ fn revision(
                 Some(before) => (difference(before, revision)),
                 None => p.soft { "This is the first recorded revision." },
             }
-            @if !is_last { (command(&format!("nsclass rollout undo {class} --to-revision {number}"))) }
+            @if !is_last { (command(&format!("nsclass rollout undo {} --to-revision {number}", crate::escape::shell(class)))) }
         }
     }
 }

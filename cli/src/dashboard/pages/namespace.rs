@@ -19,9 +19,10 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
         |error: &anyhow::Error| matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code == 404);
     let content = match explanation {
         Err(error) if is_missing(error) => return None,
-        Err(error) => {
-            callout("failing", &html! { strong { "The namespace cannot be read." } p { (format!("{error:#}")) } })
-        }
+        Err(error) => callout(
+            "failing",
+            &html! { strong { "The namespace cannot be read." } p { (nsclass_shared::runtime::sentence(error.as_ref())) } },
+        ),
         Ok(explanation) => details(view, explanation, known),
     };
     let content = html! {
@@ -34,7 +35,7 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
         }
         (content)
         h2 { "In a terminal" }
-        (command(&format!("nsclass explain {name}")))
+        (command(&format!("nsclass explain {}", crate::escape::shell(name))))
     };
     let class = known
         .map(|namespace| namespace.class.as_str())

@@ -74,6 +74,10 @@ pub(super) fn remedy(advice: &Advice) -> Markup {
 
 /// A command with a button that copies it.
 pub(super) fn command(text: &str) -> Markup {
+    // Otherwise the command would go to the current context, which can be another cluster.
+    let text = crate::connection::same_cluster()
+        .iter()
+        .fold(text.to_owned(), |all, flag| all + " " + &crate::escape::shell(flag));
     html! {
         div.command {
             code { (text) }

@@ -22,7 +22,9 @@ pub(super) struct Convert<'n, 'a> {
 impl<'n, 'a> Convert<'n, 'a> {
     pub(super) fn node(&mut self, node: &'n Node<'a>, in_flow_mapping: bool) -> Result<Value, ValueError> {
         if self.aliased > 0 {
-            self.budget = self.budget.checked_sub(1).ok_or_else(|| error(node, ValueErrorKind::AliasBudget))?;
+            // A long text takes the memory of many values.
+            let cost = 1 + node.as_str().map_or(0, |text| text.len() / 256);
+            self.budget = self.budget.checked_sub(cost).ok_or_else(|| error(node, ValueErrorKind::AliasBudget))?;
         }
         if self.depth > 2 * MAX_DEPTH {
             return Err(error(node, ValueErrorKind::AliasDepth));

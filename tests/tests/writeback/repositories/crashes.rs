@@ -76,7 +76,7 @@ async fn fault_a_replaced_leader_pushes_nothing_and_the_next_one_does() -> Resul
     let new = Stage::start(https(&server)?, &live, Wanted::default()).await?;
     new.arrived(&origin).await?;
     let log = origin.log()?;
-    ensure!(log.len() == 2 && log[0].subject == "reconciled 1 objects of team-a/prod", "{log:?}");
+    ensure!(log.len() == 2 && log[0].subject == "reconciled 1 object of team-a/prod", "{log:?}");
     // When the old leader is elected again, its change is already committed.
     leads.0.store(true, Ordering::SeqCst);
     old.report("nothing waits", |report| report.pending == 0).await?;

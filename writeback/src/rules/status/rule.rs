@@ -94,7 +94,10 @@ fn kinds(rule: &RuleEvaluation, progress: impl Fn(&StreamId) -> Progress) -> (Ru
             format!("{starting} of {} watches are starting", counts.kinds),
         ))
     } else {
-        Overall::Ready(Explanation::new(WritebackReason::Streaming, format!("all {} kinds are watched", counts.kinds)))
+        Overall::Ready(Explanation::new(
+            WritebackReason::Streaming,
+            format!("watching {}", nsclass_shared::text::counted(counts.kinds, "kind")),
+        ))
     };
     (counts, overall)
 }

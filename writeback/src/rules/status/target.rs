@@ -48,7 +48,10 @@ fn streaming(evaluation: &TargetEvaluation, progress: impl Fn(&StreamId) -> Prog
     if evaluation.bound.is_empty() {
         return Explanation::new(WritebackReason::NoRules, "no rule uses this target").with_status(Some(false));
     }
-    let message = format!("{live} of {all} watches for {} rules are complete", evaluation.bound.len());
+    let message = format!(
+        "{live} of {all} watches for {} are complete",
+        nsclass_shared::text::counted(evaluation.bound.len(), "rule")
+    );
     if live == all {
         Explanation::new(WritebackReason::Streaming, message).with_status(Some(true))
     } else {

@@ -37,7 +37,7 @@ fn a_rule_is_ready_when_all_of_its_kinds_are_watched() {
     insta::assert_snapshot!(shown(&conditions), @"
     Validated=True Valid the spec is valid, and the target allows the rule
     Streaming=True Streaming 1 of 1 kinds are watched
-    Ready=True Streaming all 1 kinds are watched
+    Ready=True Streaming watching 1 kind
     Reconciling=False Ready
     Stalled=False Ready
     ");

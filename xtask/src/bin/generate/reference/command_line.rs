@@ -23,7 +23,12 @@ pub(crate) fn page() -> GeneratedFile {
 
 /// Adds a section for a command, and one for each of its subcommands.
 fn add(sections: &mut Vec<String>, command: &Command) {
-    let help = command.clone().term_width(100).render_long_help().to_string();
+    // The options of all commands are shown only once.
+    let is_subcommand = command.get_bin_name().is_some_and(|name| name.contains(' '));
+    let once = |arg: clap::Arg| {
+        if is_subcommand && arg.get_help_heading() == Some("Cluster options") { arg.hide(true) } else { arg }
+    };
+    let help = command.clone().mut_args(once).term_width(100).render_long_help().to_string();
     let help = help.trim().lines().map(str::trim_end).collect::<Vec<_>>().join("\n");
     let name = command.get_bin_name().unwrap_or(command.get_name());
     sections.push(format!("## {name}\n\n```text\n{help}\n```\n"));

@@ -1,0 +1,182 @@
+//! Splits a text into objects, which remember where they are.
+
+use std::sync::Arc;
+
+use anyhow::{Result, anyhow, ensure};
+use nsclass_manifests::yaml::{self, ErrorKind, Node, Reader, ValueErrorKind};
+use serde_json::{Deserializer, Value, json};
+
+use crate::output::print_warning;
+
+/// How much larger than its text a file can become through aliases, in values and bytes.
+const MOST_GROWTH: usize = 16 << 20;
+
+/// An object of a file.
+#[derive(Clone, Debug)]
+pub(crate) struct Document {
+    pub(crate) value: Value,
+    source: Arc<Source>,
+    /// Its path within the lists of the source, such as `items[2].`.
+    prefix: String,
+}
+
+/// The text of one document.
+#[derive(Debug)]
+struct Source {
+    file: String,
+    lines_before: usize,
+    text: String,
+}
+
+/// Reads YAML documents, or JSON objects that follow each other.
+pub(crate) fn parse(file: &str, text: &str) -> Result<Vec<Document>> {
+    let (mut all, mut lines_before, mut total, mut rest) = (Vec::new(), 0, 0, text);
+    while !rest.is_empty() {
+        let mut json = Deserializer::from_str(rest).into_iter::<Value>();
+        let object = rest.trim_start().starts_with('{').then(|| json.next()?.ok()).flatten();
+        let (part, after) = rest.split_at(if object.is_some() { json.byte_offset() } else { end_of_document(rest) });
+        let source = Arc::new(Source { file: file.to_owned(), lines_before, text: part.to_owned() });
+        for value in object.map_or_else(|| source.values(), |object| Ok(vec![object]))? {
+            total += size(&value);
+            ensure!(
+                total <= 16 * text.len() + MOST_GROWTH,
+                "{}: the aliases of this file expand too far; use fewer",
+                source.at(1)
+            );
+            Document { value, source: source.clone(), prefix: String::new() }.add_to(&mut all);
+        }
+        lines_before += part.matches('\n').count();
+        rest = after;
+    }
+    Ok(all)
+}
+
+/// Where the next separator begins. One at the start, or after a directive, belongs to this document.
+fn end_of_document(text: &str) -> usize {
+    let is_separator = |at: &usize| text[at + 3..].chars().next().is_none_or(char::is_whitespace);
+    let mut separators = text.match_indices("\n---").map(|(at, _)| at + 1).filter(is_separator);
+    separators.nth(usize::from(text.starts_with('%'))).unwrap_or(text.len())
+}
+
+/// About the bytes that a value takes.
+fn size(value: &Value) -> usize {
+    16 + match value {
+        Value::String(text) => text.len(),
+        Value::Array(items) => items.iter().map(size).sum(),
+        Value::Object(fields) => fields.iter().map(|(key, value)| key.len() + size(value)).sum(),
+        _ => 0,
+    }
+}
+
+impl Source {
+    fn at(&self, line: usize) -> String {
+        format!("{}:{}", self.file, self.lines_before + line)
+    }
+
+    /// Our own parser reads scalars exactly as Kubernetes does. It refuses some things that only matter for editing.
+    fn values(&self) -> Result<Vec<Value>> {
+        let file = match yaml::parse(self.text.as_bytes()) {
+            Ok(file) => file,
+            Err(error) => {
+                let is_readable = matches!(
+                    error.kind,
+                    ErrorKind::Character('\r' | '\u{85}' | '\u{2028}'..)
+                        | ErrorKind::ContentAfterEnd
+                        | ErrorKind::SeparatorContent
+                );
+                return self.leniently(is_readable, &format!("{}: {}", self.at(error.position.line), error.kind));
+            }
+        };
+        let values: Result<_, _> =
+            file.documents.iter().map(|document| document.to_value(Reader::Kubernetes)).collect();
+        values.or_else(|error: yaml::ValueError| {
+            let is_readable = matches!(
+                error.kind,
+                ValueErrorKind::DuplicateKey(_)
+                    | ValueErrorKind::Key(_)
+                    | ValueErrorKind::Tag(_)
+                    | ValueErrorKind::Merge
+            );
+            self.leniently(is_readable, &format!("{}: {error}", self.at(file.position(error.offset).line)))
+        })
+    }
+
+    fn leniently(&self, is_readable: bool, problem: &str) -> Result<Vec<Value>> {
+        ensure!(is_readable, "{problem}");
+        let options = serde_saphyr::options! { legacy_octal_numbers: true, duplicate_keys: serde_saphyr::DuplicateKeyPolicy::LastWins };
+        let values = serde_saphyr::from_multiple_with_options(&self.text, options).map_err(|_| anyhow!("{problem}"))?;
+        print_warning(problem);
+        Ok(values)
+    }
+}
+
+impl Document {
+    fn add_to(mut self, all: &mut Vec<Self>) {
+        let item_kind = self.value["kind"].as_str().and_then(|kind| kind.strip_suffix("List")).map(str::to_owned);
+        let items = self.value.get_mut("items").and_then(Value::as_array_mut);
+        let Some((kind, items)) = item_kind.zip(items) else {
+            return all.extend((!self.value.is_null()).then_some(self));
+        };
+        for (index, mut value) in std::mem::take(items).into_iter().enumerate() {
+            // The API server leaves these out in a list of one kind.
+            if let Some(fields) = value.as_object_mut().filter(|_| !kind.is_empty()) {
+                fields.entry("kind").or_insert(json!(kind));
+                fields.entry("apiVersion").or_insert(self.value["apiVersion"].clone());
+            }
+            Self { value, source: self.source.clone(), prefix: format!("{}items[{index}].", self.prefix) }.add_to(all);
+        }
+    }
+
+    /// `FILE:LINE` of a field such as `spec.resources[0].kind`, or of the nearest one that exists.
+    pub(crate) fn place(&self, path: &str) -> String {
+        let line = || {
+            let file = yaml::parse(self.source.text.as_bytes()).ok()?;
+            let mut node = &file.documents.iter().find(|document| !document.is_empty())?.root;
+            let mut offset = node.span.start;
+            for step in format!("{}{path}", self.prefix).split(['.', '[', ']']).filter(|step| !step.is_empty()) {
+                let Some(found) = child(node, step) else { break };
+                (offset, node) = found;
+            }
+            Some(file.position(offset).line)
+        };
+        self.source.at(line().unwrap_or(1))
+    }
+}
+
+/// The value for a key or an index, and where it begins.
+fn child<'n, 'a>(node: &'n Node<'a>, step: &str) -> Option<(u32, &'n Node<'a>)> {
+    if let Some(sequence) = node.as_sequence() {
+        return sequence.items.get(step.parse::<usize>().ok()?).map(|item| (item.node.span.start, &item.node));
+    }
+    let entry = node.as_mapping()?.entries.iter().find(|entry| entry.key.as_str() == Some(step))?;
+    Some((entry.key.span.start, &entry.value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c83_values_are_those_of_kubernetes() {
+        let text =
+            "{\"a\": \"\\ud83c\\udf89\"}{\"a\": 1}\n--- # next\na: [123e4567, 0644, yes]\n---\n---\na: 1\na: 2\n";
+        let values: Vec<_> = parse("f", text).unwrap().into_iter().map(|it| it.value["a"].clone()).collect();
+        assert_eq!(json!(values), json!(["🎉", 1, ["123e4567", 420, true], 2]));
+    }
+
+    #[test]
+    fn c83_fields_and_errors_have_their_line() {
+        let all = parse("f", "a: 1\n---\nkind: RoleList\nitems:\n- a: 1\n- a: 1\n  b:\n    c: 1\n").unwrap();
+        assert_eq!([all[1].place(""), all[2].place("b"), all[2].place("b.c.d")], ["f:5", "f:7", "f:8"]);
+        assert_eq!(all[2].value["kind"], "Role");
+        assert!(parse("f", "a: 1\n---\nb: 1\nc: .inf\n").unwrap_err().to_string().starts_with("f:4: "));
+    }
+
+    #[test]
+    fn c83_aliases_cannot_fill_the_memory() {
+        let document = |length, count| format!("---\na: &a {}\nb: [{}]\n", "x".repeat(length), "*a,".repeat(count));
+        for text in [document(100_000, 1000), document(10_000, 1000).repeat(3)] {
+            assert!(parse("f", &text).unwrap_err().to_string().contains("aliases"));
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Reads the classes of a plan, and refuses those that the API server would refuse, with file and line.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+
+use anyhow::{Context, Error, Result, anyhow, ensure};
+use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
+use kube::{Api, Client};
+use nsclass_shared::api::{NamespaceClass, crds};
+use nsclass_shared::names::GROUP;
+use serde_json::{Value, json};
+
+use super::schema;
+use crate::input::{self, Document, Recursion};
+use crate::output::print_warning;
+
+/// The classes in files, by name.
+pub(super) struct ClassFiles(BTreeMap<String, Document>);
+
+/// Classes with an error each, which begins with the path of its field.
+#[derive(Debug)]
+pub(super) struct InvalidClasses(pub(super) Vec<(String, String)>);
+
+impl fmt::Display for InvalidClasses {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|(name, error)| writeln!(f, "NamespaceClass {name}: {error}"))
+    }
+}
+
+impl std::error::Error for InvalidClasses {}
+
+impl ClassFiles {
+    /// Other objects are ignored.
+    pub(super) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Self> {
+        let kinds: Vec<String> = crds().into_iter().map(|crd| crd.spec.names.kind).collect();
+        let is_misspelled = |object: &Value| {
+            object["apiVersion"].as_str().is_some_and(|it| it.split('/').next() == Some(GROUP))
+                && !kinds.iter().any(|kind| object["kind"] == **kind)
+        };
+        let (mut classes, mut errors) = (BTreeMap::new(), Vec::new());
+        for document in input::read(paths, recursion)? {
+            if document.value["kind"] != "NamespaceClass" && !is_misspelled(&document.value) {
+                continue;
+            }
+            let name = document.value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
+            errors.extend(schema::errors(&document.value).iter().map(|error| located(&document, &name, error)));
+            if let Some(earlier) = classes.insert(name.clone(), document) {
+                print_warning(&format!("{}: a later document replaces NamespaceClass {name}", earlier.place("")));
+            }
+        }
+        ensure!(errors.is_empty(), "{}", errors.join("\nerror: "));
+        ensure!(paths.is_empty() || !classes.is_empty(), "there is no NamespaceClass in {}", input::all_shown(paths));
+        Ok(Self(classes))
+    }
+
+    pub(super) fn objects(&self) -> Result<BTreeMap<String, DynamicObject>> {
+        let object = |it: &Document| serde_json::from_value(it.value.clone()).with_context(|| it.place("metadata"));
+        self.0.iter().map(|(name, document)| Ok((name.clone(), object(document)?))).collect()
+    }
+
+    /// Adds file and line to an error about classes.
+    pub(super) fn locate(&self, error: Error) -> Error {
+        let Some(InvalidClasses(errors)) = error.downcast_ref() else { return error };
+        let lines: Option<Vec<_>> =
+            errors.iter().map(|(name, error)| Some(located(self.0.get(name)?, name, error))).collect();
+        lines.map_or(error, |lines| anyhow!(lines.join("\nerror: ")))
+    }
+
+    /// Applies each class in a dry run. Returns a note for those that the user cannot try.
+    pub(super) async fn dry_run(&self, client: &Client) -> Result<Vec<String>> {
+        let api = Api::<DynamicObject>::all_with(client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
+        let (params, mut notes) = (PatchParams::apply("nsclass-plan").force().dry_run(), Vec::new());
+        for (name, document) in &self.0 {
+            let mut class = document.value.clone();
+            class["metadata"] = json!({ "name": name });
+            match api.patch(name, &params, &Patch::Apply(class)).await {
+                Err(kube::Error::Api(status)) if matches!(status.code, 403 | 404) => {
+                    notes.push(format!(
+                        "the API server has not checked NamespaceClass {name} itself: {}",
+                        status.message
+                    ));
+                }
+                result => drop(result.with_context(|| format!("{}: NamespaceClass {name}", document.place("")))?),
+            }
+        }
+        Ok(notes)
+    }
+}
+
+fn located(document: &Document, name: &str, error: &str) -> String {
+    format!("{}: NamespaceClass {name}: {error}", document.place(error.split([' ', ':']).next().unwrap_or_default()))
+}

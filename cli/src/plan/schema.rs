@@ -1,0 +1,98 @@
+//! Checks a class against its definition, as the API server does. A plan cannot ask the server, because its user may only
+//! read. The rules that are written in CEL or as patterns are checked when the class is decoded.
+
+use std::sync::LazyLock;
+
+use nsclass_shared::api::namespace_class_crd;
+use nsclass_shared::names::{GROUP, VERSION};
+use nsclass_shared::scope::Selector;
+use serde_json::{Value, json};
+
+/// Further fields of all objects, which `kubectl get` can print.
+const METADATA: &str = "creationTimestamp deletionGracePeriodSeconds deletionTimestamp finalizers generateName generation \
+    managedFields namespace ownerReferences resourceVersion selfLink uid";
+
+static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
+    let mut schema = json!(namespace_class_crd())["spec"]["versions"][0]["schema"]["openAPIV3Schema"].take();
+    let texts = json!({ "type": "object", "additionalProperties": { "type": "string" } });
+    let mut metadata = json!({ "name": { "type": "string", "maxLength": 63 }, "labels": texts, "annotations": texts });
+    METADATA.split(' ').for_each(|field| metadata[field] = json!({}));
+    schema["required"] = json!(["apiVersion", "kind", "metadata", "spec"]);
+    let fields = &mut schema["properties"];
+    fields["apiVersion"] = json!({ "enum": [format!("{GROUP}/{VERSION}")] });
+    fields["kind"] = json!({ "enum": ["NamespaceClass"] });
+    fields["metadata"] = json!({ "type": "object", "required": ["name"], "properties": metadata });
+    fields["status"] = json!({});
+    schema
+});
+
+/// Each error, as `PATH: WHAT`.
+pub(super) fn errors(class: &Value) -> Vec<String> {
+    let mut errors = Vec::new();
+    check(class, &SCHEMA, "", &mut errors);
+    let is_label = |part: &str| {
+        !part.is_empty()
+            && part.trim_matches('-') == part
+            && part.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+    };
+    if class["metadata"]["name"].as_str().is_some_and(|name| !name.split('.').all(is_label)) {
+        errors.push("metadata.name: use only lower-case letters and digits, with - or . between them".to_owned());
+    }
+    // Labels follow the same rules in a selector.
+    if let Ok(selector) = serde_json::from_value(json!({ "matchLabels": class["metadata"]["labels"] })) {
+        errors.extend(Selector::compile(&selector).err().map(|error| format!("metadata.labels: {error}")));
+    }
+    errors
+}
+
+fn check(value: &Value, schema: &Value, path: &str, errors: &mut Vec<String>) {
+    if let Some(problem) = problem(value, schema) {
+        return errors.push(format!("{path}: {problem}"));
+    }
+    for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+        check(item, &schema["items"], &format!("{path}[{index}]"), errors);
+    }
+    let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+    let required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    errors.extend(
+        required.filter(|key| value[key].is_null()).map(|key| format!("{}: this field is required", below(key))),
+    );
+    for (key, field) in value.as_object().into_iter().flatten() {
+        match (schema["properties"].get(key).or(schema.get("additionalProperties")), schema["properties"].as_object()) {
+            (Some(schema), _) if !field.is_null() => check(field, schema, &below(key), errors),
+            (None, Some(known)) if schema["x-kubernetes-preserve-unknown-fields"] != true => {
+                let known: Vec<&str> = known.keys().map(String::as_str).collect();
+                let nearest = similar::get_close_matches(key.as_str(), &known, 1, 0.6).pop();
+                let remedy = nearest.map_or_else(|| "remove it".to_owned(), |name| format!("did you mean {name}?"));
+                errors.push(format!("{}: unknown field; {remedy}", below(key)));
+            }
+            _ => {}
+        }
+    }
+}
+
+/// What is wrong with the value itself.
+fn problem(value: &Value, schema: &Value) -> Option<String> {
+    let (kind, size, limit) = match value {
+        Value::String(text) => ("string", text.chars().count(), "Length"),
+        Value::Array(items) => ("array", items.len(), "Items"),
+        Value::Object(fields) => ("object", fields.len(), "Properties"),
+        Value::Number(number) if !number.is_f64() => ("integer", 0, ""),
+        Value::Bool(_) => ("boolean", 0, ""),
+        _ => ("", 0, ""),
+    };
+    if let Some(wanted) = schema["type"].as_str().filter(|wanted| *wanted != kind) {
+        return Some(format!("must be of type {wanted}"));
+    }
+    if let Some(allowed) = schema["enum"].as_array().filter(|allowed| !allowed.contains(value)) {
+        return Some(format!("must be {}", allowed.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" or ")));
+    }
+    if let Some(least) = schema[format!("min{limit}")].as_u64().filter(|least| (size as u64) < *least) {
+        return Some(format!("has the length {size}, but needs at least {least}"));
+    }
+    if let Some(most) = schema[format!("max{limit}")].as_u64().filter(|most| size as u64 > *most) {
+        return Some(format!("has the length {size}, but at most {most} is allowed"));
+    }
+    let set = value.as_array().filter(|_| schema["x-kubernetes-list-type"] == "set")?;
+    set.iter().enumerate().find(|(at, item)| set[..*at].contains(item)).map(|(_, item)| format!("has {item} twice"))
+}

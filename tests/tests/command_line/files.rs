@@ -1,0 +1,118 @@
+//! The forms of files, and classes that the API server refuses.
+
+use anyhow::{Result, ensure};
+use kube::api::{Patch, PatchParams};
+use nsclass_testkit::{World, says};
+use serde_json::{Value, json};
+
+use super::{OBJECTS, Terminal, WITH_MANIFESTS};
+
+#[tokio::test]
+async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
+    let terminal = Terminal::open("files").await?;
+    let objects: Vec<Value> = serde_saphyr::from_multiple(OBJECTS)?;
+    terminal.cp.apply_yaml(&objects[1].to_string()).await?;
+    let list = |items: &[Value]| json!({ "apiVersion": "v1", "kind": "List", "items": items });
+    let windows = format!("\u{feff}{}", OBJECTS.replace('\n', "\r\n"));
+    let aliases = format!("apiVersion: v1\nkind: List\nitems: []\nx: [&a b, {}]\n---\n", "*a, ".repeat(500));
+    let forms: [(&str, Vec<u8>); 8] = [
+        ("list", serde_saphyr::to_string(&list(&objects))?.into()),
+        ("utf-8", windows.clone().into()),
+        ("utf-16le", windows.encode_utf16().flat_map(u16::to_le_bytes).collect()),
+        ("utf-16be", windows.encode_utf16().flat_map(u16::to_be_bytes).collect()),
+        ("json", objects.iter().map(Value::to_string).collect::<String>().into()),
+        ("many", ("kind: List\nitems: []\n---\n".repeat(1100) + OBJECTS).into()),
+        ("aliases", (aliases + OBJECTS).into()),
+        ("plain", OBJECTS.replace("'123e4567'", "123e4567").into()),
+    ];
+    let mut files = vec!["@/top/dir".to_owned(), "@/top -R".to_owned(), "@/top/dir/a.json,@/top/dir/b.yml".to_owned()];
+    terminal.write("top/dir/a.json", list(&objects[..1]).to_string())?;
+    terminal.write("top/dir/b.yml", list(&objects[1..]).to_string())?;
+    terminal.write("top/dir/README.md", "not: [yaml")?;
+    for (name, bytes) in forms {
+        terminal.write(name, bytes)?;
+        files.push(format!("@/{name}"));
+    }
+    for (name, arguments, code, words) in WITH_MANIFESTS {
+        let run = |file: &str| terminal.nsclass(&format!("{name} {arguments} -f {file}"));
+        let expected = run("@/objects.yaml").exits_with(*code).await?;
+        says(&expected, &[words])?;
+        for file in &files {
+            let said = run(file).exits_with(*code).await?;
+            ensure!(said == expected, "{name} -f {file}: {said}");
+        }
+        says(&run("@/top/dir/README.md").exits_with(2).await?, &["README.md:1: "])?;
+        let (json, yaml) = (run("@/list -o json").start().await?, run("@/list -o yaml").start().await?);
+        tokio::try_join!(json.wait(nsclass_testkit::GENEROUS), yaml.wait(nsclass_testkit::GENEROUS))?;
+        ensure!(
+            serde_json::from_str::<Value>(&json.stdout()?)? == serde_saphyr::from_str::<Value>(&yaml.stdout()?)?,
+            "{name}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c80_a_class_that_the_api_server_refuses_fails_with_file_and_line() -> Result<()> {
+    let terminal = Terminal::open("invalid").await?;
+    let classes = World::new(terminal.cp, "invalid").classes();
+    let dry_run = PatchParams::apply("test").dry_run().validation_strict();
+    for (right, wrong, line) in [
+        ("v1alpha1", "v1", 1),
+        ("NamespaceClass", "Namespaceclass", 2),
+        ("name: team", "name: My_Class", 3),
+        ("name: team", "name: team, label: {}", 3),
+        ("name: team", "name: team, labels: { a: b c }", 3),
+        ("spec:", "spec:\n  rolout: { steps: [1] }", 5),
+        ("spec:", "spec:\n  rollout:\n    step: [1]", 6),
+        ("spec:", "spec:\n  rollout: { steps: [200%] }", 4),
+        ("spec:", "spec:\n  drift: repair", 5),
+        ("spec:", "spec:\n  includes: []", 5),
+        ("spec:", "spec:\n  includes: [a, a]", 5),
+        ("spec:", "spec:\n  optOutDelay: 3d", 4),
+        ("kind: ConfigMap,", "", 6),
+    ] {
+        let text = OBJECTS.replacen(right, wrong, 1);
+        let class = serde_saphyr::from_multiple::<Value>(&text)?.remove(0);
+        let name = class["metadata"]["name"].as_str().unwrap_or_default();
+        ensure!(classes.patch(name, &dry_run, &Patch::Apply(&class)).await.is_err(), "the API server accepts {wrong}");
+        terminal.write("class.yaml", text)?;
+        says(&terminal.nsclass("plan -f @/class.yaml").exits_with(2).await?, &[&format!("class.yaml:{line}: ")])?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c84_a_plan_for_a_pull_request_says_only_what_it_knows_and_text_stays_text() -> Result<()> {
+    let terminal = Terminal::open("pull").await?;
+    let world = World::new(terminal.cp, "pull");
+    for short in ["a", "b", "c"] {
+        world.namespace(short).of_class("std").annotation("note", "<h1>`[a](b)\u{1b}").create().await?;
+    }
+    world.namespace("suspended").of_class("std").annotation("nsclass.io/suspend", "true").create().await?;
+    world.namespace("out").of_class("std").label("out", "").create().await?;
+    terminal.write(
+        "config",
+        "scope: { namespaceSelector: { matchExpressions: [{ key: out, operator: DoesNotExist }] } }",
+    )?;
+    let theirs = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "settings", "namespace": world.name("a") } });
+    terminal.cp.apply_yaml(&theirs.to_string()).await?;
+    let class = OBJECTS.replacen("team", &world.name("std"), 1);
+    terminal.write("class.yaml", &class)?;
+    let plan = |more: &str| terminal.nsclass(&format!("plan -f @/class.yaml --config @/config {more}"));
+
+    let report: Value = serde_json::from_str(&plan("--check -o json").exits_with(1).await?)?;
+    let only = |short| json!([world.name(short)]);
+    ensure!(report["check"] == json!({ "asked": only("a"), "notAsked": 2 }), "{report}");
+    ensure!(report["groups"][0]["problems"] == json!([]) && report["groups"][1]["namespaces"] == only("a"), "{report}");
+    ensure!(report["suspended"] == only("suspended") && report["outOfScope"] == only("out"), "{report}");
+    plan("--check --fail-on removals").exits_with(0).await?;
+    says(&plan("--check --fail-on blocked,removals").exits_with(3).await?, &["Not asked: 2 namespaces", "Suspended"])?;
+
+    terminal.write("class.yaml", class.replace("Zoë", "'{{ .Namespace.Annotations.note | int }}'"))?;
+    let said = plan("-o markdown --color always").exits_with(1).await?;
+    let lines: Vec<&str> = said.lines().filter(|line| line.contains("<h1>")).collect();
+    ensure!(matches!(lines[..], [line] if line.starts_with("- blocked: `` ") && line.ends_with(" ``")), "{said}");
+    ensure!(!said.contains('\u{1b}'), "{said}");
+    Ok(())
+}
