@@ -1339,8 +1339,9 @@ spec:
                   hashes of the last applied manifest and of the fields we then owned;
                   `onDelete`, if the item sets it; `from`, the class that set it instead;
                   `class`, the previous class of an object that waits to be removed;
-                  `renewed`, if it was in an earlier namespace with this name; and
-                  `recreate`, if a guarded key gave a role binding another role.
+                  `renewed`, if it was in an earlier namespace with this name; `recreate`,
+                  if a guarded key gave a role binding another role; and `revoked`,
+                  if the element of a grant left its list.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:
@@ -1560,7 +1561,7 @@ spec:
                 description: |-
                   Namespaces that get this class by their labels. Each managed namespace that matches and has no label `nsclass.io/name` gets that label, as long as it matches. To keep a namespace out, set its label to another class or to an empty value. `{}` selects all managed namespaces, without reserved ones. If several classes match, the oldest is used.
 
-                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able to patch namespaces. You also need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart).
+                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able to patch namespaces. You also need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart). Values of `kubernetes.io/metadata.name` can be patterns, such as `team-*`.
                 properties:
                   matchExpressions:
                     description: matchExpressions is a list of label selector requirements.
@@ -1652,7 +1653,7 @@ spec:
                       minLength: 1
                       type: string
                     metadata:
-                      description: 'Name, labels and annotations of the object. Five
+                      description: 'Name, labels and annotations of the object. These
                         annotations are options for the operator: nsclass.io/template=false
                         does not replace variables in this item; nsclass.io/on-delete=Orphan
                         (or Delete) overrides onDelete of the class for this object;
@@ -1660,7 +1661,10 @@ spec:
                         object; nsclass.io/when=''var.nsclass.io/gpu in (small, large)''
                         creates the object only in namespaces whose labels match;
                         nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies
-                        that object.'
+                        that object; nsclass.io/keys=ca.crt copies only these keys;
+                        nsclass.io/for-each=var.nsclass.io/admins creates one object
+                        for each element of the list in that annotation or label of
+                        the namespace.'
                       properties:
                         name:
                           description: Name of the object. It can contain variables.

@@ -5,11 +5,17 @@
 //!                └────▶ why not, in a sentence
 //! ```
 
+mod cel;
 mod classes;
+mod condition;
+mod fields;
+mod generating;
 mod items;
 mod list;
 mod namespaces;
 mod policy;
+mod rules;
+mod term;
 mod variables;
 
 use std::collections::BTreeMap;
@@ -18,9 +24,9 @@ use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
 use clap::{Args as ClapArgs, Subcommand};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use nsclass_manifests::kinds::KindTable;
 use nsclass_shared::class::ReadClass;
+use nsclass_shared::class::budget::MAX_ITEMS;
 use nsclass_shared::class::finding::Finding;
 use nsclass_shared::class::guarded::GuardedKeys;
 use nsclass_shared::class::policy::Policy;
@@ -34,8 +40,9 @@ use crate::input;
 use crate::output::{Output, Style};
 use crate::render::scope;
 use classes::Imported;
-use items::{List, items};
-use policy::{Rule, title};
+use items::{Items, List};
+use policy::title;
+use rules::Rule;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Import {
@@ -79,7 +86,7 @@ pub(crate) fn run(command: &Import, out: &mut Output) -> Result<ExitCode> {
         crate::cluster::block_on(crate::connection::connect())?;
     }
     let list: List<'_> = &list::names;
-    let import = import(&objects, &GuardedKeys::new(&command.guarded_keys)?, command.cluster.then_some(list))?;
+    let import = import(&objects, &GuardedKeys::new(&command.guarded_keys)?, command.cluster.then_some(list));
     ensure!(import.rules() > 0, "there is no generate rule in these files; pass the ClusterPolicies of Kyverno");
     for (title, why) in &import.refused {
         out.complain(Style::Warning, "not imported", &format!("{title}: {why}"));
@@ -97,104 +104,73 @@ struct Imports {
     imported: Vec<Imported>,
     /// Policy and rule, and why no class can replace it.
     refused: Vec<(String, String)>,
-    /// The indexes of the imported rules that Kyverno synchronizes, by policy.
-    synchronized: BTreeMap<String, Vec<usize>>,
+    /// The fields that make Kyverno synchronize imported rules, by policy.
+    synchronized: BTreeMap<String, Vec<String>>,
 }
 
-fn import(objects: &[Value], guarded: &GuardedKeys, list: Option<List<'_>>) -> Result<Imports> {
-    let mut all = Imports::default();
-    // `kubectl get` prints a list.
-    let objects = objects.iter().flat_map(|object| match object["items"].as_array() {
-        Some(items) => items.iter().collect(),
-        None => vec![object],
-    });
-    let (kinds, mut makers) = (KindTable::builtin(), BTreeMap::new());
-    for object in objects {
-        if object["kind"].as_str().is_some_and(|kind| kind.ends_with("GeneratingPolicy")) {
-            let why = "it is written in CEL, which cannot be translated; write the objects that it generates as items";
-            all.refused.push((title(object), why.to_owned()));
-        }
-        for rule in Rule::all_of(object)? {
-            match convert(&rule, &kinds, guarded, list).and_then(|rule| unique(rule, &mut makers)) {
-                Ok(imported) => {
-                    if imported.synchronize {
-                        all.synchronized.entry(rule.policy.clone()).or_default().push(rule.index);
-                    }
-                    all.imported.push(imported);
-                }
-                Err(why) => all.refused.push((rule.title(), why)),
+fn import(objects: &[Value], guarded: &GuardedKeys, list: Option<List<'_>>) -> Imports {
+    let (mut all, kinds) = (Imports::default(), KindTable::builtin());
+    for rule in objects.iter().flat_map(Rule::all_of) {
+        let converted = rule.convert(&kinds, list).and_then(|items| {
+            if let Some(exception) = objects.iter().find(|it| rule.is_narrowed_by(it)) {
+                return Err(format!("{} narrows it; exclude these namespaces in the rule instead", title(exception)));
             }
+            check(&items, &kinds, guarded)?;
+            fits(&items, &all.imported).map(|()| items)
+        });
+        match converted {
+            Ok(items) => {
+                let field = rule.synchronized_by();
+                all.imported.push(Imported { title: rule.title(), items, synchronize: field.is_some() });
+                if let Some(field) = field {
+                    all.synchronized.entry(title(rule.policy)).or_default().push(field);
+                }
+            }
+            Err(why) => all.refused.push((rule.title(), why)),
         }
     }
-    Ok(all)
-}
-
-/// Converts one rule, or says in a sentence why that is not possible.
-fn convert(rule: &Rule, kinds: &KindTable, guarded: &GuardedKeys, list: Option<List<'_>>) -> Result<Imported, String> {
-    let spec = &rule.spec;
-    // A Policy sees only objects in its own namespace.
-    if !namespaces::is_for_namespaces(spec) || rule.policy.starts_with("Policy ") {
-        return Err("namespaces do not trigger it, and a class creates objects only for namespaces".to_owned());
-    }
-    let (namespaces, items) = (namespaces::selector(spec), items(&spec.generate, kinds, list));
-    let conditions = has_conditions(&spec.preconditions).then(|| {
-        "it has preconditions, which a class cannot evaluate; match a guarded label of the namespace instead".to_owned()
-    });
-    let (namespaces, items) = match (namespaces, items, conditions) {
-        (Ok(namespaces), Ok(items), None) => (namespaces, items),
-        (namespaces, items, conditions) => {
-            let all: Vec<String> = namespaces.err().into_iter().chain(items.err()).chain(conditions).collect();
-            return Err(all.join("; also, "));
-        }
-    };
-    check(&namespaces, &items, kinds, guarded)?;
-    Ok(Imported { title: rule.title(), namespaces, items, synchronize: spec.generate.synchronize })
-}
-
-/// Whether a rule has conditions. Those on the operation do not count, because a class does not wait for an operation.
-fn has_conditions(preconditions: &Value) -> bool {
-    match preconditions {
-        Value::Object(fields) if fields.contains_key("key") => {
-            !fields["key"].as_str().is_some_and(|key| key.contains("request.operation"))
-        }
-        Value::Object(fields) => fields.values().any(has_conditions),
-        Value::Array(conditions) => conditions.iter().any(has_conditions),
-        _ => false,
-    }
+    all
 }
 
 /// Checks the items as the operator does.
-fn check(namespaces: &LabelSelector, items: &[Value], kinds: &KindTable, guarded: &GuardedKeys) -> Result<(), String> {
-    let selector = Selector::compile(namespaces).map_err(|error| error.to_string())?;
-    let is_open = |key: &&str| !guarded.trusts(&Variable::NamespaceLabel((*key).to_owned()));
-    if let Some(key) = selector.keys().find(is_open) {
-        return Err(format!(
-            "it matches the label {key}, which tenants can set; add {key} to the value policy.guardedKeys, and import the \
-             rule with --guarded-key {key}"
-        ));
+fn check(items: &Items, kinds: &KindTable, guarded: &GuardedKeys) -> Result<(), String> {
+    for selector in classes::selectors(items) {
+        let selector = Selector::with_patterns(&selector).map_err(|error| error.to_string())?;
+        let is_open = |key: &&str| !guarded.trusts(&Variable::NamespaceLabel((*key).to_owned()));
+        if let Some(key) = selector.keys().find(is_open) {
+            return Err(format!(
+                "it matches the label {key}, which tenants can set; add {key} to the value policy.guardedKeys, and import the \
+                 rule with --guarded-key {key}"
+            ));
+        }
     }
-    let class = ReadClass::of_value("imported", json!({ "resources": items })).map_err(|error| error.to_string())?;
+    let spec = json!({ "resources": classes::written(items, false) });
+    let class = ReadClass::of_value("imported", spec).map_err(|error| error.to_string())?;
     let findings = class.validate(&Policy::default(), &|gvk: &Gvk| scope(kinds, gvk), guarded);
     let error = findings.into_iter().find(Finding::is_error);
     error.map_or(Ok(()), |Finding { message, remedy, .. }| Err(format!("{message}; {remedy}")))
 }
 
-/// Refuses a rule that generates an object of an earlier one, because a class has each object only once.
-fn unique(rule: Imported, makers: &mut BTreeMap<[String; 3], String>) -> Result<Imported, String> {
+/// Refuses a rule for which the class has no room, or that can give a namespace an object of an earlier rule.
+fn fits(items: &Items, earlier: &[Imported]) -> Result<(), String> {
     let identity = |item: &Value| {
         let [version, kind, name] = [&item["apiVersion"], &item["kind"], &item["metadata"]["name"]]
             .map(|text| text.as_str().unwrap_or_default().to_owned());
         [version.split_once('/').map_or("", |(group, _)| group).to_owned(), kind, name]
     };
-    for item in &rule.items {
-        let identity = identity(item);
-        if let Some(other) = makers.get(&identity) {
-            let [_, kind, name] = identity;
-            return Err(format!("it generates {kind} {name}, as {other} does; combine the two items by hand"));
+    for (namespaces, item) in items {
+        let overlaps = |(others, other): &(_, Value)| {
+            identity(other) == identity(item) && !namespaces.and(others).is_ok_and(|both| both.is_never())
+        };
+        if let Some(other) = earlier.iter().find(|rule| rule.items.iter().any(overlaps)) {
+            let [_, kind, name] = identity(item);
+            return Err(format!("it generates {kind} {name}, as {} does; combine the two items by hand", other.title));
         }
     }
-    makers.extend(rule.items.iter().map(|item| (identity(item), rule.title.clone())));
-    Ok(rule)
+    if earlier.iter().map(|rule| &rule.items).chain([items]).flat_map(classes::selectors).count() > MAX_ITEMS {
+        return Err(format!("the class would have more than {MAX_ITEMS} items"));
+    }
+    Ok(())
 }
 
 impl Imports {
@@ -224,16 +200,17 @@ impl Imports {
         if !self.synchronized.is_empty() {
             lines.push("- Stop Kyverno from changing and deleting these objects:".to_owned());
         }
-        for (policy, indexes) in &self.synchronized {
-            let off = |index| {
-                let path = format!("/spec/rules/{index}/generate/synchronize");
-                json!({ "op": "replace", "path": path, "value": false })
-            };
-            let patch: Value = indexes.iter().map(off).collect();
+        for (policy, paths) in &self.synchronized {
+            let off = |path| json!({ "op": "replace", "path": path, "value": false });
+            let patch: Value = paths.iter().map(off).collect();
             let (kind, name) = policy.split_once(' ').unwrap_or_default();
             lines.push(format!("  kubectl patch {} {} --type=json -p '{patch}'", kind.to_lowercase(), shell(name)));
         }
         lines.push("- Switch: kubectl apply -f FILE".to_owned());
+        lines.push(
+            "The namespaces default and kube-*, and that of the operator, are out of scope and get nothing.".to_owned(),
+        );
+        lines.push("To change that, list them in the value scope.allowReserved.".to_owned());
         lines.join("\n")
     }
 }

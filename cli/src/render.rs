@@ -19,6 +19,7 @@ use nsclass_shared::class::render::Rendered;
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
+use nsclass_shared::names::NAMESPACE_NAME_LABEL;
 use nsclass_shared::wanted::{Catalog, ClassSnapshot, Lookups, Target, Version};
 use serde_json::json;
 
@@ -62,8 +63,10 @@ pub(crate) struct Render {
 pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
     let settings = settings(command)?;
     let kinds = crate::input::kinds(command.api_resources.as_deref())?;
-    let Input { class_name, classes, namespace } =
+    let Input { class_name, classes, mut namespace } =
         input::read(&command.class, command.namespace.as_slice(), command.recursion)?;
+    // The API server adds this label.
+    namespace.labels.insert(NAMESPACE_NAME_LABEL.to_owned(), namespace.name.clone());
     if settings.is_reserved(&namespace.name) {
         let text = format!(
             "namespace {} is reserved: the operator manages it only if scope.allowReserved contains it",

@@ -12,6 +12,7 @@ pub mod finding;
 pub mod guarded;
 mod item;
 mod leaves;
+mod list;
 mod metadata;
 mod namespace_metadata;
 mod object_name;
@@ -165,7 +166,7 @@ impl<'t> CompiledClass<'t> {
     }
 
     fn compile_selector(&mut self, path: &FieldPath, selector: Option<&LabelSelector>) -> Option<Selector> {
-        let compiled = selector.map(Selector::compile).transpose();
+        let compiled = selector.map(Selector::with_patterns).transpose();
         compiled.unwrap_or_else(|error| {
             let finding = Finding::of_class(Reason::ClassInvalid, path, error.to_string(), "correct the selector");
             self.findings.insert(0, finding);
@@ -181,10 +182,19 @@ impl<'t> CompiledClass<'t> {
             && self.namespace_metadata.is_empty()
     }
 
-    /// Whether a template uses an annotation of the namespace.
+    /// Whether the name or the UID of the namespace goes through a function.
+    pub fn transforms_identity(&self) -> bool {
+        let leaves = self.items.iter().flat_map(CompiledItem::leaves);
+        leaves
+            .flat_map(|leaf| leaf.template.transformed())
+            .any(|it| matches!(it, Variable::NamespaceName | Variable::NamespaceUid))
+    }
+
+    /// Whether a template or a list uses an annotation of the namespace.
     pub fn reads_annotations(&self) -> bool {
         let leaves = self.items.iter().flat_map(CompiledItem::leaves);
-        let mut variables = leaves.flat_map(|leaf| leaf.template.variables());
+        let mut variables =
+            leaves.flat_map(|leaf| leaf.template.variables()).chain(self.items.iter().flat_map(CompiledItem::list));
         variables.any(|variable| matches!(variable, Variable::NamespaceAnnotation(_)))
     }
 

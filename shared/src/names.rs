@@ -52,9 +52,20 @@ pub const WHEN_ANNOTATION: &str = "nsclass.io/when";
 /// Annotation on an item: `NAMESPACE/NAME` of the `Secret` or `ConfigMap` that it copies (class.md C64).
 pub const FROM_ANNOTATION: &str = "nsclass.io/from";
 
+/// Annotation on a copy: the keys that it takes from its source, as `KEY` or `KEY=NEW`, with commas (class.md C68).
+pub const KEYS_ANNOTATION: &str = "nsclass.io/keys";
+/// Annotation on an item: the guarded key with a list. Each element gives one object (class.md C69).
+pub const FOR_EACH_ANNOTATION: &str = "nsclass.io/for-each";
 /// Annotations under `nsclass.io/` that an item can have. All others are refused (class.md C15).
-pub const ITEM_ANNOTATIONS: [&str; 5] =
-    [TEMPLATE_ANNOTATION, ON_DELETE_ANNOTATION, EXACT_ANNOTATION, WHEN_ANNOTATION, FROM_ANNOTATION];
+pub const ITEM_ANNOTATIONS: [&str; 7] = [
+    TEMPLATE_ANNOTATION,
+    ON_DELETE_ANNOTATION,
+    EXACT_ANNOTATION,
+    WHEN_ANNOTATION,
+    FROM_ANNOTATION,
+    KEYS_ANNOTATION,
+    FOR_EACH_ANNOTATION,
+];
 
 /// Annotation on a class or a namespace: removals are not slowed down until this time (RFC 3339; class.md C47).
 pub const ALLOW_REMOVALS_ANNOTATION: &str = "nsclass.io/allow-removals-until";

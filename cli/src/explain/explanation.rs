@@ -58,7 +58,7 @@ impl Explanation {
         };
         let failure = |Failure { object, reason, message }: &Failure| {
             json!({
-                "object": object.as_ref().map(|it| it.readable()), "reason": reason.as_str(),
+                "object": object.as_ref().map(ObjectIdentity::readable), "reason": reason.as_str(),
                 "message": message, "remedy": reason.remedy(),
             })
         };

@@ -1,12 +1,14 @@
 //! Puts the items of all rules into classes, and writes these as YAML.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use nsclass_manifests::edit::new_file;
 use nsclass_shared::names::WHEN_ANNOTATION;
 use nsclass_shared::scope::Selector;
 use serde_json::{Value, json};
+
+use super::items::Items;
 
 /// Comments above the classes.
 const ONCE: &str = "\
@@ -21,8 +23,7 @@ pub(super) const GOING_BACK: &str = "\
 pub(super) struct Imported {
     /// Policy and rule, for comments.
     pub(super) title: String,
-    pub(super) namespaces: LabelSelector,
-    pub(super) items: Vec<Value>,
+    pub(super) items: Items,
     /// Whether changes by others are set back.
     pub(super) synchronize: bool,
 }
@@ -30,9 +31,10 @@ pub(super) struct Imported {
 /// The classes as YAML. A namespace can have only one class, so there is one for all rules. Objects that Kyverno creates
 /// once and then leaves alone are in a second class, which the first one includes.
 pub(super) fn write(name: &str, rules: &[Imported]) -> Vec<String> {
-    let selectors: BTreeSet<String> = rules.iter().map(|rule| condition(&rule.namespaces)).collect();
+    let selectors: BTreeMap<_, _> =
+        rules.iter().flat_map(|rule| selectors(&rule.items)).map(|it| (condition(&it), it)).collect();
     let is_common = selectors.len() == 1;
-    let common = rules.first().filter(|_| is_common).map(|rule| rule.namespaces.clone()).unwrap_or_default();
+    let common = selectors.into_values().next().filter(|_| is_common).unwrap_or_default();
     let (kept, once): (Vec<&Imported>, Vec<&Imported>) = rules.iter().partition(|rule| rule.synchronize);
     let settings = |drift: &str| json!({ "adoption": "Adopt", "drift": drift, "onDelete": "Orphan" });
     let mut main = settings(if kept.is_empty() { "Ignore" } else { "Repair" });
@@ -49,9 +51,27 @@ pub(super) fn write(name: &str, rules: &[Imported]) -> Vec<String> {
     ]
 }
 
+pub(super) fn selectors(items: &Items) -> impl Iterator<Item = LabelSelector> {
+    items.iter().flat_map(|(namespaces, _)| namespaces.selectors())
+}
+
+/// Each item once for each of its selectors. A namespace gets the first that matches.
+pub(super) fn written(items: &Items, is_common: bool) -> Vec<Value> {
+    let with = |mut item: Value, condition: String| {
+        if !is_common && !condition.is_empty() {
+            item["metadata"]["annotations"][WHEN_ANNOTATION] = json!(condition);
+        }
+        item
+    };
+    items
+        .iter()
+        .flat_map(|(namespaces, item)| namespaces.selectors().map(|it| with(item.clone(), condition(&it))))
+        .collect()
+}
+
 /// The selector as text; empty for all namespaces.
 fn condition(namespaces: &LabelSelector) -> String {
-    Selector::compile(namespaces).unwrap_or_default().to_string()
+    Selector::with_patterns(namespaces).unwrap_or_default().to_string()
 }
 
 /// A class with a comment for each rule. If not all rules have the same namespaces, each item says which it is for.
@@ -62,12 +82,7 @@ fn class(name: &str, settings: &Value, rules: &[&Imported], is_common: bool) -> 
     let mut text = new_file(&head) + "  resources:\n";
     for rule in rules {
         text.extend(["  ", &crate::escape::comment(&rule.title), "\n"]);
-        let condition = condition(&rule.namespaces);
-        for item in &rule.items {
-            let mut item = item.clone();
-            if !is_common && !condition.is_empty() {
-                item["metadata"]["annotations"][WHEN_ANNOTATION] = json!(condition);
-            }
+        for item in written(&rule.items, is_common) {
             for (index, line) in new_file(&item).lines().enumerate() {
                 text.extend([
                     if index == 0 {

@@ -2,55 +2,125 @@
 
 use anyhow::Result;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
-use nsclass_shared::names::FROM_ANNOTATION;
+use nsclass_shared::class::template::Variable;
+use nsclass_shared::names::{FOR_EACH_ANNOTATION, FROM_ANNOTATION};
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::Selector;
 use serde_json::{Value, json};
 
-use super::policy::{CloneList, Generate};
-use super::variables::{in_text, in_value};
+use super::condition::Condition;
+use super::namespaces::meeting;
+use super::policy::{CloneList, Generate, Source};
+use super::term::Term;
+use super::variables::Context;
 
 /// Lists the names of the objects of a kind in a namespace that match a selector.
 pub(super) type List<'l> = &'l dyn Fn(&str, &str, &Selector) -> Result<Vec<String>>;
 
-/// The items.
-///
-/// # Errors
-/// Why a class cannot create the objects, in a sentence.
-pub(super) fn items(generate: &Generate, kinds: &KindTable, list: Option<List<'_>>) -> Result<Vec<Value>, String> {
-    if !generate.foreach.is_null() {
-        return Err("it generates an object for each element of a list (foreach); write each object as an item".into());
+/// Items, each with the namespaces that get it.
+pub(super) type Items = Vec<(Condition, Value)>;
+
+pub(super) const OWN_NAMESPACE: &str = "{{ .Namespace.Name }}";
+
+/// The versions in which built-in kinds are looked for.
+const VERSIONS: [&str; 11] = [
+    "v1",
+    "apps/v1",
+    "autoscaling/v2",
+    "batch/v1",
+    "coordination.k8s.io/v1",
+    "discovery.k8s.io/v1",
+    "networking.k8s.io/v1",
+    "policy/v1",
+    "rbac.authorization.k8s.io/v1",
+    "scheduling.k8s.io/v1",
+    "storage.k8s.io/v1",
+];
+
+/// The items, or why a class cannot create the objects.
+pub(super) fn items(
+    generate: &Generate,
+    context: &Context,
+    kinds: &KindTable,
+    list: Option<List<'_>>,
+) -> Result<Items, String> {
+    if generate.foreach.is_empty() {
+        return Ok(objects(generate, context, kinds, list)?
+            .into_iter()
+            .map(|it| (Condition::constant(true), it))
+            .collect());
     }
-    let (group, _) = generate.api_version.split_once('/').unwrap_or_default();
-    let is_cluster_scoped = kinds.find(group, &generate.kind).is_some_and(|kind| kind.scope == Scope::Cluster);
-    if !is_cluster_scoped && in_text(&generate.namespace)? != "{{ .Namespace.Name }}" {
-        let place = if generate.namespace.is_empty() { "default" } else { &generate.namespace };
-        return Err(format!(
-            "it generates objects in namespace {place}, but a class only in the namespace that has it"
-        ));
+    let mut items = Items::new();
+    for entry in &generate.foreach {
+        let (elements, holder) = match context.expression(&entry.list)? {
+            Term::List(elements) => (elements, None),
+            Term::Elements(holder) => (vec![Term::variable(Variable::Item)], Some(holder)),
+            _ => return Err(format!("{} is neither a constant list nor one in a label or an annotation", entry.list)),
+        };
+        for (index, element) in elements.into_iter().enumerate() {
+            let index = holder.is_none().then(|| Term::Scalar(json!(index)));
+            let context =
+                context.clone().with("element", Some(element)).with("elementIndex", index).with_entries(&entry.context);
+            let namespaces = meeting(&entry.preconditions, &context)?;
+            for mut item in objects(entry, &context, kinds, list)? {
+                if let Some(holder) = &holder {
+                    item["metadata"]["annotations"][FOR_EACH_ANNOTATION] = json!(holder.to_string());
+                }
+                items.push((namespaces.clone(), item));
+            }
+        }
     }
-    if let Some(sources) = &generate.clone_list {
-        return copies(sources, list);
+    Ok(items)
+}
+
+fn objects(
+    generate: &Generate,
+    context: &Context,
+    kinds: &KindTable,
+    list: Option<List<'_>>,
+) -> Result<Vec<Value>, String> {
+    let Generate { kind, namespace, clone, clone_list, .. } = generate;
+    let data = json!(generate.data);
+    let find = |version: &str| kinds.find(version.split_once('/').unwrap_or_default().0, kind);
+    let stated = Some(generate.api_version.as_str()).filter(|it| !it.is_empty()).or(data["apiVersion"].as_str());
+    let version = stated.or_else(|| VERSIONS.into_iter().find(|version| find(version).is_some()));
+    let is_cluster_scoped = version.and_then(find).is_some_and(|kind| kind.scope == Scope::Cluster);
+    if !is_cluster_scoped && context.in_text(namespace)? != OWN_NAMESPACE {
+        return Err(elsewhere(if namespace.is_empty() { "default" } else { namespace }));
     }
-    if generate.api_version.is_empty() {
-        return Err("it has no generate.apiVersion; add it to the policy, and import it again".to_owned());
+    if *clone_list != CloneList::default() {
+        return copies(clone_list, list);
     }
-    let name = in_text(&generate.name)?;
-    if let Some(source) = &generate.clone {
-        return Ok(vec![copy(&generate.kind, &name, &source.namespace, &source.name)?]);
+    let version = version.ok_or("it has no generate.apiVersion; add it to the policy, and import it again")?;
+    let name = context.in_text(&generate.name)?;
+    if *clone != Source::default() {
+        return Ok(vec![copy(kind, &name, &context.in_text(&clone.namespace)?, &context.in_text(&clone.name)?)?]);
     }
-    let mut item = in_value(&json!(generate.data))?;
+    let mut item = without_namespace(context.in_value(&data)?)?;
     // Kyverno ignores the name and the namespace in the data, too.
-    let mut metadata = item["metadata"].as_object().cloned().unwrap_or_default();
-    metadata.insert("name".to_owned(), json!(name));
-    metadata.remove("namespace");
-    item["apiVersion"] = json!(generate.api_version);
-    item["kind"] = json!(generate.kind);
-    item["metadata"] = metadata.into();
+    item["metadata"]["name"] = json!(name);
+    item["apiVersion"] = json!(version);
+    item["kind"] = json!(kind);
     Ok(vec![item])
 }
 
-fn copy(kind: &str, name: &str, namespace: &str, source: &str) -> Result<Value, String> {
+pub(super) fn elsewhere(place: &str) -> String {
+    format!("it generates objects in namespace {place}, but a class only in the namespace that has it")
+}
+
+/// An object as an item, to which annotations can be added.
+pub(super) fn without_namespace(mut object: Value) -> Result<Value, String> {
+    if ![&object, &object["metadata"], &object["metadata"]["annotations"]]
+        .iter()
+        .all(|it| it.is_null() || it.is_object())
+    {
+        return Err("an object, its metadata or its annotations are not a map".to_owned());
+    }
+    object["metadata"].as_object_mut().map(|metadata| metadata.remove("namespace"));
+    Ok(object)
+}
+
+pub(super) fn copy(kind: &str, name: &str, namespace: &str, source: &str) -> Result<Value, String> {
     if !["Secret", "ConfigMap"].contains(&kind) {
         return Err(format!(
             "it copies the {kind} {namespace}/{source}, but a class can copy only Secrets and ConfigMaps; write the object \

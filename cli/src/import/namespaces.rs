@@ -1,151 +1,127 @@
-//! The namespaces that a rule is for, as a label selector.
+//! The new namespaces that a rule of a `ClusterPolicy` is for.
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use nsclass_shared::names::NAMESPACE_NAME_LABEL;
 use serde_json::Value;
+use wildmatch::WildMatch;
 
-use super::policy::{Filter, Filters, Resources, RuleSpec};
+use super::condition::Condition;
+use super::fields::is_empty;
+use super::policy::{Filter, Filters, RuleSpec};
+use super::term::{Term, Test};
+use super::variables::Context;
 
-/// All of these must be met.
-type Requirements = Vec<LabelSelectorRequirement>;
-
-/// The selector for the namespaces that trigger a rule.
-///
-/// # Errors
-/// Why a label selector cannot express them, in a sentence.
-pub(super) fn selector(rule: &RuleSpec) -> Result<LabelSelector, String> {
-    let mut requirements = matched(&rule.matches)?;
-    requirements.extend(excluded(&rule.exclude)?);
-    let is_empty = requirements.is_empty();
-    Ok(LabelSelector { match_expressions: (!is_empty).then_some(requirements), match_labels: None })
+/// The namespaces that trigger a rule, or why label selectors cannot express them.
+pub(super) fn triggering(rule: &RuleSpec) -> Result<Condition, String> {
+    filtered(&rule.matches)?.and(&filtered(&rule.exclude)?.not()?)
 }
 
 /// Whether namespaces trigger a rule, perhaps among other kinds.
 pub(super) fn is_for_namespaces(rule: &RuleSpec) -> bool {
     let Filters { any, all, only } = &rule.matches;
-    any.iter().chain(all).chain([only]).any(|filter| is_for_them(&filter.resources) == Some(true))
+    any.iter().chain(all).chain([only]).any(has_namespaces)
 }
 
-/// Nothing if the filter has no kinds.
-fn is_for_them(resources: &Resources) -> Option<bool> {
-    let is_namespace = |kind: &String| kind.rsplit('/').next() == Some("Namespace");
-    (!resources.kinds.is_empty()).then(|| resources.kinds.iter().any(is_namespace))
+fn has_namespaces(filter: &Filter) -> bool {
+    let forms = ["Namespace", "v1/Namespace", "/v1/Namespace"];
+    filter.resources.kinds.iter().any(|kind| forms.iter().any(|form| WildMatch::new(kind).matches(form)))
 }
 
-fn matched(filters: &Filters) -> Result<Requirements, String> {
-    if !filters.all.is_empty() {
-        return Ok(filters.all.iter().map(criteria).collect::<Result<Vec<_>, _>>()?.concat());
-    }
-    let any = filters.any.iter().chain([&filters.only]).filter(|filter| is_for_them(&filter.resources) == Some(true));
-    let mut any = any.map(criteria).collect::<Result<Vec<_>, _>>()?;
-    if any.iter().any(Vec::is_empty) {
-        return Ok(Vec::new());
-    }
-    match any.len() {
-        1 => Ok(any.remove(0)),
-        _ => {
-            Err("it matches namespaces in several ways, but a class has one selector; give these namespaces a common \
-                  guarded label, and match that"
-                .to_owned())
-        }
+fn filtered(Filters { any, all, only }: &Filters) -> Result<Condition, String> {
+    match (any.is_empty(), all.is_empty(), *only == Filter::default()) {
+        (true, true, _) => criteria(only),
+        (false, true, true) => Condition::any(any.iter().map(criteria)),
+        (true, false, true) => Condition::all(all.iter().map(criteria)),
+        _ => Err("it has several of any, all and resources side by side; use one of them".to_owned()),
     }
 }
 
-fn excluded(filters: &Filters) -> Result<Requirements, String> {
-    if !filters.all.is_empty() {
-        let all = filters.all.iter().map(criteria).collect::<Result<Vec<_>, _>>()?.concat();
-        return Ok(vec![inverse(all)?]);
+fn criteria(filter: &Filter) -> Result<Condition, String> {
+    let Filter { resources, roles, cluster_roles, subjects } = filter;
+    let lacks =
+        |operation: &str| !resources.operations.is_empty() && !resources.operations.iter().any(|it| it == operation);
+    if *filter == Filter::default()
+        || !(resources.kinds.is_empty() || has_namespaces(filter))
+        || (lacks("CREATE") && lacks("UPDATE"))
+    {
+        return Ok(Condition::constant(false));
     }
-    let is_used = |filter: &&Filter| **filter != Filter::default() && is_for_them(&filter.resources) != Some(false);
-    let any = filters.any.iter().chain([&filters.only]).filter(is_used).filter_map(managed);
-    any.map(|filter| inverse(criteria(&filter)?)).collect()
+    let refusals = [
+        (
+            !(roles.is_empty() && cluster_roles.is_empty() && subjects.is_empty()),
+            "it depends on the user who creates the namespace, but a class is for every namespace with its label; \
+             set a guarded label on the namespaces that are meant",
+        ),
+        (
+            !is_empty(&resources.annotations),
+            "it matches annotations, but a class selects namespaces by labels; use a guarded label",
+        ),
+        (lacks("CREATE"), "it has the operation UPDATE without CREATE, but a class does not wait for an update"),
+    ];
+    if let Some((_, why)) = refusals.iter().find(|(applies, _)| *applies) {
+        return Err((*why).to_owned());
+    }
+    let name = Vec::from_iter(Some(resources.name.clone()).filter(|name| !name.is_empty()));
+    let names = [&name, &resources.names, &resources.namespaces].into_iter().filter(|names| !names.is_empty());
+    Condition::all(
+        names
+            .map(|names| Condition::matches(NAMESPACE_NAME_LABEL, names))
+            .chain(resources.selector.iter().map(selected)),
+    )
 }
 
-/// The filter without the pattern `kube-*`, because the operator does not manage these namespaces anyway. Nothing if it
-/// has no other name.
-fn managed(filter: &Filter) -> Option<Filter> {
-    let mut filter = filter.clone();
-    for names in [&mut filter.resources.names, &mut filter.resources.namespaces] {
-        let had_names = !names.is_empty();
-        names.retain(|name| name != "kube-*");
-        if had_names && names.is_empty() {
+/// The namespaces that a selector matches. Only the values of `matchLabels` can be patterns.
+pub(super) fn selected(selector: &LabelSelector) -> Result<Condition, String> {
+    nsclass_shared::scope::Selector::compile(&LabelSelector { match_labels: None, ..selector.clone() })
+        .map_err(|error| error.to_string())?;
+    let labels =
+        selector.match_labels.iter().flatten().map(|(key, value)| Condition::matches(key, std::slice::from_ref(value)));
+    let expressions = selector.match_expressions.iter().flatten().map(|it| {
+        let has = match it.values.as_deref() {
+            None | Some([]) => Condition::exists(&it.key),
+            Some(values) => Condition::matches(&it.key, values)?,
+        };
+        if it.operator.contains("Not") { has.not() } else { Ok(has) }
+    });
+    Condition::all(labels.chain(expressions))
+}
+
+/// The namespaces that meet preconditions when they are created.
+pub(super) fn meeting(preconditions: &Value, context: &Context) -> Result<Condition, String> {
+    let tests = |list: &Value| {
+        let list: Option<Vec<Value>> =
+            serde_json::from_value(list.clone()).map_err(|error| format!("preconditions: {error}"))?;
+        let why = |it: &Value| {
+            let [key, operator] = ["key", "operator"]
+                .map(|field| it[field].as_str().map_or_else(|| it[field].to_string(), str::to_owned));
+            format!(
+                "a class cannot evaluate the precondition {key} {operator}; compare the name or a guarded label with strings"
+            )
+        };
+        list.iter().flatten().map(|it| test(it, context).ok_or_else(|| why(it))).collect::<Result<Vec<_>, _>>()
+    };
+    let is_grouped = preconditions.as_object().is_some_and(|it| it.keys().all(|key| key == "any" || key == "all"));
+    let all = tests(if is_grouped { &preconditions["all"] } else { preconditions })?;
+    // Kyverno stops at the first test that holds or fails.
+    let none = Condition::constant(preconditions["any"].is_null());
+    let any = tests(&preconditions["any"])?.iter().try_rfold(none, |later, it| it.yes.or(&it.no.and(&later)?));
+    Condition::all(all.into_iter().map(|it| Ok(it.yes)).chain([any]))
+}
+
+fn test(precondition: &Value, context: &Context) -> Option<Test> {
+    let (key, value) = (context.term(&precondition["key"]).ok()?, context.term(&precondition["value"]).ok()?);
+    let operator = precondition["operator"].as_str()?.to_lowercase();
+    let test = match (operator.replacen("not", "", 1).as_str(), &key, &value) {
+        ("equal" | "equals", Term::Test(test), Term::Scalar(Value::Bool(true))) => test.clone(),
+        ("equal" | "equals", Term::Test(test), Term::Scalar(Value::Bool(false))) => test.clone().not(),
+        // Kyverno reads such a string as a list or as a range.
+        ("in" | "anyin" | "allin", _, Term::Text(text))
+            if text.starts_with(|c: char| c == '[' || c.is_ascii_digit()) =>
+        {
             return None;
         }
-    }
-    Some(filter)
-}
-
-fn criteria(filter: &Filter) -> Result<Requirements, String> {
-    let Filter { resources, roles, cluster_roles, subjects } = filter;
-    if !(roles.is_empty() && cluster_roles.is_empty() && subjects.is_empty()) {
-        return Err(
-            "it depends on the user who creates the namespace, but a class is for every namespace with its label; \
-                    set a guarded label on the namespaces that are meant"
-                .to_owned(),
-        );
-    }
-    if !matches!(&resources.annotations, Value::Null) {
-        return Err("it matches annotations, but a class selects namespaces by labels; use a guarded label".to_owned());
-    }
-    let is_alive = |operation: &String| ["CREATE", "UPDATE"].contains(&operation.as_str());
-    if !resources.operations.is_empty() && !resources.operations.iter().any(is_alive) {
-        return Err("it is triggered when a namespace is deleted".to_owned());
-    }
-    let name: Vec<String> = Some(resources.name.clone()).filter(|name| !name.is_empty()).into_iter().collect();
-    let mut requirements = Vec::new();
-    for names in [&name, &resources.names, &resources.namespaces] {
-        if names.is_empty() || names.iter().any(|name| name == "*") {
-            continue;
-        }
-        if let Some(pattern) = names.iter().find(|name| has_wildcard(name)) {
-            return Err(format!(
-                "it uses the pattern {pattern} for names, but a label selector has no patterns; list the names, or use a \
-                 guarded label"
-            ));
-        }
-        requirements.push(requirement(NAMESPACE_NAME_LABEL, "In", names.clone()));
-    }
-    let selector = resources.selector.clone().unwrap_or_default();
-    for (key, value) in selector.match_labels.unwrap_or_default() {
-        requirements.push(match value.as_str() {
-            "*" | "?*" => requirement(&key, "Exists", Vec::new()),
-            _ if has_wildcard(&value) || has_wildcard(&key) => {
-                return Err(format!(
-                    "it uses the pattern {key}: {value}, but a label selector has no patterns; list the values with \
-                     matchExpressions"
-                ));
-            }
-            _ => requirement(&key, "In", vec![value]),
-        });
-    }
-    requirements.extend(selector.match_expressions.unwrap_or_default());
-    Ok(requirements)
-}
-
-/// The opposite. Several requirements have none, because a selector has no "or".
-fn inverse(mut requirements: Requirements) -> Result<LabelSelectorRequirement, String> {
-    if requirements.len() != 1 {
-        return Err(
-            "it excludes namespaces by several criteria together, which a label selector cannot do; give these \
-                    namespaces a common guarded label, and exclude that"
-                .to_owned(),
-        );
-    }
-    let LabelSelectorRequirement { key, operator, values } = requirements.remove(0);
-    let operator = match operator.as_str() {
-        "In" => "NotIn",
-        "NotIn" => "In",
-        "Exists" => "DoesNotExist",
-        _ => "Exists",
+        ("equal" | "equals", _, Term::Text(_)) | ("in" | "anyin" | "allin", ..) => key.matches(&value.texts()?)?,
+        _ => return None,
     };
-    Ok(LabelSelectorRequirement { key, operator: operator.to_owned(), values })
-}
-
-fn has_wildcard(text: &str) -> bool {
-    text.contains(['*', '?'])
-}
-
-fn requirement(key: &str, operator: &str, values: Vec<String>) -> LabelSelectorRequirement {
-    let values = Some(values).filter(|values| !values.is_empty());
-    LabelSelectorRequirement { key: key.to_owned(), operator: operator.to_owned(), values }
+    Some(if operator.contains("not") { test.not() } else { test })
 }

@@ -1,25 +1,14 @@
 //! Generate rules as Kyverno defines them. Only fields that matter for a class are read.
 
-use anyhow::{Context, Result};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde::Deserialize;
 use serde_json::{Map, Value};
-
-/// A generate rule with its place.
-#[derive(Debug)]
-pub(super) struct Rule {
-    /// The policy, such as `ClusterPolicy add-quota`.
-    pub(super) policy: String,
-    /// The index in `spec.rules`.
-    pub(super) index: usize,
-    pub(super) spec: RuleSpec,
-}
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct RuleSpec {
     #[serde(default)]
-    pub(super) name: String,
+    pub(super) context: Vec<Value>,
     #[serde(default, rename = "match")]
     pub(super) matches: Filters,
     #[serde(default)]
@@ -70,46 +59,28 @@ pub(super) struct Generate {
     pub(super) namespace: String,
     pub(super) synchronize: bool,
     pub(super) data: Option<Map<String, Value>>,
-    pub(super) clone: Option<Source>,
-    pub(super) clone_list: Option<CloneList>,
-    pub(super) foreach: Value,
+    pub(super) clone: Source,
+    pub(super) clone_list: CloneList,
+    pub(super) foreach: Vec<Generate>,
+    /// This and the next two fields are only in the entries of `foreach`.
+    pub(super) list: String,
+    pub(super) context: Vec<Value>,
+    pub(super) preconditions: Value,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
 pub(super) struct Source {
-    #[serde(default)]
     pub(super) namespace: String,
     pub(super) name: String,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
 pub(super) struct CloneList {
-    #[serde(default)]
     pub(super) namespace: String,
     pub(super) kinds: Vec<String>,
-    #[serde(default)]
     pub(super) selector: LabelSelector,
-}
-
-impl Rule {
-    /// The generate rules of a policy. Other objects have none.
-    pub(super) fn all_of(object: &Value) -> Result<Vec<Self>> {
-        if !["ClusterPolicy", "Policy"].iter().any(|kind| object["kind"] == *kind) {
-            return Ok(Vec::new());
-        }
-        let policy = title(object);
-        let rules = object["spec"]["rules"].as_array().into_iter().flatten().enumerate();
-        let read = |(index, rule): (usize, &Value)| {
-            let spec = RuleSpec::deserialize(rule).with_context(|| format!("{policy}: spec.rules[{index}]"))?;
-            Ok(Self { policy: policy.clone(), index, spec })
-        };
-        rules.filter(|(_, rule)| rule["generate"].is_object()).map(read).collect()
-    }
-
-    /// Policy and rule, for messages.
-    pub(super) fn title(&self) -> String {
-        format!("{}, rule {}", self.policy, self.spec.name)
-    }
 }
 
 /// Kind and name of an object.

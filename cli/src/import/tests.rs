@@ -1,3 +1,5 @@
+use nsclass_shared::class::variables::Variables;
+
 use super::*;
 
 fn documents(text: &str) -> Vec<Value> {
@@ -8,7 +10,7 @@ fn documents(text: &str) -> Vec<Value> {
 fn imported(policies: &[Value], guarded: &[&str]) -> Imports {
     let guarded = GuardedKeys::new(guarded).unwrap();
     let list = |kind: &str, _: &str, _: &Selector| Ok(vec![format!("a-{}", kind.to_lowercase())]);
-    let import = import(policies, &guarded, Some(&list)).unwrap();
+    let import = import(policies, &guarded, Some(&list));
     let (kinds, mut items) = (KindTable::builtin(), 0);
     for class in documents(&import.yaml("team")) {
         let spec = ReadClass::of_value(class["metadata"]["name"].as_str().unwrap(), class["spec"].clone()).unwrap();
@@ -16,7 +18,7 @@ fn imported(policies: &[Value], guarded: &[&str]) -> Imports {
         assert!(!findings.iter().any(Finding::is_error), "{findings:?}\n{class}");
         items += spec.compiled.items().len();
     }
-    assert_eq!(items, import.imported.iter().map(|rule| rule.items.len()).sum::<usize>());
+    assert_eq!(items, import.imported.iter().flat_map(|rule| classes::selectors(&rule.items)).count());
     import
 }
 
@@ -155,7 +157,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
         metadata:
           name: standard
         spec: {}
-    # Not imported: ClusterPolicy billing, rule open-account: it generates objects in namespace finance, but a class only in the namespace that has it; also, it has preconditions, which a class cannot evaluate; match a guarded label of the namespace instead.
+    # Not imported: ClusterPolicy billing, rule open-account: it generates objects in namespace finance, but a class only in the namespace that has it; also, a class cannot evaluate the precondition {{ accounts }} LessThan; compare the name or a guarded label with strings.
     ---
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -217,6 +219,10 @@ fn c90_guarded_keys_make_more_rules_possible() {
         matchExpressions:
         - key: example.com/squad
           operator: Exists
+        - key: example.com/squad
+          operator: NotIn
+          values:
+          - ""
       onDelete: Orphan
       resources:
       # ClusterPolicy squad-pipeline, rule account
@@ -255,7 +261,7 @@ fn c90_a_namespace_has_one_class_for_all_policies() {
         // The same object again.
         policy(&json!({}), &json!({ "name": "all" })),
     ];
-    let import = imported(&[json!({ "kind": "List", "items": policies })], &[]);
+    let import = imported(&policies, &[]);
     insta::assert_snapshot!(import.yaml("team"), @r"
     # Not imported: ClusterPolicy p, rule about: it generates ConfigMap all, as ClusterPolicy p, rule about does; combine the two items by hand.
     # Objects that Kyverno created once (synchronize: false). Tenants can change and delete them.
@@ -314,6 +320,8 @@ fn c90_a_namespace_has_one_class_for_all_policies() {
     - Stop Kyverno from changing and deleting these objects:
       kubectl patch clusterpolicy p --type=json -p '[{"op":"replace","path":"/spec/rules/0/generate/synchronize","value":false},{"op":"replace","path":"/spec/rules/0/generate/synchronize","value":false}]'
     - Switch: kubectl apply -f FILE
+    The namespaces default and kube-*, and that of the operator, are out of scope and get nothing.
+    To change that, list them in the value scope.allowReserved.
     "#);
 }
 
@@ -324,7 +332,7 @@ fn c90_copies_name_their_sources() {
         "namespace": "staging", "kinds": ["v1/Secret", "v1/ConfigMap"], "selector": { "matchLabels": { "copy": "true" } },
     } });
     let import = imported(&[policy(&json!({}), &clone), policy(&json!({}), &list)], &[]);
-    let items: Vec<&Value> = import.imported.iter().flat_map(|rule| &rule.items).collect();
+    let items: Vec<&Value> = import.imported.iter().flat_map(|rule| &rule.items).map(|it| &it.1).collect();
     let sources: Vec<_> = items
         .iter()
         .map(|item| (&item["kind"], &item["metadata"]["name"], &item["metadata"]["annotations"]["nsclass.io/from"]))
@@ -339,62 +347,6 @@ fn c90_copies_name_their_sources() {
     );
     let role = json!({ "kind": "Role", "clone": { "namespace": "default", "name": "dev" } });
     insta::assert_snapshot!(refused(&json!({}), &role), @r"it copies the Role default/dev, but a class can copy only Secrets and ConfigMaps; write the object as an item");
-}
-
-#[test]
-fn c90_selectors_are_translated() {
-    let namespaces = |rule: Value| {
-        let spec = serde_json::from_value(merged(json!({ "generate": {} }), &rule)).unwrap();
-        namespaces::selector(&spec).map(|selector| Selector::compile(&selector).unwrap().to_string())
-    };
-    let of = |resources: Value| merged(json!({ "kinds": ["Namespace"] }), &resources);
-    let all = json!({ "any": [{ "resources": of(json!({})) }] });
-    for (rule, expected) in [
-        (
-            json!({ "match": { "resources": of(json!({ "names": ["a", "b"] })) } }),
-            "kubernetes.io/metadata.name in (a,b)",
-        ),
-        (
-            json!({ "match": { "all": [{ "resources": of(json!({ "selector": { "matchLabels": { "a": "?*" } } })) }, { "resources": { "name": "x" } }] } }),
-            "kubernetes.io/metadata.name in (x),a",
-        ),
-        (
-            json!({ "match": { "any": [{ "resources": { "kinds": ["Pod"], "name": "x" } }, { "resources": of(json!({})) }] } }),
-            "",
-        ),
-        (
-            json!({ "match": all, "exclude": { "any": [{ "resources": { "namespaces": ["kube-*", "default"] } }, { "resources": { "kinds": ["Pod"] } }] } }),
-            "kubernetes.io/metadata.name notin (default)",
-        ),
-        (json!({ "match": all, "exclude": { "resources": { "namespaces": ["kube-*"] } } }), ""),
-        (
-            json!({ "match": all, "exclude": { "any": [{ "resources": { "selector": { "matchExpressions": [{ "key": "a", "operator": "Exists" }] } } }] } }),
-            "!a",
-        ),
-    ] {
-        assert_eq!(namespaces(rule.clone()).as_deref(), Ok(expected), "{rule}");
-    }
-    let mut whys = Vec::new();
-    for rule in [
-        json!({ "match": { "any": [{ "resources": of(json!({ "names": ["team-*"] })) }] } }),
-        json!({ "match": { "any": [{ "resources": of(json!({ "names": ["a"] })) }, { "resources": of(json!({ "names": ["b"] })) }] } }),
-        json!({ "match": { "any": [{ "resources": of(json!({ "selector": { "matchLabels": { "env": "prod-*" } } })) }] } }),
-        json!({ "match": { "any": [{ "resources": of(json!({ "annotations": { "a": "b" } })) }] } }),
-        json!({ "match": { "any": [{ "resources": of(json!({ "operations": ["DELETE"] })) }] } }),
-        json!({ "match": all, "exclude": { "all": [{ "resources": { "names": ["a"] } }, { "resources": { "selector": { "matchLabels": { "a": "b" } } } }] } }),
-        json!({ "match": all, "exclude": { "any": [{ "clusterRoles": ["cluster-admin"] }] } }),
-    ] {
-        whys.push(namespaces(rule).unwrap_err());
-    }
-    insta::assert_snapshot!(whys.join("\n"), @r"
-    it uses the pattern team-* for names, but a label selector has no patterns; list the names, or use a guarded label
-    it matches namespaces in several ways, but a class has one selector; give these namespaces a common guarded label, and match that
-    it uses the pattern env: prod-*, but a label selector has no patterns; list the values with matchExpressions
-    it matches annotations, but a class selects namespaces by labels; use a guarded label
-    it is triggered when a namespace is deleted
-    it excludes namespaces by several criteria together, which a label selector cannot do; give these namespaces a common guarded label, and exclude that
-    it depends on the user who creates the namespace, but a class is for every namespace with its label; set a guarded label on the namespaces that are meant
-    ");
 }
 
 #[test]
@@ -413,18 +365,64 @@ fn c90_what_a_class_cannot_do_is_explained() {
             &json!({ "namespace": "ops" }),
         ),
         refused(&none, &json!({ "foreach": [{ "list": "x" }] })),
-        refused(&none, &json!({ "apiVersion": "" })),
+        refused(&none, &json!({ "apiVersion": "", "kind": "Sampler" })),
         refused(&none, &json!({ "data": { "data": { "{{request.name}}": "x" } } })),
         refused(&none, &binding),
-        imported(&[json!({ "kind": "GeneratingPolicy", "metadata": { "name": "g" } })], &[]).refused.remove(0).1,
+        imported(&[json!({ "kind": "GeneratingPolicy", "metadata": { "name": "g" }, "spec": {} })], &[])
+            .refused
+            .remove(0)
+            .1,
     ];
     insta::assert_snapshot!(whys.join("\n"), @r"
     namespaces do not trigger it, and a class creates objects only for namespaces
-    it generates objects in namespace ops, but a class only in the namespace that has it; also, it has preconditions, which a class cannot evaluate; match a guarded label of the namespace instead
-    it generates an object for each element of a list (foreach); write each object as an item
+    it generates objects in namespace ops, but a class only in the namespace that has it; also, a class cannot evaluate the precondition {{ x }} Equals; compare the name or a guarded label with strings
+    a class has no variable for {{x}}; use a label or an annotation of the namespace
     it has no generate.apiVersion; add it to the policy, and import it again
     the key {{request.name}} has a variable, but in a class only values can have variables
     a list of subjects can use only .Namespace.Name, .Class.Name and guarded keys, not .Namespace.Labels.team; use a key under var.nsclass.io/, which tenants cannot set, or ask the operator's administrator to add team to policy.guardedKeys
-    it is written in CEL, which cannot be translated; write the objects that it generates as items
+    namespaces do not trigger it, and a class creates objects only for namespaces
     ");
+}
+
+/// The objects that the imported class gives to four namespaces, as `NAMESPACE/NAME`.
+fn given(import: &Imports) -> String {
+    let Some(class) = documents(&import.yaml("team")).pop() else { return String::new() };
+    let class = ReadClass::of_value("team", class["spec"].clone()).unwrap().compiled;
+    let (guarded, mut all) = (GuardedKeys::new(&["env", "users"]).unwrap(), Vec::new());
+    for (name, env) in [("t-prod", Some("prod")), ("t-dev", Some("dev")), ("empty", Some("")), ("bare", None)] {
+        let labels = [("kubernetes.io/metadata.name", name)].into_iter().chain(env.map(|env| ("env", env)));
+        let labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+        let annotations = (name == "t-dev").then(|| ("users".to_owned(), "X,Y".to_owned())).into_iter().collect();
+        if class.selector().unwrap().matches(&labels) {
+            let variables = Variables::live(name, "u", &labels, &annotations, "team");
+            let rendered = class.render(&variables, None, &|gvk: &Gvk| scope(&KindTable::builtin(), gvk), &guarded);
+            assert_eq!(rendered.withheld, []);
+            all.extend(rendered.objects.iter().map(|object| format!("{name}/{}", object.name)));
+        }
+    }
+    all.join(" ")
+}
+
+#[test]
+fn c90_a_rule_keeps_its_namespaces_or_is_refused() {
+    for case in documents(include_str!("kyverno-cases.yaml")) {
+        let map = |value: &Value| Value::Object(value.as_object().cloned().unwrap_or_default());
+        let rule = |rule: &Value| {
+            let mut rule = map(rule);
+            let generate = map(&rule.as_object_mut().unwrap().remove("generate").unwrap_or_default());
+            policy(&rule, &merged(json!({ "name": "a" }), &generate))["spec"]["rules"][0].take()
+        };
+        let trigger =
+            json!({ "apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["namespaces"] });
+        let (kind, spec) = match case["rules"].as_array() {
+            Some(rules) => ("ClusterPolicy", json!({ "rules": rules.iter().map(rule).collect::<Value>() })),
+            None => ("GeneratingPolicy", json!({ "matchConstraints": { "resourceRules": [trigger] } })),
+        };
+        let policy = json!({ "kind": kind, "metadata": { "name": "p" }, "spec": merged(spec, &map(&case["spec"])) });
+        let import = imported(&[policy, case["beside"].clone()], &["env", "users"]);
+        let (whys, words): (String, _) =
+            (import.refused.iter().map(|it| it.1.as_str()).collect(), case["refuses"].as_str());
+        assert!(words.map_or(whys.is_empty(), |words| whys.contains(words)), "{case}: {whys}");
+        assert_eq!(given(&import), case["gives"].as_str().unwrap_or_default(), "{case}");
+    }
 }

@@ -1,70 +1,136 @@
-//! Translates the variables of Kyverno, which are `JMESPath` expressions, into those of classes.
+//! Reads the variables of a `ClusterPolicy`, which are `JMESPath` expressions.
 
-use nsclass_shared::class::template::{CLOSE, OPEN, Variable};
-use serde_json::{Map, Value};
+use std::collections::BTreeMap;
 
-/// The paths of labels and annotations, and those of our variables.
-const METADATA: [(&str, &str); 2] = [
-    ("request.object.metadata.labels.", ".Namespace.Labels."),
-    ("request.object.metadata.annotations.", ".Namespace.Annotations."),
-];
+use jmespath::ast::Ast;
+use nsclass_shared::class::template::{CLOSE, OPEN};
+use serde_json::{Value, json};
 
-/// Translates every string in a manifest.
-///
-/// # Errors
-/// The first variable that a class does not have, in a sentence.
-pub(super) fn in_value(value: &Value) -> Result<Value, String> {
-    Ok(match value {
-        Value::String(text) => Value::String(in_text(text)?),
-        Value::Array(items) => Value::Array(items.iter().map(in_value).collect::<Result<_, _>>()?),
-        Value::Object(fields) => {
-            if let Some(key) = fields.keys().find(|key| key.contains(OPEN)) {
-                return Err(format!("the key {key} has a variable, but in a class only values can have variables"));
-            }
-            let fields = fields.iter().map(|(key, value)| Ok((key.clone(), in_value(value)?)));
-            Value::Object(fields.collect::<Result<Map<_, _>, String>>()?)
-        }
-        other => other.clone(),
-    })
-}
+use super::term::Term;
 
-/// Translates the variables in a text.
-pub(super) fn in_text(text: &str) -> Result<String, String> {
-    let (mut rest, mut translated) = (text, String::new());
-    while let Some((before, after)) = rest.split_once(OPEN) {
-        if let Some(before) = before.strip_suffix('\\') {
-            // Kyverno leaves these braces as they are.
-            translated.extend([before, OPEN, " \"", OPEN, "\" ", CLOSE]);
-            rest = after;
-        } else {
-            let (expression, after) = after.split_once(CLOSE).unwrap_or((after, ""));
-            translated.extend([before, OPEN, " ", &variable(expression.trim())?, " ", CLOSE]);
-            rest = after;
-        }
+/// The parser calls itself for each level, so the length limits its depth.
+const MAX_EXPRESSION: usize = 500;
+
+/// The names that expressions can use. One that a class cannot give is missing, and refuses only the rules that use it.
+#[derive(Clone)]
+pub(super) struct Context(BTreeMap<String, Term>);
+
+impl Context {
+    pub(super) fn new() -> Self {
+        Self([("request".to_owned(), Term::request())].into())
     }
-    Ok(translated + rest)
+
+    pub(super) fn with(mut self, name: &str, term: Option<Term>) -> Self {
+        self.0.remove(name);
+        self.0.extend(term.map(|term| (name.to_owned(), term)));
+        self
+    }
+
+    /// Adds the entries of a field `context`.
+    pub(super) fn with_entries(self, entries: &[Value]) -> Self {
+        entries.iter().fold(self, |context, entry| {
+            let term = context.entry(&entry["variable"]).and_then(Term::bounded);
+            context.with(entry["name"].as_str().unwrap_or_default(), term)
+        })
+    }
+
+    fn entry(&self, variable: &Value) -> Option<Term> {
+        let term = match (variable.get("value"), variable["jmesPath"].as_str()) {
+            (Some(value), Some(path)) => evaluate(&parse(path)?, &self.term(value).ok()?)?,
+            (Some(value), None) => self.term(value).ok()?,
+            (None, path) => self.expression(path?).ok()?,
+        };
+        let Some(default) = variable.get("default") else { return Some(term) };
+        term.or(&self.term(default).ok()?, false)
+    }
+
+    /// Translates every string in a manifest, or names the first variable that a class does not have.
+    pub(super) fn in_value(&self, value: &Value) -> Result<Value, String> {
+        let written = |text: &str| {
+            let term = self.text(text)?;
+            term.manifest().map(|_| term).ok_or_else(|| unknown(text.trim_matches(['{', '}', ' '])))
+        };
+        Ok(Term::of(value, &written)?.manifest().unwrap_or_default())
+    }
+
+    pub(super) fn in_text(&self, text: &str) -> Result<String, String> {
+        self.in_value(&json!(text))?.as_str().map(str::to_owned).ok_or_else(|| format!("{text} does not give a string"))
+    }
+
+    pub(super) fn term(&self, value: &Value) -> Result<Term, String> {
+        Term::of(value, &|text| self.text(text))
+    }
+
+    pub(super) fn expression(&self, text: &str) -> Result<Term, String> {
+        parse(text).and_then(|ast| evaluate(&ast, &Term::Map(self.0.clone()))).ok_or_else(|| unknown(text))
+    }
+
+    fn text(&self, text: &str) -> Result<Term, String> {
+        if text.contains("$(./") || text.contains("$(../") {
+            return Err("it refers to another field with $(…); write the value itself".to_owned());
+        }
+        let (mut rest, mut parts) = (text, Vec::new());
+        while let Some((before, after)) = rest.split_once(OPEN) {
+            if let Some(before) = before.strip_suffix('\\') {
+                // Kyverno leaves these braces as they are.
+                parts.push(Term::Text(format!("{before}{OPEN}")));
+                rest = after;
+                continue;
+            }
+            let mut closes =
+                after.match_indices(CLOSE).map(|(at, _)| at).take_while(|at| *at <= MAX_EXPRESSION).enumerate();
+            let (_, end) = closes
+                .find(|(inner, at)| after[..*at].matches(OPEN).count() == *inner)
+                .ok_or("a variable is too long, or not closed")?;
+            parts.extend([Term::Text(before.to_owned()), self.expression(after[..end].trim())?]);
+            rest = &after[end + CLOSE.len()..];
+        }
+        parts.push(Term::Text(rest.to_owned()));
+        parts.retain(|part| *part != Term::Text(String::new()));
+        Ok(if parts.len() == 1 { parts.remove(0) } else { Term::joined(parts) })
+    }
 }
 
-/// Translates one expression: a path, and perhaps a default.
-fn variable(expression: &str) -> Result<String, String> {
-    let (path, default) = expression.split_once("||").map_or((expression, None), |(path, text)| (path, Some(text)));
-    let variable = of_path(path.trim()).ok_or_else(|| unknown(expression))?;
-    let Some(default) = default.map(str::trim) else { return Ok(variable.to_string()) };
-    let quoted = |quote: char| default.strip_prefix(quote)?.strip_suffix(quote);
-    let text = quoted('\'').or_else(|| Some(quoted('`')?.trim_matches('"'))).ok_or_else(|| unknown(expression))?;
-    Ok(format!("{variable} | default {}", Value::from(text)))
+fn parse(text: &str) -> Option<Ast> {
+    // A variable that is a whole string inside of another one is an argument.
+    let text = text.replace("'{{", "(").replace("}}'", ")");
+    (text.len() <= MAX_EXPRESSION && !text.contains(OPEN)).then(|| jmespath::parse(&text).ok())?
 }
 
-fn of_path(path: &str) -> Option<Variable> {
-    match path {
-        // A request for a namespace has its name in both fields.
-        "request.object.metadata.name" | "request.name" | "request.namespace" => Some(Variable::NamespaceName),
-        "request.object.metadata.uid" => Some(Variable::NamespaceUid),
-        _ => METADATA.iter().find_map(|(theirs, ours)| {
-            let key = path.strip_prefix(theirs)?;
-            let key = key.strip_prefix('"').and_then(|key| key.strip_suffix('"')).unwrap_or(key);
-            Variable::parse(&format!("{ours}{key}")).ok()
-        }),
+fn evaluate(ast: &Ast, current: &Term) -> Option<Term> {
+    let all = |list: &[Ast]| list.iter().map(|it| evaluate(it, current)).collect::<Option<Vec<_>>>();
+    match ast {
+        Ast::Identity { .. } => Some(current.clone()),
+        Ast::Field { name, .. } => current.field(name),
+        Ast::Literal { value, .. } => Term::literal(&json!(value)),
+        Ast::Subexpr { lhs, rhs, .. } => evaluate(rhs, &evaluate(lhs, current)?),
+        Ast::Or { lhs, rhs, .. } => evaluate(lhs, current)?.or(&evaluate(rhs, current)?, true),
+        Ast::MultiList { elements, .. } => Term::List(all(elements)?).bounded(),
+        Ast::Function { name, args, .. } => call(name, &all(args)?),
+        _ => None,
+    }
+}
+
+fn call(function: &str, arguments: &[Term]) -> Option<Term> {
+    let (first, rest) = arguments.split_first()?;
+    match (function, first, rest) {
+        ("to_string", Term::Text(_) | Term::Variable(..), []) => Some(first.clone()),
+        ("to_lower", _, []) => first.through("lower", rest),
+        ("to_upper", _, []) => first.through("upper", rest),
+        ("base64_encode", _, []) => first.through("b64enc", rest),
+        ("sha256", _, []) => first.through("sha256sum", rest),
+        ("replace_all", _, [_, _]) => first.through("replace", rest),
+        ("trim_prefix", _, [_]) => first.through("trimPrefix", rest),
+        ("truncate", _, [_]) => first.through("trunc", rest),
+        ("starts_with", _, [text @ Term::Text(_)]) => first.has("", text, "*"),
+        ("ends_with", _, [text @ Term::Text(_)]) => first.has("*", text, ""),
+        ("contains", Term::List(_), [element]) => element.has("", first, ""),
+        ("contains", _, [text @ Term::Text(_)]) => first.has("*", text, "*"),
+        ("split", Term::Text(text), [Term::Text(by)]) if !by.is_empty() => Term::literal(&text.split(by).collect()),
+        ("split", _, [Term::Text(by)]) if by == "," => first.elements(""),
+        ("parse_json", Term::Text(text), []) => Term::literal(&serde_json::from_str(text).ok()?),
+        ("parse_json", _, []) => first.elements("[]"),
+        _ => None,
     }
 }
 
@@ -86,6 +152,8 @@ mod tests {
     fn c90_variables_with_a_counterpart_are_translated() {
         for (theirs, ours) in [
             ("plain", "plain"),
+            ("{{ to_upper('{{ request.name }}') | truncate(@, `3`) }}", "{{ .Namespace.Name | upper | trunc 3 }}"),
+            ("{{ replace_all(request.name, '-', '_') }}", r#"{{ .Namespace.Name | replace "-" "_" }}"#),
             ("{{request.object.metadata.name}}", "{{ .Namespace.Name }}"),
             ("a-{{ request.namespace }}-{{request.name}}", "a-{{ .Namespace.Name }}-{{ .Namespace.Name }}"),
             ("{{ request.object.metadata.labels.team }}", "{{ .Namespace.Labels.team }}"),
@@ -97,7 +165,7 @@ mod tests {
             ("{{ request.object.metadata.labels.x || `\"1\"` }}", r#"{{ .Namespace.Labels.x | default "1" }}"#),
             (r"\{{ .Values.x }}", r#"{{ "{{" }} .Values.x }}"#),
         ] {
-            assert_eq!(in_text(theirs).as_deref(), Ok(ours), "{theirs}");
+            assert_eq!(Context::new().in_text(theirs).as_deref(), Ok(ours), "{theirs}");
         }
     }
 
@@ -105,11 +173,13 @@ mod tests {
     fn c90_other_variables_are_named() {
         for text in [
             "{{ element }}",
-            "{{ to_upper(request.name) }}",
+            "{{ time_now() }}",
+            "{{ request.object.metadata.labels.a.b }}",
+            "{{ request[99999999999] }}",
             "{{ request.object.metadata.labels }}",
             "{{ request.name || other }}",
         ] {
-            let error = in_text(text).unwrap_err();
+            let error = Context::new().in_text(text).unwrap_err();
             assert!(error.contains(&text.replace("{{ ", "{{").replace(" }}", "}}")), "{error}");
         }
     }

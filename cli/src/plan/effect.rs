@@ -6,7 +6,9 @@ use std::sync::Arc;
 use nsclass_shared::api::{NamespaceClassBinding, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::RENDERED_ANNOTATION;
+use nsclass_shared::plan::ClassState;
 use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::Version;
 use serde::Serialize;
 use serde_json::{Value, json};
 use similar::TextDiff;
@@ -103,10 +105,10 @@ impl Comparison<'_> {
         let bound = binding.map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let (had, has) = (bound.or(class_of(before)), class_of(after));
         let stored = binding.map(Arc::as_ref);
-        let old =
-            had.map(|class| self.now.manifests(&self.now.version(class, before, stored), before)).unwrap_or_default();
-        let new =
-            has.map(|class| self.next.manifests(&self.next.version(class, after, stored), after)).unwrap_or_default();
+        let none = || Version::Unusable(ClassState::Absent);
+        let old = had.map_or_else(none, |class| self.now.version(class, before, stored));
+        let new = has.map_or_else(none, |class| self.next.version(class, after, stored));
+        let (old, new) = (self.now.manifests([&old, &new], before), self.next.manifests([&new, &old], after));
         let changes = differing.into_iter().map(|(object, change)| self.describe(object, change, &old, &new)).collect();
         let effect = Effect {
             class: has.or(had).unwrap_or_default().to_owned(),

@@ -15,7 +15,7 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use serde_json::{Value, json};
 
-use model::{CLASSES, ITEMS, Model, NAMESPACES, Spec};
+use model::{CLASSES, ITEMS, Item, Model, NAMESPACES, Spec};
 use operator::Operator;
 
 /// What people do. A list of namespaces is a script that changes them at once.
@@ -39,7 +39,14 @@ enum Event {
 fn spec() -> impl Strategy<Value = Spec> {
     let flags = [0.7, 0.15, 0.3, 0.3].map(prop::bool::weighted);
     (subsequence(ITEMS.to_vec(), 1..=ITEMS.len()), 0..3_u8, flags).prop_map(
-        |(items, value, [includes, orphans, selects, rolls])| Spec { items, value, includes, orphans, selects, rolls },
+        |(mut items, value, [includes, orphans, selects, rolls])| {
+            // One item gives both objects.
+            let users = [Item::UserA, Item::UserB];
+            if items.extract_if(.., |item| users.contains(item)).count() > 0 {
+                items.extend(users);
+            }
+            Spec { items, value, includes, orphans, selects, rolls }
+        },
     )
 }
 
@@ -57,6 +64,7 @@ fn event() -> impl Strategy<Value = Event> {
         5 => label(model::CLASS, &[None, Some("one"), Some("two")]),
         2 => label(model::SIZE, &[None, Some("big")]),
         2 => label(model::ROLE, &[None, Some("view"), Some("edit")]),
+        3 => label(model::USERS, &[None, Some("A"), Some("B, A"), Some(r#"["B"]"#)]),
         1 => label(model::OUTSIDE, &[None, Some("yes")]),
         3 => (select(NAMESPACES.to_vec()), any::<[bool; 2]>()).prop_map(|(namespace, [from_backup, with_binding])| Event::Recreate { namespace, from_backup, with_binding }),
         1 => Just(Event::NewLeader),

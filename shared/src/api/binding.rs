@@ -120,7 +120,8 @@ pub struct BindingStatus {
     /// cluster-scoped objects) and `name`. It can also have `uid`, absent until the object is known to exist;
     /// `applied`, hashes of the last applied manifest and of the fields we then owned; `onDelete`, if the item sets it;
     /// `from`, the class that set it instead; `class`, the previous class of an object that waits to be removed;
-    /// `renewed`, if it was in an earlier namespace with this name; and `recreate`, if a guarded key gave a role binding another role.
+    /// `renewed`, if it was in an earlier namespace with this name; `recreate`, if a guarded key gave a role binding another role;
+    /// and `revoked`, if the element of a grant left its list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "inventory_schema")]
     pub inventory: Vec<InventoryEntry>,
@@ -275,6 +276,9 @@ pub struct InventoryEntry {
     /// A guarded key gave this role binding another role, so it must be deleted and created again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub recreate: bool,
+    /// True for a grant whose element was taken out of its list. It is removed without waiting.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub revoked: bool,
     /// The previous class of an object that waits to be removed at that class's pace.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub class: String,

@@ -93,7 +93,7 @@ pub struct ClassSpec {
     ///
     /// Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able
     /// to patch namespaces. You also need the verb `use` on this class, and so does the controller (value
-    /// `rbac.namespaceSelectors` of the chart).
+    /// `rbac.namespaceSelectors` of the chart). Values of `kubernetes.io/metadata.name` can be patterns, such as `team-*`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace_selector: Option<LabelSelector>,
     /// What to do if an object with the name of an item already exists and is not from this class. `Refuse` leaves it

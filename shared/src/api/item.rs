@@ -41,13 +41,16 @@ impl JsonSchema for Item {
                     "type": "string", "minLength": 1, "maxLength": 63,
                 },
                 "metadata": {
-                    "description": "Name, labels and annotations of the object. Five annotations are options for \
+                    "description": "Name, labels and annotations of the object. These annotations are options for \
                                     the operator: nsclass.io/template=false does not replace variables in this item; \
                                     nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; \
                                     nsclass.io/exact=true removes fields that others add to this object; \
                                     nsclass.io/when='var.nsclass.io/gpu in (small, large)' creates the object only in \
                                     namespaces whose labels match; \
-                                    nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object.",
+                                    nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; \
+                        nsclass.io/keys=ca.crt copies only these keys; \
+                        nsclass.io/for-each=var.nsclass.io/admins creates one object for each element of the list in \
+                        that annotation or label of the namespace.",
                     "type": "object",
                     "required": ["name"],
                     "x-kubernetes-preserve-unknown-fields": true,

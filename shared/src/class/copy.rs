@@ -3,6 +3,8 @@
 //! The content of the source is added to a rendered object just before it is applied. It is never part of the class, of
 //! a hash, or of a message.
 
+pub(super) mod keys;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -20,7 +22,7 @@ use crate::names::{FROM_ANNOTATION, SOURCE_VERSION_ANNOTATION};
 use crate::text::excerpt;
 use crate::validity::{is_dns_label, is_dns_subdomain};
 
-/// The fields that a copy takes from its source, and that the item therefore cannot set.
+/// The fields that a copy takes from its source, and that the item cannot set. A Secret can have its own `type`.
 const COPIED: [&str; 5] = ["data", "binaryData", "stringData", "type", "immutable"];
 
 /// The object that an item copies.
@@ -69,7 +71,14 @@ fn is_copyable(gvk: &Gvk) -> bool {
 
 /// The errors of an item that copies an object.
 pub(super) fn check(item: &ItemRef, gvk: &Gvk, manifest: &Json<'_>) -> Vec<Finding> {
-    let Some(text) = from(manifest) else { return Vec::new() };
+    let of_keys =
+        |message: &str, remedy: &str| item.error(Reason::InvalidManifest, &FieldPath::of(keys::PATH), message, remedy);
+    let keys = manifest.text(&keys::PATH);
+    let Some(text) = from(manifest) else {
+        return Vec::from_iter(
+            keys.map(|_| of_keys("only a copy can choose keys", "add the annotation nsclass.io/from")),
+        );
+    };
     let annotation = FieldPath::of(["metadata", "annotations", FROM_ANNOTATION]);
     if !is_copyable(gvk) {
         let message = "only a Secret or a ConfigMap can be a copy";
@@ -81,7 +90,11 @@ pub(super) fn check(item: &ItemRef, gvk: &Gvk, manifest: &Json<'_>) -> Vec<Findi
         let remedy = "write NAMESPACE/NAME, without variables";
         findings.push(item.error(Reason::InvalidManifest, &annotation, message, remedy));
     }
-    findings.extend(COPIED.iter().filter(|field| manifest.is_set(&[field])).map(|field| {
+    if let Some(Err(why)) = keys.map(keys::parse) {
+        findings.push(of_keys(&why, "write KEY or KEY=NEW, with commas between them and without variables"));
+    }
+    let copied = COPIED.iter().filter(|field| **field != "type" || gvk.kind != "Secret");
+    findings.extend(copied.filter(|field| manifest.is_set(&[field])).map(|field| {
         let message = format!("a copy takes this field from {text}");
         item.error(Reason::InvalidManifest, &FieldPath::of([*field]), message, "remove the field")
     }));
@@ -96,6 +109,8 @@ pub struct Content {
     /// `type` and `immutable`.
     settings: Map<String, Value>,
     data: Map<String, Value>,
+    /// False if only the metadata of the source was read.
+    is_read: bool,
 }
 
 impl fmt::Debug for Content {
@@ -116,7 +131,27 @@ impl Content {
             version: version.to_owned(),
             settings: pick(&["type", "immutable"]),
             data: pick(&["data", "binaryData"]),
+            is_read: !fields.is_null(),
         }
+    }
+
+    /// The content with only the keys in this value of `nsclass.io/keys`.
+    ///
+    /// # Errors
+    /// The keys that the source lacks.
+    pub(super) fn only(&self, keys: &str) -> Result<Self, String> {
+        let (mut data, mut missing) = (Map::new(), Vec::new());
+        for (to, from) in keys::parse(keys)? {
+            match self.data.iter().find_map(|(field, entries)| Some((field, entries.get(from)?))) {
+                Some((field, value)) => data.entry(field).or_insert(Value::Null)[to] = value.clone(),
+                None => missing.push(from),
+            }
+        }
+        if self.is_read && !missing.is_empty() {
+            return Err(missing.join(", "));
+        }
+        let Self { uid, version, settings, .. } = self;
+        Ok(Self { uid: uid.clone(), version: version.clone(), settings: settings.clone(), data, ..*self })
     }
 
     /// Whether copies of the other content are up to date, because only metadata of the source changed.
@@ -135,8 +170,15 @@ impl Content {
     pub(super) fn add_settings(&self, manifest: &mut Value) {
         manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION] =
             json!(format!("{}/{}", self.uid, self.version));
+        let is_partial = manifest["kind"] == "Secret" && manifest.text(&keys::PATH).is_some();
+        let own_type =
+            manifest.get("type").filter(|it| !it.is_null()).cloned().or_else(|| is_partial.then(|| json!("Opaque")));
         if let Some(fields) = manifest.as_object_mut() {
             fields.extend(self.settings.clone());
+        }
+        // A token keeps its type, because the policy denies it by that.
+        if let Some(own) = own_type.filter(|_| manifest["type"] != "kubernetes.io/service-account-token") {
+            manifest["type"] = own;
         }
     }
 }

@@ -42,6 +42,11 @@ pub(super) fn resolve<'t>(
 
 /// Reports that two items are the same object.
 pub(crate) fn finding(item: &ItemRef, other: &ItemRef) -> Finding {
+    if item == other {
+        let (message, remedy) =
+            ("two elements of its list give the same name", "remove one of them from the namespace");
+        return item.error(Reason::DuplicateResource, &FieldPath::default(), message, remedy);
+    }
     let message = format!("is the same object as {} ({})", other.root(), other.label);
     let remedy = "remove one of the two items, or rename it";
     item.error(Reason::DuplicateResource, &FieldPath::default(), message, remedy)

@@ -67,7 +67,8 @@ impl GuardedKeys {
     /// Whether tenants cannot set this variable, so that grants can use it.
     pub fn trusts(&self, variable: &Variable) -> bool {
         match variable {
-            Variable::NamespaceName | Variable::ClassName => true,
+            // An item can take its list only from a guarded key.
+            Variable::NamespaceName | Variable::ClassName | Variable::Item => true,
             // C19 does not allow the UID in grants.
             Variable::NamespaceUid => false,
             Variable::NamespaceLabel(key) => key == NAMESPACE_NAME_LABEL || self.contains(key),

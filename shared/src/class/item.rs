@@ -6,14 +6,14 @@ use super::{
     CompiledClass, ItemSettings,
     copy::{self, Source},
     leaves::{self, Found},
-    metadata,
+    list, metadata,
 };
 use crate::api::OnDelete;
 use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, ItemRef, Reason, most_of_many};
 use crate::class::object_name::NameRule;
 use crate::class::path::FieldPath;
-use crate::class::template::Template;
+use crate::class::template::{Template, Variable};
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
 use crate::json::Json;
@@ -33,6 +33,7 @@ pub struct CompiledItem<'t> {
     manifest: Json<'t>,
     leaves: Vec<Leaf>,
     when: Selector,
+    list: Vec<Variable>,
     /// The conditions of the items for the same object that come before this one.
     pub(super) yields_to: Vec<Selector>,
     pub(super) settings: ItemSettings,
@@ -85,6 +86,11 @@ impl<'t> CompiledItem<'t> {
         &self.when
     }
 
+    /// The variables that can hold its list. Empty if it gives one object.
+    pub(super) fn list(&self) -> &[Variable] {
+        &self.list
+    }
+
     /// The object that it copies, if it is a copy.
     pub fn source(&self) -> Option<Source> {
         Source::of(&self.gvk, &self.manifest)
@@ -134,7 +140,7 @@ impl<'t> CompiledItem<'t> {
 
     /// Two items with the same key are the same object in every namespace.
     pub(super) fn static_key(&self) -> Option<impl Ord> {
-        Some((self.name.as_ref()?, &self.gvk.kind, &self.gvk.group))
+        Some((self.name.as_ref()?, &self.gvk.kind, &self.gvk.group, &self.list))
     }
 }
 
@@ -153,10 +159,7 @@ impl<'t> Name<'t> {
     fn example(&self) -> Option<Cow<'_, str>> {
         match self {
             Self::Constant(text) => Some(Cow::Borrowed(text)),
-            Self::Made(template) => {
-                let made = template.evaluate(usize::MAX, |_| Some("x")).ok()?;
-                made.as_str().map(|text| Cow::Owned(text.to_owned()))
-            }
+            Self::Made(template) => template.example().map(Cow::Owned),
         }
     }
 }
@@ -204,6 +207,7 @@ pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, r
     metadata::strip(&mut manifest);
     let found = if is_template { leaves::find(&item, &manifest, room) } else { Found::default() };
     let Found { leaves, findings: mistakes, uncounted } = found;
+    findings.extend(list::check(&item, &manifest, &leaves).filter(|_| mistakes.is_empty()));
     findings.extend(mistakes);
     let name = name.and_then(|name| Name::of(&name, is_template));
     let compiled = gvk.ok().map(|gvk| {
@@ -214,6 +218,7 @@ pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, r
             gvk,
             name,
             when: metadata::when(&manifest),
+            list: list::holders(&manifest),
             yields_to: Vec::new(),
             manifest,
             leaves,

@@ -5,8 +5,8 @@ use crate::class::path::FieldPath;
 use crate::json::Json;
 use crate::manifest::Manifest;
 use crate::names::{
-    DOMAIN, EXACT_ANNOTATION, FROM_ANNOTATION, ITEM_ANNOTATIONS, ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION,
-    WHEN_ANNOTATION,
+    DOMAIN, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, ITEM_ANNOTATIONS, KEYS_ANNOTATION,
+    ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WHEN_ANNOTATION,
 };
 use crate::scope::Selector;
 
@@ -83,8 +83,8 @@ fn entry(item: &ItemRef, field: &str, key: &str, value: &Json<'_>) -> Option<Fin
             let remedy = "write a label selector as for kubectl, such as var.nsclass.io/size in (small, large)";
             return invalid(error.to_string(), remedy.to_owned());
         }
-        // `copy::check` checks the value together with the kind.
-        FROM_ANNOTATION if field == "annotations" => return None,
+        // `copy::check` and `list::check` check these together with the rest of the item.
+        FROM_ANNOTATION | KEYS_ANNOTATION | FOR_EACH_ANNOTATION if field == "annotations" => return None,
         _ => {
             let known = ITEM_ANNOTATIONS.join(", ");
             return invalid(

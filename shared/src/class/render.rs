@@ -1,8 +1,9 @@
 //! Renders a class for a namespace: each item becomes an object, independently of the others (class.md C10–C19).
 
 mod copies;
+mod lists;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::Value;
@@ -19,8 +20,8 @@ use crate::class::rank::Rank;
 use crate::class::template::{EvaluateError, Template};
 use crate::class::trust;
 use crate::class::variables::Variables;
-use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name, too_large};
-use crate::identity::{Gvk, ObjectIdentity};
+use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name, list, too_large};
+use crate::identity::{GroupKind, Gvk, ObjectIdentity};
 use crate::kinds::{Kinds, Scope};
 
 /// The result of rendering a class for a namespace.
@@ -38,6 +39,8 @@ pub struct Rendered {
     /// Missing variables are not included, even if there is a default. Rendering again with [`Variables::recorded`]
     /// therefore gives the same result, also if two places have different defaults.
     pub values: BTreeMap<String, String>,
+    /// Kind and name of the grants whose elements left their lists since the previous rendering.
+    pub revoked: BTreeSet<(GroupKind, String)>,
 }
 
 /// An item as rendered for a namespace, without the operator's labels and annotations.
@@ -94,45 +97,48 @@ impl CompiledClass<'_> {
         kinds: &dyn Kinds,
         guarded: &GuardedKeys,
     ) -> Rendered {
-        let (mut objects, mut withheld) = (Vec::with_capacity(self.items().len()), Vec::new());
-        let mut values = self.values(variables);
-        for item in self.items().iter().filter(|item| trust::applies(item, variables, guarded)) {
-            let (variables, last) = (&item.variables(variables), last.map(|last| item.variables(last)));
-            let last = last.as_ref();
+        let items: Vec<_> = self.items().iter().filter(|item| trust::applies(item, variables, guarded)).collect();
+        let mut all = Rendered { faults: self.faults(guarded), values: self.values(variables), ..Rendered::default() };
+        let (mut objects, mut room) = (Vec::with_capacity(items.len()), None);
+        for item in &items {
+            let (now, last) = (item.variables(variables), last.map(|last| item.variables(last)));
             let scope = kinds.scope(item.gvk());
             let mut findings: Vec<Finding> = self.errors_of(item).cloned().collect();
             let is_sound = findings.is_empty();
             if is_sound {
                 findings.extend(trust::check(item, scope, guarded));
                 findings.extend(placement::check(item, scope));
-                match object(item, scope, variables) {
-                    Ok(object) if findings.is_empty() => {
-                        if !object.is_source() {
-                            objects.push((Precedence::of(item), object));
-                        }
-                        continue;
+            }
+            let mut attempt = Attempt { item, scope, now, last, findings, is_sound };
+            let mut elements = vec![None];
+            if !item.list().is_empty() {
+                let revoked = last
+                    .iter()
+                    .filter(|_| item.list().iter().all(|it| guarded.trusts(it)))
+                    .flat_map(|last| lists::revoked(item, &now, last));
+                all.revoked.extend(revoked.map(|name| (item.gvk().group_kind(), name)));
+                match room.get_or_insert_with(|| lists::Room::beside(&items)).take(item, &now) {
+                    Ok(taken) if attempt.findings.is_empty() => elements = taken.into_iter().map(Some).collect(),
+                    taken => {
+                        attempt.findings.extend(taken.err().into_iter().flatten());
+                        attempt.is_sound = false;
                     }
-                    Ok(_) => {}
-                    Err(errors) => findings.extend(errors),
                 }
             }
-            let withdrawn = trust::is_withdrawn(item, variables);
-            let before = last.filter(|_| is_sound).and_then(|last| Some((last, object(item, scope, last).ok()?)));
-            if let Some((last, _)) = &before {
-                values.extend(self::values(std::slice::from_ref(item), last));
-            }
-            withheld.push(Withheld {
-                item: item.item_ref().clone(),
-                gvk: item.gvk().clone(),
-                name: name(item, variables).or_else(|| name(item, last.filter(|_| withdrawn)?)),
-                findings: most_of(findings),
-                withdrawn,
-                last: before.map(|(_, object)| object),
-            });
+            let made = elements.iter().filter_map(|element| attempt.make(element.as_deref(), &mut all));
+            objects.extend(made.map(|object| (Precedence::of(item), object)));
         }
-        let objects = within_budget(objects, &mut withheld);
-        withheld.sort_by_key(|withheld| withheld.item.index);
-        Rendered { objects, withheld, faults: self.faults(guarded), values }
+        // The next rendering compares each list with the last one that could be read.
+        for holders in items.iter().map(|item| item.list()).filter(|holders| !holders.is_empty()) {
+            let readable = if list::elements(holders, variables).is_ok() { Some(variables) } else { last };
+            for holder in holders {
+                all.values.remove(&holder.to_string());
+                all.values.extend(readable.and_then(|it| Some((holder.to_string(), it.get(holder)?.to_owned()))));
+            }
+        }
+        all.objects = within_budget(objects, &mut all.withheld);
+        all.withheld.sort_by_key(|withheld| withheld.item.index);
+        all
     }
 
     /// The item that gives this object to a namespace with these values.
@@ -143,9 +149,13 @@ impl CompiledClass<'_> {
         guarded: &GuardedKeys,
     ) -> Option<&CompiledItem<'_>> {
         self.items().iter().find(|item| {
+            let gives = |element: Option<&str>| {
+                name(item, &item.variables(variables).at(element)).as_ref() == Some(&object.name)
+            };
+            let elements = || list::elements(item.list(), variables).unwrap_or_default();
             (&item.gvk().kind, &item.gvk().group) == (&object.kind, &object.group)
                 && trust::applies(item, variables, guarded)
-                && name(item, &item.variables(variables)).as_ref() == Some(&object.name)
+                && (gives(None) || elements().iter().any(|element| gives(Some(element))))
         })
     }
 
@@ -153,6 +163,46 @@ impl CompiledClass<'_> {
     /// namespace, a rendering depends only on them.
     pub fn values(&self, variables: &Variables<'_>) -> BTreeMap<String, String> {
         values(self.items(), variables)
+    }
+}
+
+/// One item for one namespace.
+struct Attempt<'a> {
+    item: &'a CompiledItem<'a>,
+    scope: Scope,
+    now: Variables<'a>,
+    last: Option<Variables<'a>>,
+    /// The errors that are known before it is rendered.
+    findings: Vec<Finding>,
+    /// Whether it can be rendered in spite of them, to find more.
+    is_sound: bool,
+}
+
+impl Attempt<'_> {
+    /// The object of the item, or of one element of its list. If that fails, it is withheld in `all`.
+    fn make(&self, element: Option<&str>, all: &mut Rendered) -> Option<RenderedObject> {
+        let Self { item, scope, is_sound, .. } = *self;
+        let (now, last, mut findings) =
+            (self.now.at(element), self.last.map(|last| last.at(element)), self.findings.clone());
+        match is_sound.then(|| object(item, scope, &now)) {
+            Some(Ok(object)) if findings.is_empty() => return Some(object).filter(|it| !it.is_source()),
+            Some(Err(errors)) => findings.extend(errors),
+            _ => {}
+        }
+        let withdrawn = trust::is_withdrawn(item, &now);
+        let before = last.filter(|_| is_sound).and_then(|last| object(item, scope, &last).ok());
+        if let Some(last) = self.last.filter(|_| before.is_some()) {
+            all.values.extend(values(std::slice::from_ref(item), &last));
+        }
+        all.withheld.push(Withheld {
+            item: item.item_ref().clone(),
+            gvk: item.gvk().clone(),
+            name: name(item, &now).or_else(|| name(item, &last.filter(|_| withdrawn)?)),
+            findings: most_of(findings),
+            withdrawn,
+            last: before,
+        });
+        None
     }
 }
 
@@ -233,7 +283,8 @@ fn within_budget(mut objects: Vec<(Precedence, RenderedObject)>, withheld: &mut 
 /// The values of the variables that these items use, without missing ones.
 fn values(items: &[CompiledItem<'_>], variables: &Variables<'_>) -> BTreeMap<String, String> {
     let used = items.iter().flat_map(CompiledItem::leaves).flat_map(|leaf| leaf.template.variables().cloned());
-    let used = used.chain(items.iter().flat_map(trust::conditions));
+    let used =
+        used.chain(items.iter().flat_map(trust::conditions)).chain(items.iter().flat_map(CompiledItem::list).cloned());
     used.filter_map(|variable| Some((variable.to_string(), variables.get(&variable)?.to_owned()))).collect()
 }
 

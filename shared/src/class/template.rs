@@ -8,6 +8,7 @@
 
 mod error;
 mod evaluate;
+mod function;
 mod parse;
 mod variable;
 
@@ -15,6 +16,7 @@ use std::fmt;
 
 pub use error::{TemplateError, TemplateErrorKind};
 pub use evaluate::EvaluateError;
+use function::Function;
 pub use variable::{Variable, VariableError};
 
 /// The start of an expression.
@@ -54,6 +56,9 @@ struct Expression {
     variable: Variable,
     /// The value if the variable is missing. An empty variable is not missing.
     default: Option<String>,
+    functions: Vec<Function>,
+    /// How many of the functions come before the default, and therefore do not change it.
+    before_default: usize,
     /// Allowed only if the expression is the whole string.
     cast: Option<Cast>,
 }
@@ -91,6 +96,16 @@ impl Template {
         self.expressions().map(|expression| &expression.variable)
     }
 
+    /// The variables that go through a function.
+    pub fn transformed(&self) -> impl Iterator<Item = &Variable> {
+        self.expressions().filter(|it| !it.functions.is_empty()).map(|it| &it.variable)
+    }
+
+    /// The form of the result: `x` replaces each expression. Nothing if the result is not text.
+    pub(super) fn example(&self) -> Option<String> {
+        (!self.is_typed()).then(|| self.segments.iter().map(|it| it.constant().unwrap_or("x")).collect())
+    }
+
     /// Whether the result is a number or a boolean.
     pub fn is_typed(&self) -> bool {
         self.expressions().any(|expression| expression.cast.is_some())
@@ -111,11 +126,14 @@ impl fmt::Display for Template {
             match segment {
                 Segment::Text(text) => f.write_str(text)?,
                 Segment::Quoted(text) => write!(f, "{OPEN} {} {CLOSE}", quote(text))?,
-                Segment::Expression(Expression { variable, default, cast }) => {
+                Segment::Expression(Expression { variable, default, functions, before_default, cast }) => {
                     write!(f, "{OPEN} {variable}")?;
+                    let (before, after) = functions.split_at(*before_default);
+                    before.iter().try_for_each(|function| write!(f, " | {function}"))?;
                     if let Some(default) = default {
                         write!(f, " | default {}", quote(default))?;
                     }
+                    after.iter().try_for_each(|function| write!(f, " | {function}"))?;
                     if let Some(cast) = cast {
                         write!(f, " | {cast}")?;
                     }

@@ -11,7 +11,7 @@ use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
 use crate::class::template::{EvaluateError, Variable};
 use crate::class::variables::Variables;
-use crate::class::{CompiledItem, Leaf};
+use crate::class::{CompiledItem, Leaf, list};
 use crate::kinds::Scope;
 use crate::names::{GUARDED_PREFIX, WHEN_ANNOTATION};
 use crate::scope::Selector;
@@ -29,6 +29,15 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, guarded: &GuardedKeys
         let path = FieldPath::of(["metadata", "annotations", WHEN_ANNOTATION]);
         let message = format!("an item can depend only on guarded keys, not on {variable}");
         findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(&variable)));
+    }
+    if let Some(variable) = item.list().iter().find(|variable| !guarded.trusts(variable)) {
+        let message = format!("a list can come only from a guarded key, not from {variable}");
+        findings.push(item.item_ref().error(
+            Reason::RenderFailed,
+            &FieldPath::of(list::PATH),
+            message,
+            remedy(variable),
+        ));
     }
     for leaf in item.leaves() {
         if let Some(place) = trusted_place(item, scope, leaf) {
@@ -72,8 +81,10 @@ pub(crate) fn system_names(item: &CompiledItem<'_>, rendered: &Value) -> Vec<Fin
 pub(crate) fn is_withdrawn(item: &CompiledItem<'_>, variables: &Variables<'_>) -> bool {
     let grants = |leaf: &&Leaf| ["subjects", "roleRef", "rules"].iter().any(|root| leaf.path.starts_with(&[root]));
     let lacks = |leaf: &Leaf| {
-        let value = leaf.template.evaluate(usize::MAX, |variable| variables.get(variable));
-        value.is_err_and(|errors| errors.iter().any(|error| matches!(error, EvaluateError::Missing(_))))
+        let value = leaf.template.evaluate(0, |variable| variables.get(variable));
+        value.is_err_and(|errors| {
+            errors.iter().any(|error| matches!(error, EvaluateError::Missing(it) if *it != Variable::Item))
+        })
     };
     item.gvk().group == RBAC_GROUP && item.leaves().iter().filter(grants).any(lacks)
 }

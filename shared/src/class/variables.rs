@@ -10,6 +10,7 @@ pub struct Variables<'a> {
     namespace: &'a str,
     uid: &'a str,
     class: &'a str,
+    element: Option<&'a str>,
     metadata: Metadata<'a>,
 }
 
@@ -28,13 +29,13 @@ impl<'a> Variables<'a> {
         annotations: &'a BTreeMap<String, String>,
         class: &'a str,
     ) -> Self {
-        Self { namespace, uid, class, metadata: Metadata::Live { labels, annotations } }
+        Self { namespace, uid, class, element: None, metadata: Metadata::Live { labels, annotations } }
     }
 
     /// The values that an earlier rendering recorded (class.md C50), without later changes by a tenant. Name and UID of
     /// a namespace never change, so they are not recorded.
     pub fn recorded(namespace: &'a str, uid: &'a str, values: &'a BTreeMap<String, String>, class: &'a str) -> Self {
-        Self { namespace, uid, class, metadata: Metadata::Recorded(values) }
+        Self { namespace, uid, class, element: None, metadata: Metadata::Recorded(values) }
     }
 
     /// The value of a variable, or nothing if the namespace does not have the label or annotation.
@@ -42,6 +43,7 @@ impl<'a> Variables<'a> {
         let value = match (variable, self.metadata) {
             (Variable::NamespaceName, _) => return Some(self.namespace),
             (Variable::NamespaceUid, _) => return Some(self.uid),
+            (Variable::Item, _) => return self.element,
             (Variable::ClassName, _) => return Some(self.class),
             (Variable::NamespaceLabel(key), Metadata::Live { labels, .. }) => labels.get(key),
             (Variable::NamespaceAnnotation(key), Metadata::Live { annotations, .. }) => annotations.get(key),
@@ -56,6 +58,11 @@ impl<'a> Variables<'a> {
     #[must_use]
     pub fn in_class(self, class: &'a str) -> Self {
         Self { class, ..self }
+    }
+
+    /// The values for one element of a list.
+    pub(super) fn at(self, element: Option<&'a str>) -> Self {
+        Self { element, ..self }
     }
 
     /// The name of the namespace.

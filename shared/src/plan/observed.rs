@@ -220,12 +220,21 @@ pub struct Rendering {
     pub included: BTreeMap<ObjectIdentity, String>,
     /// Why these are only the guardrails of the last accepted revision, if they are. Nothing is removed then.
     pub partial: Option<String>,
+    /// Kind and name of the grants whose elements left their lists.
+    pub revoked: BTreeSet<(GroupKind, String)>,
 }
 
 impl Rendering {
     /// Whether this entry is a withdrawn grant, which is removed immediately.
     pub fn withdraws(&self, entry: &InventoryEntry) -> bool {
-        self.waiting.iter().any(|waiting| waiting.withdraws(entry))
+        self.revokes(entry) || self.waiting.iter().any(|waiting| waiting.withdraws(entry))
+    }
+
+    /// Whether this entry is a grant whose element left its list, now or before.
+    pub(super) fn revokes(&self, entry: &InventoryEntry) -> bool {
+        let is_new =
+            || self.revoked.iter().any(|(kind, name)| *name == entry.name && kind.is(&entry.group, &entry.kind));
+        (entry.revoked || is_new()) && !self.desired.iter().any(|it| entry.is(&it.identity))
     }
 }
 

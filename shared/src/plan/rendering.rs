@@ -25,7 +25,7 @@ use crate::{
 /// A class as rendered for a namespace. Items that the policy denies are handled like items that cannot be rendered
 /// (class.md C23).
 pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rendering {
-    let mut all = Rendering { values: rendered.values, ..Rendering::default() };
+    let mut all = Rendering { values: rendered.values, revoked: rendered.revoked, ..Rendering::default() };
     for object in rendered.objects {
         let denied = object.denial(policy);
         let (kind, name, place) = (object.gvk.group_kind(), object.name.clone(), object.scope);

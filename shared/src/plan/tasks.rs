@@ -146,6 +146,9 @@ impl Tasks {
     fn update_records(&mut self, situation: &Situation) {
         for entry in &mut self.inventory {
             entry.recreate |= situation.regranted.iter().any(|object| entry.is(object));
+            if let Intent::Converge(goal) = &self.intent {
+                entry.revoked = goal.rendering.revokes(entry);
+            }
             if self.intent.withdraws(entry) {
                 // Only the annotation of its item keeps a withdrawn grant.
                 if !std::mem::take(&mut entry.from).is_empty() {
@@ -215,7 +218,7 @@ impl Tasks {
     fn drop_stale(&mut self, observed: &Observed, goal: &Convergence, stale: Stale) {
         let is_wanted = |e: &InventoryEntry| goal.rendering.desired.iter().any(|desired| e.is(&desired.identity));
         let waits = |e: &InventoryEntry| goal.rendering.waiting.iter().any(|waiting| waiting.keeps(e));
-        let is_stale = |e: &InventoryEntry| !is_wanted(e) && !waits(e);
+        let is_stale = |e: &InventoryEntry| !is_wanted(e) && (goal.rendering.revokes(e) || !waits(e));
         let goes = |e: &InventoryEntry| {
             is_stale(e) && (stale == Stale::Prune || goal.rendering.withdraws(e) || e.is_default_account())
         };

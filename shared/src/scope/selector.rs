@@ -9,7 +9,9 @@ use std::{
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use thiserror::Error;
+use wildmatch::WildMatch;
 
+use crate::names::NAMESPACE_NAME_LABEL;
 use crate::validity;
 
 /// A compiled `metav1.LabelSelector`. All requirements must match (scope.md S03).
@@ -80,15 +82,27 @@ impl Selector {
     /// # Errors
     /// The first invalid field.
     pub fn compile(selector: &LabelSelector) -> Result<Self, SelectorError> {
+        Self::checked(selector, |_, value| validity::is_label_value(value))
+    }
+
+    /// The same, but names of namespaces can be patterns with `*` and `?` (class.md C25). The API server cannot evaluate such a selector.
+    ///
+    /// # Errors
+    /// The first invalid field.
+    pub fn with_patterns(selector: &LabelSelector) -> Result<Self, SelectorError> {
+        Self::checked(selector, is_value_or_pattern)
+    }
+
+    fn checked(selector: &LabelSelector, is_valid: IsValid) -> Result<Self, SelectorError> {
         let mut requirements = Vec::new();
         for (key, value) in selector.match_labels.iter().flatten() {
             let at = || format!("matchLabels[{key:?}]");
             check_key(key, || "matchLabels".to_owned())?;
-            check_value(value, at)?;
+            check_value(is_valid(key, value), value, at)?;
             requirements.push(Requirement::In(key.clone(), [value.clone()].into()));
         }
         for (index, expression) in selector.match_expressions.iter().flatten().enumerate() {
-            requirements.push(Requirement::compile(expression, index)?);
+            requirements.push(Requirement::compile(expression, index, is_valid)?);
         }
         requirements.sort();
         requirements.dedup();
@@ -108,8 +122,8 @@ impl Selector {
     /// Whether it matches the labels that `get` returns.
     pub fn picks<'a>(&self, get: impl Fn(&str) -> Option<&'a str>) -> bool {
         self.0.iter().all(|requirement| match requirement {
-            Requirement::In(key, values) => get(key).is_some_and(|value| values.contains(value)),
-            Requirement::NotIn(key, values) => get(key).is_none_or(|value| !values.contains(value)),
+            Requirement::In(key, values) => get(key).is_some_and(|value| has(key, values, value)),
+            Requirement::NotIn(key, values) => get(key).is_none_or(|value| !has(key, values, value)),
             Requirement::Exists(key) => get(key).is_some(),
             Requirement::DoesNotExist(key) => get(key).is_none(),
         })
@@ -128,13 +142,13 @@ impl Requirement {
         }
     }
 
-    fn compile(expression: &LabelSelectorRequirement, index: usize) -> Result<Self, SelectorError> {
+    fn compile(expression: &LabelSelectorRequirement, index: usize, is_valid: IsValid) -> Result<Self, SelectorError> {
         let at = |field: &str| format!("matchExpressions[{index}].{field}");
         let LabelSelectorRequirement { key, operator, values } = expression;
         check_key(key, || at("key"))?;
         let values: BTreeSet<String> = values.iter().flatten().cloned().collect();
         for value in &values {
-            check_value(value, || at("values"))?;
+            check_value(is_valid(key, value), value, || at("values"))?;
         }
         let key = key.clone();
         match (operator.as_str(), values.is_empty()) {
@@ -171,6 +185,21 @@ impl fmt::Display for Selector {
     }
 }
 
+/// Whether a key can have a value.
+type IsValid = fn(&str, &str) -> bool;
+
+const WILDCARDS: [char; 2] = ['*', '?'];
+
+fn is_value_or_pattern(key: &str, value: &str) -> bool {
+    validity::is_label_value(value)
+        || (key == NAMESPACE_NAME_LABEL && validity::is_dns_label(&value.replace(WILDCARDS, "x")))
+}
+
+fn has(key: &str, values: &BTreeSet<String>, value: &str) -> bool {
+    let matches = |pattern: &String| pattern.contains(WILDCARDS) && WildMatch::new(pattern).matches(value);
+    values.contains(value) || (key == NAMESPACE_NAME_LABEL && values.iter().any(matches))
+}
+
 fn listed(values: &BTreeSet<String>) -> String {
     values.iter().map(String::as_str).collect::<Vec<_>>().join(",")
 }
@@ -179,12 +208,8 @@ fn check_key(key: &str, at: impl Fn() -> String) -> Result<(), SelectorError> {
     if validity::is_qualified_name(key) { Ok(()) } else { Err(SelectorError::Key { at: at(), key: key.to_owned() }) }
 }
 
-fn check_value(value: &str, at: impl Fn() -> String) -> Result<(), SelectorError> {
-    if validity::is_label_value(value) {
-        Ok(())
-    } else {
-        Err(SelectorError::Value { at: at(), value: value.to_owned() })
-    }
+fn check_value(is_valid: bool, value: &str, at: impl Fn() -> String) -> Result<(), SelectorError> {
+    if is_valid { Ok(()) } else { Err(SelectorError::Value { at: at(), value: value.to_owned() }) }
 }
 
 #[cfg(test)]
@@ -193,6 +218,22 @@ mod tests {
     use proptest::{collection, option, prelude::*, sample::select};
 
     use super::*;
+
+    #[test]
+    fn c25_only_names_in_classes_can_be_patterns() {
+        let of = |key: &str| LabelSelector {
+            match_expressions: Some(vec![
+                expression(key, "In", &["team-*", "q?"]),
+                expression(key, "NotIn", &["*-old"]),
+            ]),
+            match_labels: None,
+        };
+        assert!(Selector::compile(&of(NAMESPACE_NAME_LABEL)).is_err() && Selector::with_patterns(&of("team")).is_err());
+        let selector = Selector::with_patterns(&of(NAMESPACE_NAME_LABEL)).unwrap();
+        assert_eq!(selector.to_string().parse(), Ok(selector.clone()));
+        let picked = ["team-a", "qa", "q", "my-team-a", "team-old"].map(|name| selector.picks(|_| Some(name)));
+        assert_eq!(picked, [true, true, false, false, false]);
+    }
 
     fn expression(key: &str, operator: &str, values: &[&str]) -> LabelSelectorRequirement {
         let values = values.iter().map(|&value| value.to_owned()).collect();

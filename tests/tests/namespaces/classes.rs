@@ -12,6 +12,7 @@ mod few_rights;
 mod immutable;
 mod includes;
 mod kinds;
+mod language;
 mod late_kind;
 mod left_class;
 mod namespace_metadata;

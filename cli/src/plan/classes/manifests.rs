@@ -28,9 +28,9 @@ const ANY_UID: &str = "zz8zz";
 /// fill the memory.
 const MOST_GENERAL: usize = 100;
 
-/// Manifests with placeholders, by class, revision and values.
+/// Manifests with placeholders, by namespace or placeholder, class, revision and values.
 pub(super) type GeneralManifests =
-    HashMap<(String, Option<Revision>, BTreeMap<String, String>), Arc<Vec<(ObjectIdentity, General)>>>;
+    HashMap<(String, String, Option<Revision>, BTreeMap<String, String>), Arc<Vec<(ObjectIdentity, General)>>>;
 
 /// A manifest with placeholders.
 #[derive(Clone)]
@@ -80,15 +80,18 @@ impl Classes<'_> {
     }
 
     /// The manifests of a class for a namespace, with `{{ .Namespace.Name }}` and `{{ .Namespace.UID }}` in place of their
-    /// values, so that the same change looks the same in every namespace.
+    /// values, so that the same change looks the same in every namespace. If a function in this version or in the
+    /// `other` one needs the real values, the manifests have those.
     pub(crate) fn manifests(
         &self,
-        version: &Version,
+        [version, other]: [&Version; 2],
         namespace: &WatchedNamespace,
     ) -> BTreeMap<ObjectIdentity, General> {
         let (name, uid) = (namespace.name_any(), namespace.uid().unwrap_or_default());
         let real = |text: &str| text.replace(ANY_NAME, &name).replace(ANY_UID, &uid);
-        let general = self.general_manifests(version, namespace);
+        let needs_real = [version, other].iter().filter_map(|it| it.class()).any(CompiledClass::transforms_identity);
+        let general =
+            self.general_manifests(version, namespace, if needs_real { [&name, &uid] } else { [ANY_NAME, ANY_UID] });
         let objects = general.iter().map(|(identity, manifest)| {
             let ObjectIdentity { group, kind, namespace, name } = identity.clone();
             let identity = ObjectIdentity { group, kind, namespace: namespace.map(|it| real(&it)), name: real(&name) };
@@ -102,20 +105,21 @@ impl Classes<'_> {
         &self,
         version: &Version,
         namespace: &WatchedNamespace,
+        [name, uid]: [&str; 2],
     ) -> Arc<Vec<(ObjectIdentity, General)>> {
         let (Version::Whole(facts, class) | Version::Guardrails(facts, class, _)) = version else {
             return Arc::default();
         };
-        let variables = Variables::live(ANY_NAME, ANY_UID, namespace.labels(), namespace.annotations(), class.name());
-        let key = (class.name().to_owned(), facts.revision, class.values(&variables));
+        let variables = Variables::live(name, uid, namespace.labels(), namespace.annotations(), class.name());
+        let key = (name.to_owned(), class.name().to_owned(), facts.revision, class.values(&variables));
         if let Some(known) = lock(&self.general).get(&key) {
             return known.clone();
         }
-        let any = Target { name: ANY_NAME, uid: ANY_UID, labels: namespace.labels(), binding: None };
+        let any = Target { name, uid, labels: namespace.labels(), binding: None };
         let state = version.state(any, &self.environment.lookups(namespace), &self.environment.settings);
         let ClassState::Accepted(_, rendering) = state else { return Arc::default() };
-        let own = General::new(rendering.namespace_metadata.manifest(ANY_NAME).into());
-        let own = (ObjectIdentity::of_namespace(ANY_NAME), own);
+        let own = General::new(rendering.namespace_metadata.manifest(name).into());
+        let own = (ObjectIdentity::of_namespace(name), own);
         let objects = rendering
             .desired
             .iter()

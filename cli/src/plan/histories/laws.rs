@@ -19,8 +19,8 @@ pub(super) struct View {
     /// Those that the operator still manages.
     managed: Things,
     conditions: Value,
-    /// The class whose pace applies.
-    paced_by: Option<String>,
+    /// The classes whose pace can apply. There are two if the class changes again while the objects of an earlier one wait.
+    paced_by: Option<BTreeSet<String>>,
 }
 
 type Views = BTreeMap<&'static str, View>;
@@ -57,7 +57,7 @@ fn view(place: &Place) -> View {
         things,
         managed,
         conditions,
-        paced_by: place.binding.as_ref().map(|it| it.losing_class().to_owned()),
+        paced_by: place.binding.as_ref().map(|it| [it.losing_class().to_owned(), it.spec.class_name.clone()].into()),
     }
 }
 
@@ -95,7 +95,8 @@ pub(super) fn check_event(world: &World, [earlier, before, after]: [&Views; 3]) 
         }
         let was_left = !earlier.class().is_empty() && after.class().is_empty();
         law(!was_left || before.things == after.things, "leaving a class is delayed");
-        let is_withdrawn = |item: &Item| *item == Item::Grant && after.labels[ROLE].is_null();
+        let is_withdrawn =
+            |item: &Item| (*item == Item::Grant && after.labels[ROLE].is_null()) || item.is_unlisted(&after.labels);
         for item in ITEMS.iter().filter(|item| lost(item) && !is_withdrawn(item)) {
             law(before.managed.contains_key(item.name()), "it deletes only what it manages");
             law(!after.says("RemovalsWaiting"), "a namespace that waits has lost nothing");
@@ -106,7 +107,7 @@ pub(super) fn check_event(world: &World, [earlier, before, after]: [&Views; 3]) 
             );
         }
         if GUARDRAILS.iter().any(lost) {
-            *opened.entry(&before.paced_by).or_insert(0) += 1;
+            *opened.entry(before.paced_by.clone().unwrap_or_default()).or_insert(0) += 1;
         }
         let has_given = |classes| gives(classes, name, &after.labels).is_some_and(|things| after.has(&things));
         let rolls = model.classes.get(after.class()).is_some_and(|spec| spec.rolls);
@@ -120,6 +121,14 @@ pub(super) fn check_event(world: &World, [earlier, before, after]: [&Views; 3]) 
             law(
                 role.is_none() || role == after.labels[ROLE].as_str() || world.unrecorded.contains(name),
                 "a grant follows its guarded key at once",
+            );
+        }
+        if earlier.says("Ready") && !earlier.says("RemovalsWaiting") && !world.unrecorded.contains(name) {
+            let mut unlisted =
+                ITEMS.iter().filter(|item| item.is_unlisted(&after.labels) && !item.is_unlisted(&earlier.labels));
+            law(
+                unlisted.all(|item| !before.managed.contains_key(item.name()) || lost(item)),
+                "a grant goes with its element",
             );
         }
         if before.paced_by.is_none()
@@ -137,7 +146,10 @@ pub(super) fn check_event(world: &World, [earlier, before, after]: [&Views; 3]) 
             );
         }
     }
-    assert!(opened.values().all(|count| *count <= 3), "a mistake opens at most three namespaces at once: {opened:?}");
+    for classes in opened.keys() {
+        let count: usize = opened.iter().filter(|(own, _)| own.is_subset(classes)).map(|(_, count)| count).sum();
+        assert!(count <= 3 * classes.len().max(1), "a mistake opens at most three namespaces at once: {opened:?}");
+    }
 }
 
 fn must_stay(model: &Model, namespace: &str, item: Item, content: &str, requested: &str) -> bool {

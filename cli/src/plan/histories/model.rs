@@ -10,6 +10,8 @@ pub(super) const NAMESPACES: [&str; 5] = ["n0", "n1", "n2", "n3", "n4"];
 pub(super) const CLASS: &str = "nsclass.io/name";
 pub(super) const SIZE: &str = "var.nsclass.io/size";
 pub(super) const ROLE: &str = "var.nsclass.io/role";
+/// A list of users.
+pub(super) const USERS: &str = "var.nsclass.io/users";
 /// Takes a namespace out of the scope.
 pub(super) const OUTSIDE: &str = "outside";
 pub(super) const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
@@ -29,10 +31,17 @@ pub(super) enum Item {
     Grant,
     Level,
     PullSecret,
+    /// An item with a list, and its object for the element `A`.
+    UserA,
+    /// The object of that item for the element `B`.
+    UserB,
+    /// For the names that match a pattern.
+    Early,
 }
 
-use Item::{BigQuota, Data, Grant, Level, Login, Map, Policy, PullSecret, Quota};
-pub(super) const ITEMS: [Item; 9] = [BigQuota, Quota, Policy, Map, Data, Login, Grant, Level, PullSecret];
+use Item::{BigQuota, Data, Early, Grant, Level, Login, Map, Policy, PullSecret, Quota, UserA, UserB};
+pub(super) const ITEMS: [Item; 12] =
+    [BigQuota, Quota, Policy, Map, Data, Login, Grant, Level, PullSecret, UserA, UserB, Early];
 pub(super) const GUARDRAILS: [Item; 3] = [Quota, Policy, Level];
 
 /// Objects and fields by name, with their content. Most contents begin with the class that defines them.
@@ -50,7 +59,16 @@ impl Item {
             Grant => "RoleBinding team",
             Level => "Namespace",
             PullSecret => "ServiceAccount default",
+            UserA => "RoleBinding user-a",
+            UserB => "RoleBinding user-b",
+            Early => "ConfigMap early",
         }
+    }
+
+    /// Whether it is the object of an element that the list lacks.
+    pub(super) fn is_unlisted(self, labels: &Value) -> bool {
+        let lacks = |element| !labels[USERS].as_str().unwrap_or_default().contains(element);
+        (self == UserA && lacks('A')) || (self == UserB && lacks('B'))
     }
 }
 
@@ -102,6 +120,19 @@ impl Spec {
             Data => object["metadata"]["annotations"] = json!({ "nsclass.io/on-delete": "Orphan" }),
             Login => {
                 object["metadata"]["annotations"] = json!({ "nsclass.io/from": format!("{}/{name}", self.source()) });
+                if self.value == 1 {
+                    object["metadata"]["annotations"]["nsclass.io/keys"] = json!("user=name");
+                }
+            }
+            UserA => {
+                object["apiVersion"] = json!("rbac.authorization.k8s.io/v1");
+                object["metadata"]["name"] = json!("user-{{ .Item | lower }}");
+                object["metadata"]["annotations"] = json!({ "nsclass.io/for-each": USERS });
+            }
+            UserB => return None,
+            Early => {
+                let when = "kubernetes.io/metadata.name=n?,kubernetes.io/metadata.name notin (*3,*4)";
+                object["metadata"]["annotations"] = json!({ "nsclass.io/when": when });
             }
             Policy => object["apiVersion"] = json!("networking.k8s.io/v1"),
             PullSecret => object["imagePullSecrets"] = json!([{ "name": "login" }]),
@@ -152,6 +183,8 @@ pub(super) fn gives(classes: &Classes, namespace: &str, labels: &Value) -> Optio
             first.entry(item.name()).or_insert(match item {
                 Login if spec.source() == namespace => None,
                 Grant => labels[ROLE].as_str().map(|role| format!("{content}-{role}")),
+                Early if namespace > "n2" => None,
+                _ if item.is_unlisted(labels) => None,
                 _ => Some(content),
             });
         }

@@ -92,7 +92,8 @@ impl Operator {
             ["vault"].into_iter().chain(places["n0"].objects.contains_key(Item::Login.name()).then_some("n0"));
         let source =
             |namespace: &str| Source { kind: "Secret".into(), namespace: namespace.into(), name: "login".into() };
-        environment.sources = existing.map(|it| (source(it), Ok(Content::of(it, "1", &Value::Null).into()))).collect();
+        let login = json!({ "data": { "user": "YQ==", "password": "Yg==" } });
+        environment.sources = existing.map(|it| (source(it), Ok(Content::of(it, "1", &login).into()))).collect();
         let (classes, now) = (Classes::new(stored, environment), environment.now);
         for (name, place) in &mut *places {
             let namespace = classes.labelled(&place.namespace()).into_owned();

@@ -10,7 +10,7 @@ use nsclass_shared::scope::WatchedNamespace;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::model::{ENFORCE, ROLE};
+use super::model::{ENFORCE, ROLE, USERS};
 
 const NAMESPACE: &str = "Namespace";
 const ACCOUNT: &str = "ServiceAccount default";
@@ -41,7 +41,8 @@ fn key(ObjectRef { identity, .. }: &ObjectRef) -> String {
 
 impl Place {
     pub(super) fn new(name: &str) -> Self {
-        let namespace = json!({ "metadata": { "name": name, "labels": { ROLE: "view" } } });
+        let labels = json!({ ROLE: "view", USERS: "A,B", "kubernetes.io/metadata.name": name });
+        let namespace = json!({ "metadata": { "name": name, "labels": labels } });
         let mut place = Self { objects: [(NAMESPACE.to_owned(), namespace)].into(), binding: None, uids: 0 };
         place.recreate(false, false);
         place
@@ -118,6 +119,9 @@ impl Place {
             }
             _ => return Outcome::PreconditionFailed,
         };
+        if !manifest["metadata"]["annotations"]["nsclass.io/keys"].is_null() {
+            assert_eq!(manifest["data"], json!({ "name": "YQ==" }), "a copy has only the keys that it names");
+        }
         let mut applied = manifest.clone();
         applied["metadata"]["uid"] = json!(uid);
         self.objects.insert(key(object), applied);

@@ -112,8 +112,8 @@ spec:
                   `applied`, hashes of the last applied manifest and of the fields we then owned;
                   `onDelete`, if the item sets it; `from`, the class that set it instead; `class`,
                   the previous class of an object that waits to be removed; `renewed`, if it was in
-                  an earlier namespace with this name; and `recreate`, if a guarded key gave a role
-                  binding another role.
+                  an earlier namespace with this name; `recreate`, if a guarded key gave a role
+                  binding another role; and `revoked`, if the element of a grant left its list.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:

@@ -134,7 +134,7 @@ spec:
                 description: |-
                   Namespaces that get this class by their labels. Each managed namespace that matches and has no label `nsclass.io/name` gets that label, as long as it matches. To keep a namespace out, set its label to another class or to an empty value. `{}` selects all managed namespaces, without reserved ones. If several classes match, the oldest is used.
 
-                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able to patch namespaces. You also need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart).
+                  Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able to patch namespaces. You also need the verb `use` on this class, and so does the controller (value `rbac.namespaceSelectors` of the chart). Values of `kubernetes.io/metadata.name` can be patterns, such as `team-*`.
                 type: object
                 properties:
                   matchExpressions:
@@ -237,7 +237,7 @@ spec:
                       maxLength: 63
                       minLength: 1
                     metadata:
-                      description: "Name, labels and annotations of the object. Five annotations are options for the operator: nsclass.io/template=false does not replace variables in this item; nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; nsclass.io/exact=true removes fields that others add to this object; nsclass.io/when='var.nsclass.io/gpu in (small, large)' creates the object only in namespaces whose labels match; nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object."
+                      description: "Name, labels and annotations of the object. These annotations are options for the operator: nsclass.io/template=false does not replace variables in this item; nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; nsclass.io/exact=true removes fields that others add to this object; nsclass.io/when='var.nsclass.io/gpu in (small, large)' creates the object only in namespaces whose labels match; nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; nsclass.io/keys=ca.crt copies only these keys; nsclass.io/for-each=var.nsclass.io/admins creates one object for each element of the list in that annotation or label of the namespace."
                       type: object
                       required:
                       - name

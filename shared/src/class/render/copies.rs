@@ -1,11 +1,13 @@
 //! Adds the content of their sources to the copies in a rendered class.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::{Rendered, RenderedObject, Withheld};
-use crate::class::copy::{Source, Sources};
+use crate::class::copy::{Source, Sources, keys};
 use crate::class::finding::Reason;
 use crate::class::path::FieldPath;
+use crate::manifest::Manifest;
 use crate::names::FROM_ANNOTATION;
 
 impl Rendered {
@@ -31,17 +33,28 @@ impl Rendered {
 
 fn copied(mut object: RenderedObject, sources: &Sources) -> Result<RenderedObject, Box<Withheld>> {
     let Some(source) = &object.source else { return Ok(object) };
-    let (reason, message) = match sources.get(source) {
-        Some(Ok(content)) => {
+    let unreadable = |reason: Reason, message: String| {
+        let path = FieldPath::of(["metadata", "annotations", FROM_ANNOTATION]);
+        object.item.error(reason, &path, message, reason.remedy())
+    };
+    let content = match (sources.get(source), object.manifest.text(&keys::PATH)) {
+        (Some(Ok(content)), None) => Ok(content.clone()),
+        (Some(Ok(content)), Some(keys)) => content.only(keys).map(Arc::new).map_err(|missing| {
+            let (message, remedy) =
+                (format!("{source} has no key {missing}"), "add it there, or correct the annotation");
+            object.item.error(Reason::SourceNotFound, &FieldPath::of(keys::PATH), message, remedy)
+        }),
+        (Some(Err((reason, message))), _) => Err(unreadable(*reason, message.clone())),
+        (None, _) => Err(unreadable(Reason::SourceNotFound, format!("{source} was not read"))),
+    };
+    let finding = match content {
+        Ok(content) => {
             content.add_settings(&mut object.manifest);
-            object.content = Some(content.clone());
+            object.content = Some(content);
             return Ok(object);
         }
-        Some(Err((reason, message))) => (*reason, message.clone()),
-        None => (Reason::SourceNotFound, format!("{source} was not read")),
+        Err(finding) => finding,
     };
-    let path = FieldPath::of(["metadata", "annotations", FROM_ANNOTATION]);
-    let finding = object.item.error(reason, &path, message, reason.remedy());
     Err(Box::new(Withheld {
         item: object.item,
         gvk: object.gvk,

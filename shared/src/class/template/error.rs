@@ -2,6 +2,7 @@
 
 use thiserror::Error;
 
+use super::function::MAX_FUNCTIONS;
 use super::variable::{KNOWN, VariableError};
 use super::{Cast, EvaluateError};
 
@@ -48,6 +49,12 @@ pub enum TemplateErrorKind {
     /// The default does not have the requested type.
     #[error("the default is invalid: {0}")]
     Default(EvaluateError),
+    /// A function lacks an argument. The text is its right form.
+    #[error("an argument is missing or invalid")]
+    Argument(&'static str),
+    /// An expression has too many functions.
+    #[error("an expression can have at most {MAX_FUNCTIONS} functions")]
+    TooManyFunctions,
 }
 
 impl TemplateErrorKind {
@@ -65,7 +72,13 @@ impl TemplateErrorKind {
             Self::Variable(VariableError::Key { .. }) => {
                 "write prefix/name or name, as in the metadata of the namespace".to_owned()
             }
-            Self::Function(_) => "the functions are default \"text\", int and bool".to_owned(),
+            Self::Function(_) => {
+                "the functions are default, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, \
+                sha256sum, int and bool"
+                    .to_owned()
+            }
+            Self::Argument(form) => format!("write | {form}"),
+            Self::TooManyFunctions => "use fewer functions".to_owned(),
             Self::Literal => "close it with a double quote and escape as in JSON: \\\" \\\\ \\n \\u0041".to_owned(),
             Self::DefaultWithoutText => "write | default \"text\"".to_owned(),
             Self::Misplaced(_) | Self::Unexpected(_) => {

@@ -1,5 +1,7 @@
 //! Evaluates a template for a namespace.
 
+use std::borrow::Cow;
+
 use serde_json::Value;
 use thiserror::Error;
 
@@ -38,26 +40,34 @@ impl Template {
         limit: usize,
         lookup: impl Fn(&Variable) -> Option<&'v str>,
     ) -> Result<Value, Vec<EvaluateError>> {
-        let mut parts: Vec<&str> = Vec::with_capacity(self.segments.len());
-        let mut errors = Vec::new();
-        let mut cast = None;
+        let (mut parts, mut bytes) = (Vec::with_capacity(self.segments.len()), 0_usize);
+        let (mut errors, mut cast, mut fits) = (Vec::new(), None, true);
         for segment in &self.segments {
-            match segment {
-                Segment::Text(text) | Segment::Quoted(text) => parts.push(text),
+            let (text, functions) = match segment {
+                Segment::Text(text) | Segment::Quoted(text) => (text.as_str(), &[][..]),
                 Segment::Expression(expression) => {
                     cast = expression.cast;
-                    if let Some(text) = lookup(&expression.variable).or(expression.default.as_deref()) {
-                        parts.push(text);
-                    } else {
-                        let missing = EvaluateError::Missing(expression.variable.clone());
-                        if !errors.contains(&missing) {
-                            errors.push(missing);
+                    match (lookup(&expression.variable), expression.default.as_deref()) {
+                        (Some(text), _) => (text, &expression.functions[..]),
+                        (None, Some(text)) => (text, &expression.functions[expression.before_default..]),
+                        (None, None) => {
+                            let missing = EvaluateError::Missing(expression.variable.clone());
+                            if !errors.contains(&missing) {
+                                errors.push(missing);
+                            }
+                            continue;
                         }
                     }
                 }
+            };
+            if fits {
+                let part = functions.iter().try_fold(Cow::Borrowed(text), |text, it| it.apply(&text).map(Cow::Owned));
+                bytes += part.as_deref().map_or(0, str::len);
+                fits = part.is_some() && bytes <= limit;
+                parts.extend(part);
             }
         }
-        if errors.is_empty() && parts.iter().map(|part| part.len()).sum::<usize>() > limit {
+        if errors.is_empty() && !fits {
             errors.push(EvaluateError::TooLong { limit });
         }
         if !errors.is_empty() {

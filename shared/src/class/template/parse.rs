@@ -3,6 +3,7 @@
 use crate::text::excerpt;
 
 use super::error::{TemplateError, TemplateErrorKind as Kind};
+use super::function::{Function, MAX_FUNCTIONS};
 use super::{CLOSE, Cast, Expression, OPEN, Segment, Template, Variable};
 
 /// Parses a string in linear time. After an error it continues, to find all of them.
@@ -79,7 +80,7 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<Expression, Kind> {
         return Err(scanner.unexpected());
     }
     let variable = Variable::parse(word).map_err(|error| scanner.back_to(start, Kind::Variable(error)))?;
-    let (mut default, mut cast) = (None, None);
+    let (mut default, mut functions, mut before_default, mut cast) = (None, Vec::new(), 0, None);
     loop {
         scanner.skip_blanks();
         let bar = scanner.at;
@@ -91,17 +92,53 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<Expression, Kind> {
                     return Err(Kind::DefaultWithoutText);
                 }
                 default = Some(scanner.literal()?);
+                before_default = functions.len();
             }
             "int" if cast.is_none() => cast = Some(Cast::Int),
             "bool" if cast.is_none() => cast = Some(Cast::Bool),
             "default" | "int" | "bool" => return Err(scanner.back_to(bar, Kind::Misplaced(excerpt(function)))),
-            _ => return Err(scanner.back_to(bar, Kind::Function(excerpt(function)))),
+            name => match text_function(scanner, name)? {
+                None => return Err(scanner.back_to(bar, Kind::Function(excerpt(name)))),
+                Some(_) if cast.is_some() => return Err(scanner.back_to(bar, Kind::Misplaced(excerpt(name)))),
+                Some(_) if functions.len() == MAX_FUNCTIONS => return Err(scanner.back_to(bar, Kind::TooManyFunctions)),
+                Some(function) => functions.push(function),
+            },
         }
     }
-    if let (Some(default), Some(cast)) = (&default, cast) {
+    if let (Some(default), Some(cast)) = (&default, cast)
+        && before_default == functions.len()
+    {
         cast.apply(default).map_err(|error| scanner.back_to(start, Kind::Default(error)))?;
     }
-    Ok(Expression { variable, default, cast })
+    Ok(Expression { variable, default, functions, before_default, cast })
+}
+
+/// The function of this name with its arguments, if there is such a function.
+fn text_function(scanner: &mut Scanner<'_>, name: &str) -> Result<Option<Function>, Kind> {
+    let mut text = |form| {
+        scanner.skip_blanks();
+        if scanner.rest().starts_with('"') { scanner.literal() } else { Err(Kind::Argument(form)) }
+    };
+    Ok(Some(match name {
+        "lower" => Function::Lower,
+        "upper" => Function::Upper,
+        "b64enc" => Function::B64Enc,
+        "sha256sum" => Function::Sha256Sum,
+        "replace" => {
+            let form = r#"replace "old" "new""#;
+            Function::Replace(text(form)?, text(form)?)
+        }
+        "trimPrefix" => Function::TrimPrefix(text(r#"trimPrefix "text""#)?),
+        "trimSuffix" => Function::TrimSuffix(text(r#"trimSuffix "text""#)?),
+        "trunc" => {
+            scanner.skip_blanks();
+            let word = scanner.word();
+            // Helm reads a number with a leading zero as octal.
+            let bytes = word.parse().ok().filter(|bytes: &isize| bytes.to_string() == word);
+            Function::Trunc(bytes.ok_or(Kind::Argument("trunc 63"))?)
+        }
+        _ => return Ok(None),
+    }))
 }
 
 /// A position in the text, always at a character boundary.

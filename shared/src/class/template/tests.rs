@@ -8,6 +8,7 @@ use super::*;
 /// The namespace `blue` with the label `team: ops` and the annotation `size: 3`.
 fn facts(variable: &Variable) -> Option<&'static str> {
     match variable {
+        Variable::Item => None,
         Variable::NamespaceName => Some("blue"),
         Variable::NamespaceUid => Some("u-1"),
         Variable::ClassName => Some("standard"),
@@ -102,7 +103,7 @@ fn c12_errors_have_a_position_and_a_suggestion() {
     insta::assert_snapshot!(mistakes("{{ .Namespace.Labels.a/b/c }}"), @r#""a/b/c" in ".Namespace.Labels.a/b/c" is not a valid label or annotation key (at character 4); write prefix/name or name, as in the metadata of the namespace"#);
     insta::assert_snapshot!(mistakes("ü {{ .Class.Name"), @r#"{{ is not closed (at character 17); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
     insta::assert_snapshot!(mistakes("{{ }}"), @r#"the braces are empty (at character 4); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
-    insta::assert_snapshot!(mistakes("{{ .Class.Name | upper }}"), @r#""upper" is not a function (at character 16); the functions are default "text", int and bool"#);
+    insta::assert_snapshot!(mistakes("{{ .Class.Name | title }}"), @r#""title" is not a function (at character 16); the functions are default, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool"#);
     insta::assert_snapshot!(mistakes("{{ .Class.Name | default none }}"), @r#"default needs a string in double quotes (at character 26); write | default "text""#);
     insta::assert_snapshot!(mistakes(r#"{{ .Class.Name | default "a\q" }}"#), @r#"the string literal is not closed, or has an invalid escape (at character 26); close it with a double quote and escape as in JSON: \" \\ \n \u0041"#);
     insta::assert_snapshot!(mistakes(r#"{{ .Class.Name | default "a }}"#), @r#"the string literal is not closed, or has an invalid escape (at character 26); close it with a double quote and escape as in JSON: \" \\ \n \u0041"#);
@@ -126,6 +127,36 @@ fn c18_a_text_over_the_limit_is_refused_before_it_is_built() {
     assert_eq!(template.evaluate(7, facts), Err(vec![EvaluateError::TooLong { limit: 7 }]));
 }
 
+#[test]
+fn c24_functions_are_applied_in_order() {
+    let labels = BTreeMap::from([("a".to_owned(), "Größe-10".to_owned())]);
+    for (expression, expected) in [
+        ("a | upper", json!("GRÖßE-10")),
+        ("a | trunc 3", json!("Gr")),
+        ("a | trunc -2 | int", json!(10)),
+        (r#"a | lower | trimPrefix "g" | trimSuffix "0" | replace "-" "}}""#, json!("röße}}1")),
+        (r#"b | default "X" | lower"#, json!("x")),
+        (r#"b | lower | default "X""#, json!("X")),
+    ] {
+        assert_eq!(evaluated_with(&format!("{{{{ .Namespace.Labels.{expression} }}}}"), &labels), expected);
+    }
+    for (functions, words) in [
+        ("trunc 010", "write | trunc 63"),
+        (r#"replace "a""#, r#"write | replace "old" "new""#),
+        ("int | lower", "not allowed here"),
+        (&["lower"; 17].join("|"), "at most 16"),
+    ] {
+        assert!(mistakes(&format!("{{{{ .Class.Name | {functions} }}}}")).contains(words), "{functions}");
+    }
+}
+
+#[test]
+fn c18_c24_functions_cannot_fill_the_memory() {
+    let growing = format!(r#"| replace "" "{}""#, "x".repeat(1000)).repeat(15);
+    let template = Template::parse(&format!("{{{{ .Namespace.Name {growing} | trunc 1 }}}}")).unwrap();
+    assert_eq!(template.evaluate(usize::MAX, facts), Err(vec![EvaluateError::TooLong { limit: usize::MAX }]));
+}
+
 fn variable() -> impl Strategy<Value = Variable> {
     let key = "([a-z]{1,3}(\\.[a-z]{1,3})?/)?[A-Za-z]([-A-Za-z0-9_.]{0,5}[A-Za-z0-9])?";
     prop_oneof![
@@ -139,8 +170,18 @@ fn variable() -> impl Strategy<Value = Variable> {
 
 /// A template as the parser produces it: text does not contain `{{`, and does not end with `{` before braces.
 fn template() -> impl Strategy<Value = Template> {
-    let expression = (variable(), proptest::option::of(any::<String>()))
-        .prop_map(|(variable, default)| Segment::Expression(Expression { variable, default, cast: None }));
+    let function = prop_oneof![
+        prop::sample::select(vec![Function::Lower, Function::Upper, Function::B64Enc, Function::Sha256Sum]),
+        any::<(String, String)>().prop_map(|(old, new)| Function::Replace(old, new)),
+        any::<String>().prop_map(Function::TrimPrefix),
+        any::<String>().prop_map(Function::TrimSuffix),
+        any::<isize>().prop_map(Function::Trunc),
+    ];
+    let parts = (variable(), proptest::option::of(any::<String>()), prop::collection::vec(function, 0..3));
+    let expression = parts.prop_map(|(variable, default, functions)| {
+        let before_default = default.as_ref().map_or(0, |_| functions.len() / 2);
+        Segment::Expression(Expression { variable, default, functions, before_default, cast: None })
+    });
     let braces = prop_oneof![any::<String>().prop_map(Segment::Quoted), expression];
     let text = "[^{]{0,8}";
     (proptest::collection::vec((text, braces), 0..4), text).prop_map(|(pairs, last)| {

@@ -20,12 +20,15 @@ pub enum Variable {
     NamespaceAnnotation(String),
     /// `.Class.Name`
     ClassName,
+    /// `.Item`: the element of the list in `nsclass.io/for-each`.
+    Item,
 }
 
 const NAMESPACE_NAME: &str = ".Namespace.Name";
 const NAMESPACE_UID: &str = ".Namespace.UID";
 const LABELS: &str = ".Namespace.Labels.";
 const ANNOTATIONS: &str = ".Namespace.Annotations.";
+const ITEM: &str = ".Item";
 const CLASS_NAME: &str = ".Class.Name";
 
 /// The list of variables, for messages.
@@ -63,6 +66,7 @@ impl Variable {
             NAMESPACE_NAME => return Ok(Self::NamespaceName),
             NAMESPACE_UID => return Ok(Self::NamespaceUid),
             CLASS_NAME => return Ok(Self::ClassName),
+            ITEM => return Ok(Self::Item),
             _ => {}
         }
         let keyed = |prefix: &str, make: fn(String) -> Self| {
@@ -82,7 +86,7 @@ impl Variable {
     pub fn key(&self) -> Option<&str> {
         match self {
             Self::NamespaceLabel(key) | Self::NamespaceAnnotation(key) => Some(key),
-            Self::NamespaceName | Self::NamespaceUid | Self::ClassName => None,
+            Self::NamespaceName | Self::NamespaceUid | Self::ClassName | Self::Item => None,
         }
     }
 }
@@ -95,12 +99,16 @@ impl fmt::Display for Variable {
             Self::NamespaceLabel(key) => write!(f, "{LABELS}{key}"),
             Self::NamespaceAnnotation(key) => write!(f, "{ANNOTATIONS}{key}"),
             Self::ClassName => f.write_str(CLASS_NAME),
+            Self::Item => f.write_str(ITEM),
         }
     }
 }
 
 /// Guesses the intended variable if the case, a plural or the first dot is wrong.
 fn meant(name: &str) -> Option<String> {
+    if name.trim_start_matches(['.', '$']).eq_ignore_ascii_case("item") {
+        return Some(ITEM.to_owned());
+    }
     let (object, field) = name.trim_start_matches(['.', '$']).split_once('.')?;
     let (field, key) = field.split_once('.').unwrap_or((field, ""));
     let key = if key.is_empty() { "<key>" } else { key };

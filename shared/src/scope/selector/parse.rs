@@ -4,8 +4,8 @@ use std::str::FromStr;
 
 use thiserror::Error;
 
-use super::{Requirement, Selector};
-use crate::validity::{is_label_value, is_qualified_name};
+use super::{Requirement, Selector, is_value_or_pattern};
+use crate::validity::is_qualified_name;
 
 /// A requirement is not valid, or there is none.
 #[derive(Error, Debug, PartialEq, Eq)]
@@ -51,7 +51,9 @@ impl Requirement {
             Self::Exists(text.to_owned())
         };
         let are_valid = match &requirement {
-            Self::In(_, values) | Self::NotIn(_, values) => values.iter().all(|value| is_label_value(value)),
+            Self::In(key, values) | Self::NotIn(key, values) => {
+                values.iter().all(|value| is_value_or_pattern(key, value))
+            }
             Self::Exists(_) | Self::DoesNotExist(_) => true,
         };
         if are_valid && is_qualified_name(requirement.key()) {

@@ -20,6 +20,12 @@ data: { ca.crt: a certificate }
 ---
 apiVersion: v1
 kind: Secret
+metadata: { name: issuer, namespace: platform }
+type: kubernetes.io/tls
+stringData: { tls.crt: a certificate, tls.key: a key }
+---
+apiVersion: v1
+kind: Secret
 metadata: { name: regcred, namespace: platform }
 type: kubernetes.io/dockerconfigjson
 stringData: { .dockerconfigjson: '{"auths":{}}' }

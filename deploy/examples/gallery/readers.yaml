@@ -1,0 +1,19 @@
+# Gives read access to each group in a list. A label can hold one group. For several, use an annotation with the same key and a
+# value such as support,security.
+#
+#   kubectl label namespace payments nsclass.io/name=readers var.nsclass.io/readers=support
+apiVersion: nsclass.io/v1alpha1
+kind: NamespaceClass
+metadata:
+  name: readers
+spec:
+  resources:
+    - apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      metadata:
+        name: 'reader-{{ .Item }}'
+        annotations:
+          nsclass.io/for-each: var.nsclass.io/readers
+      roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
+      subjects:
+        - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: '{{ .Item }}' }

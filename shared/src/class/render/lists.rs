@@ -1,0 +1,68 @@
+//! Expands the lists of a class within its limits, and finds the grants that lost their elements (class.md C69).
+
+use std::collections::BTreeSet;
+
+use super::name;
+use crate::class::budget::{MAX_ITEMS, MAX_VALUES};
+use crate::class::finding::{Finding, Reason};
+use crate::class::path::FieldPath;
+use crate::class::rights::RBAC_GROUP;
+use crate::class::variables::Variables;
+use crate::class::{CompiledItem, list};
+use crate::json::Json;
+
+/// What the limits of a class leave for its lists.
+pub(super) struct Room {
+    objects: usize,
+    values: usize,
+}
+
+impl Room {
+    /// Items without a list come first, so that no list displaces them.
+    pub(super) fn beside(items: &[&CompiledItem<'_>]) -> Self {
+        let single = || items.iter().filter(|item| item.list().is_empty());
+        let values = single().map(|item| count(item.manifest())).sum();
+        Self { objects: MAX_ITEMS.saturating_sub(single().count()), values: MAX_VALUES.saturating_sub(values) }
+    }
+
+    /// The elements of an item, if all their objects fit.
+    pub(super) fn take(
+        &mut self,
+        item: &CompiledItem<'_>,
+        variables: &Variables<'_>,
+    ) -> Result<BTreeSet<String>, Vec<Finding>> {
+        let error = |message: String, remedy: &str| {
+            vec![item.item_ref().error(Reason::RenderFailed, &FieldPath::of(list::PATH), message, remedy)]
+        };
+        let elements = list::elements(item.list(), variables)
+            .map_err(|why| error(why, r#"write ["a", "b"] or a,b on the namespace"#))?;
+        let (length, each) = (elements.len(), count(item.manifest()));
+        let most = self.objects.min(self.values / each);
+        if length > most {
+            let limits = format!("{MAX_ITEMS} objects and {MAX_VALUES} values");
+            let message = format!("the list has {length} elements, but the limits of {limits} leave room for {most}");
+            return Err(error(message, "shorten the list"));
+        }
+        self.objects -= length;
+        self.values -= length * each;
+        Ok(elements)
+    }
+}
+
+fn count(value: &Json<'_>) -> usize {
+    1 + match value {
+        Json::Map(map) => map.iter().map(|(_, inner)| count(inner)).sum(),
+        Json::List(list) => list.iter().map(count).sum(),
+        _ => 0,
+    }
+}
+
+/// The names of the grants whose elements were in the list of the last rendering, and are not in it now.
+pub(super) fn revoked(item: &CompiledItem<'_>, now: &Variables<'_>, last: &Variables<'_>) -> Vec<String> {
+    match (list::elements(item.list(), last), list::elements(item.list(), now)) {
+        (Ok(had), Ok(has)) if item.gvk().group == RBAC_GROUP => {
+            had.difference(&has).filter_map(|element| name(item, &last.at(Some(element)))).collect()
+        }
+        _ => Vec::new(),
+    }
+}
