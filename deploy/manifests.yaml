@@ -1241,6 +1241,175 @@ metadata:
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/version: 0.1.0
     helm.sh/chart: nsclass-0.1.0
+  name: namespaceclaims.nsclass.io
+spec:
+  group: nsclass.io
+  names:
+    kind: NamespaceClaim
+    plural: namespaceclaims
+    singular: namespaceclaim
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - description: The class of the namespace
+      jsonPath: .spec.className
+      name: Class
+      type: string
+    - description: Whether the namespace can be used
+      jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - description: Why it is ready or not
+      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - description: When the namespace is deleted
+      jsonPath: .status.expiresAt
+      name: Expires
+      type: string
+    - description: Time since the claim was created
+      jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - description: What is wrong and what to do
+      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      name: Message
+      priority: 1
+      type: string
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: Asks for a namespace with the name of this claim. The claim is
+          in the home of a team, and its name is HOME--ANYTHING. Deleting the claim
+          does not delete the namespace.
+        properties:
+          spec:
+            description: The namespace that the team asks for.
+            properties:
+              className:
+                description: The class of the namespace. The home needs the label
+                  `claims.nsclass.io/<class>`. It cannot change.
+                maxLength: 63
+                minLength: 1
+                type: string
+              renewal:
+                description: Any text, such as a commit. A new value restarts the
+                  ttl, or gives a new namespace if the last one is gone.
+                maxLength: 128
+                type: string
+              ttl:
+                description: How long the namespace lives after its creation or last
+                  renewal, such as `24h`. Then it is deleted with everything in it.
+                  Without it, the namespace is permanent. It cannot change.
+                maxLength: 16
+                type: string
+                x-kubernetes-validations:
+                - message: write whole hours, minutes and seconds, such as 24h or
+                    1h30m, from 1s to 8760h
+                  rule: self.matches('^([0-9]{1,4}h)?([0-9]{1,6}m)?([0-9]{1,8}s)?$')
+                    && self != '' && duration(self) >= duration('1s') && duration(self)
+                    <= duration('8760h')
+            required:
+            - className
+            type: object
+            x-kubernetes-validations:
+            - message: className and ttl cannot change; claim another namespace
+              rule: self.className == oldSelf.className && has(self.ttl) == has(oldSelf.ttl)
+                && (!has(self.ttl) || duration(self.ttl) == duration(oldSelf.ttl))
+          status:
+            default:
+              observedGeneration: -1
+            description: What became of the claim.
+            properties:
+              conditions:
+                description: '`Ready` tells whether the namespace has the objects
+                  of its class, and its quotas are enforced.'
+                items:
+                  description: One aspect of the current state.
+                  properties:
+                    lastTransitionTime:
+                      description: When status last changed. Reason and message can
+                        have changed since.
+                      format: date-time
+                      type: string
+                    message:
+                      description: What is wrong and what to do about it.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: The metadata.generation that the condition is for.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: The reason for the last change, in one CamelCase
+                        word that programs can rely on.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: True, False, or Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: The type of the condition, such as Ready.
+                      maxLength: 316
+                      minLength: 1
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              expiresAt:
+                description: When the namespace expires, or expired.
+                format: date-time
+                type: string
+              namespace:
+                description: The name of the namespace, while the claim has one.
+                type: string
+              observedGeneration:
+                description: The generation of the claim that this status is for.
+                format: int64
+                type: integer
+              servedRenewal:
+                description: The last `spec.renewal` with which the claim had a namespace.
+                  It gets no second one with the same value.
+                type: string
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: true
+    subresources:
+      status: {}
+
+---
+# Source: nsclass/templates/cluster/crds.yaml
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
+    helm.sh/resource-policy: keep
+  labels:
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: nsclass-0.1.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1499,6 +1668,22 @@ spec:
                 - Refuse
                 - Adopt
                 type: string
+              claims:
+                description: Rules for the namespaces that teams claim with this class.
+                  Classes that include this one do not get them.
+                properties:
+                  maxTTL:
+                    description: Claims must have a ttl, and at most this one. It
+                      is checked when a namespace is created.
+                    maxLength: 16
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write whole hours, minutes and seconds, such as 24h
+                        or 1h30m, from 1s to 8760h
+                      rule: self.matches('^([0-9]{1,4}h)?([0-9]{1,6}m)?([0-9]{1,8}s)?$')
+                        && self != '' && duration(self) >= duration('1s') && duration(self)
+                        <= duration('8760h')
+                type: object
               drift:
                 default: Repair
                 description: What to do when a user or another controller changes
@@ -2960,6 +3145,11 @@ spec:
       - namespaces/status
       - namespaces/finalize
   validations:
+  - expression: size(variables.ofClaims) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
+    messageExpression: 'variables.ofClaims[0] + '': user "'' + request.userInfo.username
+      + ''" needs the verb manage on all NamespaceClassBindings to change the limits
+      of a home, or the home or expiry of a namespace; ask a cluster admin'''
+    reason: Forbidden
   - expression: size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels)
       || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     messageExpression: '''metadata.labels: a namespace has at most 100 labels, and
@@ -3025,6 +3215,10 @@ spec:
       'metadata.annotations[' + k + ']') + variables.changedFinalizers.map(k, 'metadata.finalizers['
       + k + ']')
     name: changed
+  - expression: (variables.changedLabels + variables.changedAnnotations).filter(k,
+      k.startsWith('claims.nsclass.io/') || k in ['nsclass.io/budget', 'nsclass.io/home',
+      'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys'])
+    name: ofClaims
 
 ---
 # Source: nsclass/templates/cluster/policies.yaml

@@ -5,6 +5,7 @@ use clap_complete::Shell;
 
 use crate::allow_removals::AllowRemovals;
 use crate::check::Check;
+use crate::claim::Claim;
 use crate::dashboard::Dashboard;
 use crate::explain::Explain;
 use crate::import::Import;
@@ -76,6 +77,11 @@ pub(crate) enum Command {
     Rollout {
         #[command(subcommand)]
         command: Rollout,
+    },
+    /// Claim a namespace for your team, renew it, or delete it
+    Claim {
+        #[command(subcommand)]
+        command: Claim,
     },
     /// Turn the policies of another tool into classes
     Import {

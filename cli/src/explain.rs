@@ -1,6 +1,7 @@
 //! `nsclass explain`: why a namespace has the objects that it has, and what is wrong with them (class.md C81). It works
 //! whether the operator runs or not, and shows as much as the permissions of the user allow.
 
+pub(crate) mod claims;
 mod explanation;
 mod look;
 mod objects;
@@ -127,6 +128,13 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
         let message = one_line(message);
         let object = object.as_ref().map(|object| format!("{}: ", object.readable())).unwrap_or_default();
         out.line(format!("  {} {object}{message}\n       Remedy: {}", out.paint(Style::Bad, "!!"), reason.remedy()))?;
+    }
+    if !explanation.claims.lines.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Claims")))?;
+    }
+    let claimed = explanation.claims.namespaces.iter().map(|it| format!("{}: {}", it.name, it.state));
+    for line in explanation.claims.lines.iter().cloned().chain(claimed) {
+        out.line(format!("  {}", one_line(&line)))?;
     }
     if !events.is_empty() {
         out.line(format!("\n{}", out.paint(Style::Strong, "Last events")))?;

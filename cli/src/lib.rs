@@ -4,6 +4,7 @@
 mod allow_removals;
 mod args;
 mod check;
+mod claim;
 mod cluster;
 mod connection;
 mod dashboard;
@@ -58,6 +59,7 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::Explain(command) => explain::run(&command, &mut out),
         Command::Dashboard(command) => dashboard::run(&command, &mut out),
         Command::Rollout { command } => rollout::run(&command, &mut out),
+        Command::Claim { command } => claim::run(&command, &mut out),
         Command::Import { command } => import::run(&command, &mut out),
         Command::RbacCheck(command) => rbac_check::run(&command, &mut out),
         Command::AllowRemovals(command) => allow_removals::run(&command, &mut out),

@@ -9,6 +9,7 @@
 
 mod api;
 pub mod certs;
+mod claims;
 mod class;
 pub mod leader;
 pub mod licence;

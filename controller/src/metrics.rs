@@ -1,5 +1,7 @@
 //! The metrics of the controller.
 
+pub(crate) mod homes;
+
 use nsclass_shared::runtime::ReloadMetrics;
 use prometheus::{
     Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, core::Collector,
@@ -54,6 +56,8 @@ pub struct Metrics {
     pub certificates: CertificateMetrics,
     /// Leadership.
     pub leader: LeaderMetrics,
+    /// Claims, and the limits of homes.
+    pub homes: homes::HomeMetrics,
 }
 
 impl Metrics {
@@ -127,6 +131,7 @@ impl Metrics {
             reloads: ReloadMetrics::new(&registry)?,
             certificates: CertificateMetrics::new(&registry)?,
             leader: LeaderMetrics::new(&registry)?,
+            homes: homes::HomeMetrics::new(&registry)?,
             registry,
         };
         metrics.register()?;

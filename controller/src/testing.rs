@@ -207,6 +207,7 @@ pub(crate) fn context(server: &FakeServer, class: &Value, namespaces: &[String])
         events,
         retry_state: RetryState::new(settings.periodic_pass()),
         namespace_queue: WorkQueue::default(),
+        homes: crate::state::homes::Homes::default(),
         class_queue: WorkQueue::default(),
         listed: Listed::default(),
         licence: crate::state::licence_gate::Gate::default(),

@@ -11,6 +11,7 @@ pub const UNMANAGED: &str = "example.com/unmanaged";
 pub const LEASE_SECONDS: u64 = 8;
 
 /// The file's text. The leader checks the certificate that each of `replicas` serves, and clones repositories into `repositories`.
+/// Without replicas, the cluster is not our own, and claims stay off.
 pub fn config(replicas: &[SocketAddr], repositories: &Path) -> String {
     json!({
         "scope": { "namespaceSelector": { "matchExpressions": [{ "key": UNMANAGED, "operator": "DoesNotExist" }] } },
@@ -20,6 +21,7 @@ pub fn config(replicas: &[SocketAddr], repositories: &Path) -> String {
             "retryPeriodSeconds": 1,
             "requestTimeoutSeconds": 3,
         },
+        "claims": { "enabled": !replicas.is_empty() },
         "controller": { "markProtected": true },
         "certificates": { "extraNames": ["127.0.0.1"], "replicas": replicas },
         "writeback": { "enabled": true, "allowLocal": true, "directory": repositories, "pollSeconds": 5 },

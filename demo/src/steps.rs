@@ -1,6 +1,7 @@
 //! The steps of the demo, in their order.
 
 mod agree;
+mod claims;
 mod copies;
 mod edit;
 mod end_class;
@@ -60,6 +61,7 @@ async fn classes(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
         rollout::play(demo, plane).await?;
         copies::play(demo, plane).await?;
         protected::play(demo, plane).await?;
+        claims::play(demo, plane).await?;
     }
     scope::play(demo, stage).await?;
     agree::play(demo, stage).await?;

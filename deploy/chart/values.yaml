@@ -185,6 +185,11 @@ usage:
   enabled: true
   intervalSeconds: 600
 
+# Teams claim their own namespaces with a NamespaceClaim; see docs/claims.md. While it is disabled, claims have no effect and nothing expires.
+claims:
+  # Lets the controller create namespaces and delete those with a ttl, and lets the roles edit and admin write claims.
+  enabled: false
+
 # Write-back: live objects are written back to Git, as GitProvider, GitTarget and WatchRule objects say. While it is disabled, these objects can be
 # created but have no effect. While it is enabled, the controller may read the Secrets that GitProviders name, in every namespace. For the kinds
 # that rules name, it needs `get, list, watch` from a ClusterRole with the label rbac.nsclass.io/aggregate-to-controller. It also needs the image that

@@ -72,6 +72,23 @@ spec:
                 enum:
                 - Refuse
                 - Adopt
+              claims:
+                description: >-
+                  Rules for the namespaces that teams claim with this class. Classes that include
+                  this one do not get them.
+                type: object
+                properties:
+                  maxTTL:
+                    description: >-
+                      Claims must have a ttl, and at most this one. It is checked when a namespace is
+                      created.
+                    type: string
+                    maxLength: 16
+                    x-kubernetes-validations:
+                    - message: write whole hours, minutes and seconds, such as 24h or 1h30m, from 1s to 8760h
+                      rule: >-
+                        self.matches('^([0-9]{1,4}h)?([0-9]{1,6}m)?([0-9]{1,8}s)?$') && self != '' &&
+                        duration(self) >= duration('1s') && duration(self) <= duration('8760h')
               drift:
                 description: >-
                   What to do when a user or another controller changes a field that this class

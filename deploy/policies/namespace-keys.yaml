@@ -6,6 +6,8 @@
 # The same applies to the labels and annotations that the class of the namespace sets (`spec.namespaceMetadata`), such as
 # pod-security.kubernetes.io/enforce. The operator lists them in the annotation nsclass.io/locked-keys.
 #
+# The keys of homes and claimed namespaces need the verb on all bindings, because they affect other namespaces.
+#
 # A namespace can have at most 100 labels, because the operator keeps the labels of all namespaces in memory, and the
 # API server does not limit their number. Users with the verb on all bindings can add more, so that a tenant cannot keep
 # out the labels of the class by filling the namespace with others.
@@ -107,7 +109,17 @@ spec:
       variables.changedLabels.map(k, 'metadata.labels[' + k + ']') +
       variables.changedAnnotations.map(k, 'metadata.annotations[' + k + ']') +
       variables.changedFinalizers.map(k, 'metadata.finalizers[' + k + ']')
+  - name: ofClaims
+    expression: >-
+      (variables.changedLabels + variables.changedAnnotations).filter(k, k.startsWith('claims.nsclass.io/') ||
+      k in ['nsclass.io/budget', 'nsclass.io/home', 'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys'])
   validations:
+  - expression: >-
+      size(variables.ofClaims) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
+    reason: Forbidden
+    messageExpression: >-
+      variables.ofClaims[0] + ': user "' + request.userInfo.username + '" needs the verb manage on all NamespaceClassBindings to change
+      the limits of a home, or the home or expiry of a namespace; ask a cluster admin'
   - expression: >-
       size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels) ||
       authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()

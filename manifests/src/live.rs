@@ -8,6 +8,8 @@ mod pods;
 mod quantity;
 mod same;
 
+pub use quantity::nanos;
+
 use serde_json::{Map, Value};
 
 use crate::field_path::{FieldPath, Step};

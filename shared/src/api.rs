@@ -5,6 +5,7 @@
 
 mod binding;
 mod branch;
+mod claim;
 mod class;
 mod condition;
 mod counts;
@@ -18,11 +19,13 @@ mod lacking;
 mod local_ref;
 mod namespace_metadata;
 mod rollout;
+mod ttl;
 mod watch_rule;
 mod window;
 
 pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, ObjectsGone};
 pub use branch::BranchName;
+pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, ClassSpec, ClassStatus, Drift, Immutable, NamespaceClass, OnDelete};
 pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;
@@ -39,6 +42,7 @@ pub use lacking::lacking;
 pub use local_ref::LocalRef;
 pub use namespace_metadata::NamespaceMetadata;
 pub use rollout::{BadRevision, BadShare, Revision, Rollout, RolloutProgress, Share};
+pub use ttl::Ttl;
 pub use watch_rule::{
     Author, ClusterWatchRule, ClusterWatchRuleSpec, KindRule, TargetRef, WatchRule, WatchRuleSpec, WatchRuleStatus,
 };

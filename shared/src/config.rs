@@ -4,6 +4,7 @@
 //! startup and on reload.
 
 mod certificates;
+mod claims;
 mod controller;
 mod error;
 mod gate;
@@ -31,6 +32,7 @@ use crate::{
 use error::in_range;
 pub use {
     certificates::{CertificateSource, CertificatesConfig},
+    claims::ClaimsConfig,
     controller::{ControllerConfig, NamespaceFinalizer},
     error::ConfigError,
     gate::GateConfig,
@@ -72,6 +74,8 @@ pub struct Config {
     pub gate: GateConfig,
     /// The usage report, which stays in the cluster.
     pub usage: UsageConfig,
+    /// Namespaces that teams claim.
+    pub claims: ClaimsConfig,
 }
 
 impl Default for Config {
@@ -89,6 +93,7 @@ impl Default for Config {
             webhook: WebhookConfig::default(),
             gate: GateConfig::default(),
             usage: UsageConfig::default(),
+            claims: ClaimsConfig::default(),
         }
     }
 }

@@ -4,6 +4,7 @@
 pub mod api;
 pub mod api_error;
 pub mod backoff;
+pub mod claims;
 pub mod class;
 pub mod config;
 pub mod deprecated;

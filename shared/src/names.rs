@@ -86,6 +86,21 @@ pub const SELECTED_ANNOTATION: &str = "nsclass.io/selected";
 /// pods without it (class.md C67).
 pub const PROTECTED_LABEL: &str = "nsclass.io/protected";
 
+/// Prefix of the labels of a home. The rest is a class, and the value says how many namespaces it can claim (class.md C110).
+pub const CLAIMS_PREFIX: &str = "claims.nsclass.io/";
+/// Annotation on a home: the sum of the quotas that its namespaces can have, as `RESOURCE=QUANTITY` with commas.
+pub const BUDGET_ANNOTATION: &str = "nsclass.io/budget";
+/// Label on a claimed namespace: its home.
+pub const HOME_LABEL: &str = "nsclass.io/home";
+/// Annotation on a claimed namespace: how long it lives after a renewal. Without it, the operator never deletes it.
+pub const TTL_ANNOTATION: &str = "nsclass.io/ttl";
+/// Annotation on a namespace with a ttl: when it is deleted (RFC 3339).
+pub const EXPIRES_ANNOTATION: &str = "nsclass.io/expires-at";
+/// Annotation on a namespace with a ttl: the `renewal` of its claim that set the expiry.
+pub const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
+/// Annotation on a claimed namespace: the keys that were copied from its home, with commas.
+pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
+
 /// Label on a `ControllerRevision`: the class that it is a revision of.
 pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
 

@@ -9,6 +9,7 @@
 pub mod assets;
 pub mod audit;
 pub mod browser;
+pub mod claims;
 pub mod control_plane;
 pub mod cpu;
 mod eventually;

@@ -17,6 +17,8 @@ use serde_json::{Value, json};
 const WITH_CLUSTER: &[(&str, &str)] = &[
     ("allow-removals", "nsc/none --for 1m"),
     ("check", "--pre -n other --timeout=1s"),
+    ("claim create", "a -n none --class none"),
+    ("claim delete", "a -n none"),
     ("dashboard", ""),
     ("explain", "-n default"),
     ("folder check", "@/folder --cluster"),

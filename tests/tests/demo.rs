@@ -21,7 +21,7 @@ use serde_json::json;
 const DEADLINE: Duration = Duration::from_secs(300);
 
 /// The headline of each step.
-const HEADLINES: [&str; 17] = [
+const HEADLINES: [&str; 18] = [
     "A control plane",
     "The operator",
     "Labelled namespaces get their objects",
@@ -36,6 +36,7 @@ const HEADLINES: [&str; 17] = [
     "An edit is planned, tried in one namespace, and taken back",
     "A password is changed once, for 50 namespaces",
     "No pod before its guardrails",
+    "A team claims its own namespaces",
     "A namespace leaves the scope and comes back",
     "All processes agree",
     "The leader is killed",
@@ -62,12 +63,13 @@ const WRITEBACK_HEADLINES: [&str; 6] = [
 ];
 
 /// Steps that run only on a control plane of the demo's own, because they need a webhook or policies.
-const ONLY_ON_OWN_CONTROL_PLANE: [&str; 5] = [
+const ONLY_ON_OWN_CONTROL_PLANE: [&str; 6] = [
     "A tenant asks for a class",
     "A class with five errors",
     "An edit is planned, tried in one namespace, and taken back",
     "A password is changed once, for 50 namespaces",
     "No pod before its guardrails",
+    "A team claims its own namespaces",
 ];
 
 /// An existing cluster for the demo.

@@ -4,6 +4,7 @@
 
 mod api;
 mod certificates;
+mod claims;
 mod command_line;
 mod dashboard;
 mod demo;

@@ -128,6 +128,7 @@ fn grants(config: &Config) -> impl Iterator<Item = Grant> {
         Grant::ControllerCertificates | Grant::ControllerWebhooks => {
             config.certificates.source == CertificateSource::BuiltIn
         }
+        Grant::ControllerClaims => config.claims.enabled,
         Grant::ControllerUsage => config.usage.enabled,
         Grant::ControllerLicence => config.gate.mode != GateMode::None,
         Grant::ControllerWriteback => config.writeback.enabled,

@@ -2,6 +2,7 @@
 
 mod class;
 mod history;
+mod homes;
 mod namespace;
 mod namespaces;
 mod overview;
@@ -13,6 +14,7 @@ use maud::{DOCTYPE, Markup, html};
 use super::cluster::Cluster;
 pub(super) use class::class;
 pub(super) use history::history;
+pub(super) use homes::homes;
 pub(super) use namespace::namespace;
 pub(super) use namespaces::{Filter, namespaces};
 pub(super) use overview::overview;

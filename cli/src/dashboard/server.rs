@@ -20,6 +20,7 @@ use kube::api::{ApiResource, DynamicObject};
 use kube::runtime::watcher::{self, Config};
 use kube::{Api, Resource};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::names::HOME_LABEL;
 use nsclass_shared::runtime::{WATCH_SECONDS, watch_in_pages};
 use serde::Deserialize;
 use tokio::net::TcpListener;
@@ -31,6 +32,7 @@ use tokio::time::{sleep, timeout};
 use super::access::{Access, guard};
 use super::cluster::Cluster;
 use super::pages::{self, Filter, Page, View};
+use crate::explain::claims::members;
 use crate::explain::{Explanation, look};
 use crate::plan::classes::Classes;
 use crate::plan::cluster::{Operator, Reader};
@@ -77,6 +79,7 @@ pub(super) async fn serve(
         .route("/{token}/namespaces/{name}", get(namespace))
         .route("/{token}/classes/{name}", get(class))
         .route("/{token}/classes/{name}/revisions", get(history))
+        .route("/{token}/homes", get(homes))
         .route("/{token}/changes", get(changes))
         .route("/{token}/style.css", file("text/css", include_str!("assets/style.css")))
         .route("/{token}/script.js", file("text/javascript", include_str!("assets/script.js")))
@@ -147,6 +150,13 @@ async fn overview(State(app): State<Arc<App>>) -> Response {
 async fn namespaces(State(app): State<Arc<App>>, RawQuery(query): RawQuery) -> Response {
     let filter = Filter::of(&fields(query));
     app.page(|view| Some(pages::namespaces(view, &filter))).await
+}
+
+async fn homes(State(app): State<Arc<App>>) -> Response {
+    let client = app.reader.client.clone();
+    let listing = spawn_blocking(move || Handle::current().block_on(members(&client, HOME_LABEL)));
+    let listed = listing.await.unwrap_or_else(|error| Err(error.into()));
+    app.page(|view| Some(pages::homes(view, &listed))).await
 }
 
 async fn class(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {

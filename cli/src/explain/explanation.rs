@@ -11,6 +11,7 @@ use nsclass_shared::plan::Failure;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
+use super::claims::Claims;
 use super::look::Seen;
 use crate::plan::classes::{Classes, class_of};
 use crate::plan::existing::ExistingObjects;
@@ -30,6 +31,7 @@ pub(crate) struct Explanation {
     pub(crate) objects: Vec<Explained>,
     /// What the operator could not do now.
     pub(crate) failures: Vec<Failure>,
+    pub(crate) claims: Claims,
     pub(crate) events: Vec<Event>,
     /// What else to know.
     pub(crate) notes: Vec<String>,
@@ -65,6 +67,7 @@ impl Explanation {
         json!({
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
             "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": self.notes,
+            "claims": self.claims,
             "objects": self.objects.iter().map(object).collect::<Value>(),
             "failures": self.failures.iter().map(failure).collect::<Value>(),
             "events": self.events.iter().map(|it| json!({ "reason": it.reason, "message": it.message })).collect::<Value>(),
@@ -81,7 +84,7 @@ impl Explanation {
 impl Seen {
     /// Compares what there is with what the operator would do now, if it ran.
     pub(crate) fn explain(self, classes: &Classes<'_>) -> Explanation {
-        let Self { name, namespace, binding, objects: found, events, is_earlier, missing } = self;
+        let Self { name, namespace, binding, home, objects: found, events, is_earlier, missing } = self;
         let labelled = namespace.as_ref().map(|namespace| classes.labelled(namespace));
         let is_known = |it: &&WatchedNamespace| {
             missing.is_empty() && (!is_earlier || class_of(it).is_some_and(|it| classes.has_history(it)))
@@ -128,6 +131,7 @@ impl Seen {
             objects,
             failures,
             events,
+            claims: Claims::of(namespace.as_ref(), home.as_ref(), classes.rules()),
             notes: missing,
         }
     }

@@ -8,6 +8,7 @@ use k8s_openapi::api::core::v1::{Event, Namespace};
 use kube::Api;
 use kube::api::{DynamicObject, ListParams};
 use nsclass_shared::api::{ClassStatus, NamespaceClassBinding};
+use nsclass_shared::claims::Home;
 use nsclass_shared::names::REPORTING_CONTROLLER;
 use nsclass_shared::scope::WatchedNamespace;
 
@@ -23,6 +24,7 @@ pub(crate) struct Seen {
     pub(super) name: String,
     pub(super) namespace: Option<WatchedNamespace>,
     pub(super) binding: Option<Arc<NamespaceClassBinding>>,
+    pub(super) home: Option<Home>,
     pub(super) objects: Vec<Found>,
     pub(super) events: Vec<Event>,
     /// Whether the rollout of the class has not reached the namespace yet, so that it keeps an earlier revision.
@@ -50,6 +52,10 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
         Some(None) => Vec::new(),
         None => objects::labelled(reader, name).await?,
     };
+    let home = match super::claims::read(&reader.client, namespace.as_ref()).await {
+        Ok(home) => home,
+        Err(error) => allowed(Err(error.downcast()?), &mut missing, "list namespaces and namespaceclaims.nsclass.io")?,
+    };
     let events = events(reader, name).await;
     let is_earlier =
         namespace.as_ref().zip(binding.as_ref().and_then(Option::as_ref)).is_some_and(|(namespace, binding)| {
@@ -61,7 +67,7 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
             status.is_some_and(|status| status.is_ahead_of(has))
         });
     let binding = binding.flatten().map(Arc::new);
-    Ok((Seen { name: name.to_owned(), namespace, binding, objects, events, is_earlier, missing }, classes))
+    Ok((Seen { name: name.to_owned(), namespace, binding, home, objects, events, is_earlier, missing }, classes))
 }
 
 /// The answer, or nothing if the user lacks a permission, which is noted.

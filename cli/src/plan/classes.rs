@@ -11,6 +11,7 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::claims::Rules;
 use nsclass_shared::class::copy::Sources;
 use nsclass_shared::class::selection::{Choice, Selecting};
 use nsclass_shared::config::Settings;
@@ -81,6 +82,11 @@ impl<'a> Classes<'a> {
         let mut next = Self::new(objects, self.environment);
         next.catalog.roll_out_since(&self.catalog);
         next
+    }
+
+    /// What decides about claims.
+    pub(crate) fn rules(&self) -> Rules<'_> {
+        Rules { catalog: &self.catalog, settings: &self.environment.settings, now: self.environment.now }
     }
 
     /// Whether a class is one of `names`, or includes one.

@@ -3,6 +3,7 @@
 //!
 //! `PROPTEST_CASES` sets the number of histories, and `PROPTEST_RNG_SEED` the seed.
 
+mod claims;
 mod laws;
 mod model;
 mod operator;
@@ -151,9 +152,9 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: cases(), max_shrink_time: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn c47_c51_c61_c80_the_promises_hold_in_every_history(
+    fn c47_c51_c61_c80_c113_c114_the_promises_hold_in_every_history(
         first in [spec(), spec(), spec()],
-        events in prop::collection::vec((event(), prop::option::weighted(0.3, 0..8_usize)), 0..14),
+        events in prop::collection::vec((event(), prop::option::weighted(0.3, 0..8_usize), claims::events()), 0..14),
         (class, last) in (select(CLASSES.to_vec()), spec()),
     ) {
         let mut world = World { operator: Operator::new(), model: Model::default(), unrecorded: BTreeSet::new() };
@@ -161,8 +162,10 @@ proptest! {
             world.happen(&Event::Write(class, spec));
         }
         world.play(&Event::Label(NAMESPACES.to_vec(), model::CLASS, Some("one")), None);
-        for (event, cut) in &events {
+        let mut team = claims::Team::new();
+        for (event, cut, of_team) in &events {
             world.play(event, *cut);
+            team.play(of_team, &world, *cut);
         }
         for class in CLASSES {
             world.happen(&Event::Suspend(class, false));

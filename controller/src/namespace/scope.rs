@@ -19,6 +19,7 @@ const MANY: &str = "scope";
 /// Enqueues a changed namespace if it has or requests a class, and also that class, which may need its finalizer now.
 pub fn on_change(context: &Context, change: &Change) {
     let namespace = context.namespace(&change.namespace);
+    context.homes.on_change(&change.namespace, namespace.as_deref());
     if namespace.as_ref().is_none_or(|namespace| is_affected(context, namespace)) {
         if change.is_urgent {
             context.namespace_queue.add(&change.namespace);

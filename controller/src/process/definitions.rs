@@ -4,6 +4,7 @@
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{crds, lacking};
+use nsclass_shared::config::ClaimsConfig;
 use thiserror::Error;
 
 use crate::api::requests::is_definitely_absent;
@@ -42,9 +43,9 @@ pub enum DefinitionError {
 ///
 /// # Errors
 /// The first problem.
-pub async fn ensure(client: &Client) -> Result<(), DefinitionError> {
+pub async fn ensure(client: &Client, claims: ClaimsConfig) -> Result<(), DefinitionError> {
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
-    for needed in crds() {
+    for needed in crds().into_iter().filter(|crd| claims.enabled || crd.spec.names.kind != "NamespaceClaim") {
         let name = needed.name_any();
         let live = match definitions.get(&name).await {
             Ok(live) => live,

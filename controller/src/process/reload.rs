@@ -13,11 +13,11 @@ pub fn take(context: &Context, mut settings: Settings) {
     let fixed = |s: &Settings| {
         let c = &s.config;
         let parts = (c.controller.clone(), c.leader_election.clone(), c.writeback.clone(), c.certificates.source);
-        (parts, c.instance.clone(), c.operator_namespace.clone())
+        (parts, c.claims, c.instance.clone(), c.operator_namespace.clone())
     };
     if fixed(&settings) != fixed(&now) {
         tracing::warn!(
-            "changes to instance, operatorNamespace, controller, leaderElection, writeback and certificates.source take effect after a restart"
+            "changes to instance, operatorNamespace, controller, leaderElection, claims, writeback and certificates.source take effect after a restart"
         );
         // The lease and the bindings use these values, so they must not change before a restart.
         settings.config.instance.clone_from(&now.config.instance);

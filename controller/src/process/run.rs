@@ -21,7 +21,7 @@ use nsclass_shared::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    certs,
+    certs, claims,
     class::class_reconcile,
     leader::connect::connect,
     leader::{Candidate, LeaderGuard, LeaseApi, Standing, identity},
@@ -42,6 +42,7 @@ use crate::{
     state::context::{Context, Listed, WatchedDefinition},
     state::drift::Drift,
     state::events::Events,
+    state::homes::Homes,
     state::licence_gate::Gate,
     state::queue::WorkQueue,
     state::removals::Removals,
@@ -65,7 +66,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     let guard = LeaderGuard::default();
     let clients = connect(&guard).await?;
     let client = clients.gated;
-    definitions::ensure(&client).await?;
+    definitions::ensure(&client, settings.config.claims).await?;
     let address = settings.config.controller.admin_address;
     let listener = listen(address).await.with_context(|| format!("controller.adminAddress {address}"))?;
     let (workers, config) = (settings.config.controller.workers, &settings.config);
@@ -94,6 +95,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         retry_state: RetryState::new(settings.periodic_pass()),
         namespace_queue: WorkQueue::default(),
         class_queue: WorkQueue::default(),
+        homes: Homes::default(),
         listed: Listed { namespaces: managed.seeded().clone(), ..Listed::default() },
         licence: Gate::default(),
         certificates: Arc::default(),
@@ -189,11 +191,15 @@ async fn start_leading(context: Arc<Context>, shutdown: CancellationToken) -> an
     }
     context.namespace_queue.open();
     context.class_queue.open();
+    if context.settings().config.claims.enabled {
+        context.homes.open();
+    }
     watches::enqueue_everything(&context);
     tracing::info!("elected leader; queued all namespaces and classes");
     tokio::try_join!(
         drift_watches::run(context.clone(), shutdown.clone()),
         source_watches::run(context.clone(), shutdown.clone()),
+        claims::run(&context, shutdown.clone()),
         account_watch::run(&context, shutdown)
     )?;
     Ok(())

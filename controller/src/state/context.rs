@@ -19,6 +19,7 @@ use crate::{
     state::classes::Classes,
     state::drift::Drift,
     state::events::Events,
+    state::homes::Homes,
     state::licence_gate::Gate,
     state::queue::WorkQueue,
     state::removals::Removals,
@@ -71,6 +72,8 @@ pub struct Context {
     pub namespace_queue: WorkQueue,
     /// Classes to reconcile.
     pub class_queue: WorkQueue,
+    /// Homes to reconcile.
+    pub homes: Homes,
     /// Which watches have their first complete list.
     pub listed: Listed,
     /// Decides which namespaces wait for a licence.

@@ -18,7 +18,7 @@ pub async fn start(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
     demo.screen.step(
         "The operator",
         "An admin writes a NamespaceClass; the controller records the objects of each namespace in a NamespaceClassBinding; four kinds \
-         more are for write-back to Git. Controllers and webhooks are the real binaries, as processes beside the cluster.",
+         more are for write-back to Git, and one for claims. Controllers and webhooks are the real binaries, as processes beside the cluster.",
     );
     let crds = stage.guest_of.as_ref().map_or_else(crds, |before| before.missing.clone());
     if crds.is_empty() {

@@ -16,6 +16,9 @@ webhook:
   {{- if .Values.webhook.clientCAConfigMap }}
   clientCA: /etc/nsclass/client-ca/ca.crt
   {{- end }}
+{{- if (.Values.claims).enabled }}
+claims: { enabled: true }
+{{- end }}
 leaderElection: {{- toYaml .Values.leaderElection | nindent 2 }}
 writeback:
   enabled: {{ .Values.writeback.enabled }}

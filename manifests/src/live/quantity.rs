@@ -40,8 +40,8 @@ pub(super) fn keep_form(live: &mut Value, own: &Value) {
     }
 }
 
-/// The value in billionths, which is the precision of the API server. `None` if it is not a quantity, or too large.
-fn nanos(value: &Value) -> Option<i128> {
+/// The value of a quantity in billionths, which is the precision of the API server. `None` if it is not a quantity, or too large.
+pub fn nanos(value: &Value) -> Option<i128> {
     let text = match value {
         Value::String(text) => text.clone(),
         Value::Number(number) => number.to_string(),
@@ -50,7 +50,7 @@ fn nanos(value: &Value) -> Option<i128> {
     let (number, factor, power) =
         SUFFIXES.iter().find_map(|(suffix, factor, power)| Some((text.strip_suffix(suffix)?, *factor, *power)))?;
     let (number, exponent) = match number.split_once(['e', 'E']) {
-        Some((number, exponent)) => (number, exponent.parse::<i32>().ok()?),
+        Some((number, exponent)) => (number, i32::from(exponent.parse::<i16>().ok()?)),
         None => (number, 0),
     };
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));

@@ -6,7 +6,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::condition::conditions_schema;
-use super::{Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProgress, counts::NamespaceCounts};
+use super::{
+    ClaimRules, Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProgress, counts::NamespaceCounts,
+};
 
 /// The objects that each namespace of this class gets, and how they are managed.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
@@ -126,6 +128,9 @@ pub struct ClassSpec {
     /// `namespaceSelector` apply at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<Rollout>,
+    /// Rules for the namespaces that teams claim with this class. Classes that include this one do not get them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub claims: Option<ClaimRules>,
 }
 
 /// What to do if an object with the name of an item already exists.

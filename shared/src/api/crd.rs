@@ -6,11 +6,17 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 use kube::CustomResourceExt;
 use serde_json::json;
 
-use super::{ClusterWatchRule, GitProvider, GitTarget, NamespaceClass, NamespaceClassBinding, WatchRule};
+use super::{
+    ClusterWatchRule, GitProvider, GitTarget, NamespaceClaim, NamespaceClass, NamespaceClassBinding, WatchRule,
+};
 
 /// All definitions, in the order in which they are installed.
 pub fn crds() -> Vec<CustomResourceDefinition> {
-    [namespace_class_crd(), namespace_class_binding_crd()].into_iter().chain(writeback_crds()).collect()
+    [namespace_class_crd(), namespace_class_binding_crd()]
+        .into_iter()
+        .chain(writeback_crds())
+        .chain([polished(NamespaceClaim::crd())])
+        .collect()
 }
 
 /// The kinds of write-back, in the order in which they refer to each other.

@@ -119,7 +119,7 @@ pub struct BadRevision(String);
 
 impl Revision {
     /// The fields of a class that are not part of its revisions: they decide which namespaces get it, and when.
-    pub const OTHER_FIELDS: [&str; 2] = ["rollout", "namespaceSelector"];
+    pub const OTHER_FIELDS: [&str; 3] = ["rollout", "namespaceSelector", "claims"];
 
     /// The revision of one class.
     pub fn of_spec(spec: &Value) -> Self {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use thiserror::Error;
 
 use crate::class::template::Variable;
-use crate::names::{GUARDED_PREFIX, NAMESPACE_NAME_LABEL};
+use crate::names::{GUARDED_PREFIX, HOME_LABEL, NAMESPACE_NAME_LABEL};
 use crate::text::excerpt;
 use crate::validity::is_qualified_name;
 
@@ -71,7 +71,7 @@ impl GuardedKeys {
             Variable::NamespaceName | Variable::ClassName | Variable::Item => true,
             // C19 does not allow the UID in grants.
             Variable::NamespaceUid => false,
-            Variable::NamespaceLabel(key) => key == NAMESPACE_NAME_LABEL || self.contains(key),
+            Variable::NamespaceLabel(key) => key == NAMESPACE_NAME_LABEL || key == HOME_LABEL || self.contains(key),
             Variable::NamespaceAnnotation(key) => self.contains(key),
         }
     }

@@ -7,7 +7,9 @@ use thiserror::Error;
 
 use super::size::Budgets;
 use super::{CompiledClass, ItemSettings};
-use crate::api::{Adoption, ClassSpec, Drift, Immutable, NamespaceMetadata, OnDelete, OptOutDelay, Rollout};
+use crate::api::{
+    Adoption, ClaimRules, ClassSpec, Drift, Immutable, NamespaceMetadata, OnDelete, OptOutDelay, Rollout,
+};
 use crate::class::budget::MAX_OBJECT_BYTES;
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::FieldPath;
@@ -73,6 +75,8 @@ pub struct SpecOf<R> {
     opt_out_delay: OptOutDelay,
     #[serde(default)]
     rollout: Option<Rollout>,
+    #[serde(default)]
+    claims: Option<ClaimRules>,
 }
 
 impl ReadClass<'static> {
@@ -122,6 +126,7 @@ impl<'t> ReadClass<'t> {
             immutable,
             opt_out_delay,
             rollout,
+            claims,
         } = spec;
         let compiled = compile(resources).with_immutable_setting(immutable);
         let canary = rollout.as_ref().and_then(|rollout| rollout.canary.as_ref());
@@ -150,6 +155,7 @@ impl<'t> ReadClass<'t> {
             immutable,
             opt_out_delay,
             rollout,
+            claims,
         };
         Self { spec, compiled }
     }

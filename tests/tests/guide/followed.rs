@@ -50,6 +50,7 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
 async fn the_api_server_and_the_webhook_accept_every_manifest_of_the_guide() -> Result<()> {
     let (cp, _) = Operator::shared().await?;
     ensure_namespace(&cp.admin(), "pay").await?;
+    ensure_namespace(&cp.admin(), "blue").await?;
     let judged = crate::webhook::stage::Stage::open("guide").await?;
     let mut count = 0;
     for page in pages()?.into_iter().chain([PathBuf::from(ROOT).join("README.md")]) {

@@ -71,6 +71,7 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
         }
         // The condition has the same problems, unless the operator does not run.
         @if problem.is_none() { @for failure in failures { (failed(failure)) } }
+        (super::homes::claims(view, &explanation.claims))
         @if !events.is_empty() {
             h2 { "Last events" }
             ol.events { @for event in events.iter().rev() { (self::event(view, event)) } }

@@ -6,6 +6,7 @@ use super::super::cluster::{Class, State};
 use super::super::summary::{Counts, Notice, attention};
 use super::parts::{bar, command, count, icon, number, sentence, without_remedy};
 use super::{Page, View};
+use nsclass_shared::claims::home_of;
 use nsclass_shared::text::first_few;
 
 /// How many notices are shown. The pages of the classes have the others.
@@ -44,6 +45,10 @@ pub(in super::super) fn overview(view: &View<'_>) -> Page {
             ul.rows { @for (name, class) in &cluster.classes.by_name { (class_row(view, name, class)) } }
         } @else if cluster.is_complete() {
             (first_steps())
+        }
+        @if cluster.namespaces.by_name.keys().any(|name| home_of(name).is_some()) {
+            h2 { "Claims" }
+            p { a data-row href={ (view.home()) "homes" } { "Homes and their budgets" } }
         }
         @if all.total() == 0 && !cluster.classes.by_name.is_empty() {
             h2 { "Give a namespace a class" }

@@ -115,6 +115,9 @@ impl Spec {
         let (kind, name) = item.name().split_once(' ')?;
         let metadata = json!({ "name": name, "labels": { "content": self.content(class, item) } });
         let mut object = json!({ "apiVersion": "v1", "kind": kind, "metadata": metadata });
+        if kind == "ResourceQuota" {
+            object["spec"] = json!({ "hard": { "pods": self.value + if item == BigQuota { 3 } else { 1 } } });
+        }
         match item {
             BigQuota => object["metadata"]["annotations"] = json!({ "nsclass.io/when": format!("{SIZE}=big") }),
             Data => object["metadata"]["annotations"] = json!({ "nsclass.io/on-delete": "Orphan" }),

@@ -51,6 +51,7 @@ impl BindingWatch {
 
     /// Records the newest version of a binding. Returns its class.
     fn record(&mut self, context: &Context, namespace: &str) -> String {
+        context.homes.on_change(namespace, None);
         let instance = &context.settings().config.instance;
         let classes = context.bindings.read(namespace, |binding| {
             let status = binding.status.as_ref();

@@ -25,6 +25,9 @@ rules:
 {{- if .Values.writeback.enabled }}
 {{ include "nsclass.rights" (list . "controller-writeback") }}
 {{- end }}
+{{- if (.Values.claims).enabled }}
+{{ include "nsclass.rights" (list . "controller-claims") }}
+{{- end }}
 {{- if .Values.rbac.namespaceSelectors }}
 {{ include "nsclass.rights" (list . "controller-selection") }}
 {{- end }}

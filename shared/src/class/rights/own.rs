@@ -45,6 +45,8 @@ pub enum Grant {
     ReleaseNamespace,
     /// `nsclass release --undo --if-exists`.
     ReleaseUndo,
+    /// The controller, if teams claim namespaces. A policy confines it (class.md C116).
+    ControllerClaims,
 }
 
 /// Where rules apply.
@@ -75,7 +77,7 @@ pub struct OwnObjects {
 
 impl Grant {
     /// All grants.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::ControllerCluster,
         Self::ControllerNamespace,
         Self::ControllerCertificates,
@@ -90,6 +92,7 @@ impl Grant {
         Self::ReleaseCluster,
         Self::ReleaseNamespace,
         Self::ReleaseUndo,
+        Self::ControllerClaims,
     ];
     /// The grants of the controller in the default installation.
     pub const CONTROLLER: [Self; 6] = [
@@ -114,6 +117,7 @@ impl Grant {
             Self::ControllerWriteback => "controller-writeback",
             Self::ControllerGrants => "controller-grants",
             Self::ControllerSelection => "controller-selection",
+            Self::ControllerClaims => "controller-claims",
             Self::Webhook => "webhook",
             Self::ReleaseCluster => "release-cluster",
             Self::ReleaseNamespace => "release-namespace",
@@ -136,6 +140,7 @@ impl Grant {
             | Self::ControllerWriteback
             | Self::ControllerGrants
             | Self::ControllerSelection
+            | Self::ControllerClaims
             | Self::Webhook
             | Self::ReleaseCluster => Place::Cluster,
         }
@@ -196,6 +201,13 @@ impl Grant {
                 rule(RBAC_GROUP, &["roles", "clusterroles"], &["escalate", "bind"]),
             ],
             Self::ControllerSelection => vec![rule(GROUP, &["namespaceclasses"], &["use"])],
+            Self::ControllerClaims => vec![
+                rule("", &["namespaces"], &["create", "delete"]),
+                rule(GROUP, &["namespaceclasses"], &["use"]),
+                rule(GROUP, &["namespaceclaims"], &["get", "list", "watch", "delete"]),
+                rule(GROUP, &["namespaceclaims/status"], &["patch"]),
+                events,
+            ],
             Self::ControllerWriteback => vec![
                 rule(GROUP, &WRITEBACK_KINDS, &["list", "watch"]),
                 rule(

@@ -36,6 +36,7 @@ pub(crate) const HOST_NETWORK: &[&str] = &[r#"webhook={ "hostNetwork": true, "po
 pub(crate) const COMBINATIONS: &[Combination] = &[
     ("defaults", &[]),
     ("extras", EXTRAS),
+    ("claims", &["claims.enabled=true", "policies.enabled=false"]),
     ("host network", HOST_NETWORK),
     ("another instance", &["instance=\"blue\"", "crds.enabled=false", "policies.enabled=false"]),
     (

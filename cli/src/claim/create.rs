@@ -1,0 +1,98 @@
+//! `nsclass claim create`
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use clap::Args as ClapArgs;
+use jiff::Timestamp;
+use kube::api::{Patch, PatchParams, PostParams};
+use nsclass_shared::api::{ClaimSpec, NamespaceClaim, Ttl};
+use nsclass_shared::backoff::Backoff;
+use nsclass_shared::claims::ClaimReason;
+use serde_json::json;
+
+use super::{Named, Place};
+use crate::output::{Output, Style};
+use crate::words;
+
+const POLL: Backoff = Backoff { first: Duration::from_millis(100), longest: Duration::from_secs(1) };
+/// Waiting does not change these.
+const FINAL: [ClaimReason; 5] =
+    [ClaimReason::NotAllowed, ClaimReason::NameTaken, ClaimReason::Mismatch, ClaimReason::Lost, ClaimReason::Expired];
+
+#[derive(Debug, ClapArgs)]
+#[command(after_help = "\
+Examples:
+  nsclass claim create pr-42 -n blue --class preview --ttl 24h --wait   # prints blue--pr-42
+  nsclass claim create staging -n blue --class team                     # a permanent namespace
+
+If the claim exists, its ttl starts again. If its namespace is gone, it gets a new one.
+
+Exit code 0: claimed, and with --wait ready; 1: not ready; 2: the command failed.")]
+pub(crate) struct Create {
+    #[command(flatten)]
+    named: Named,
+    /// The class of the namespace
+    #[arg(long, value_parser = words::class)]
+    class: String,
+    /// Delete the namespace this long after the last renewal, such as 24h; by default, never
+    #[arg(long, value_name = "DURATION")]
+    ttl: Option<Ttl>,
+    /// Renew only if this text differs from the last one; by default, the current time
+    #[arg(long, value_name = "TEXT")]
+    renewal: Option<String>,
+    /// Wait until the namespace can be used
+    #[arg(long)]
+    wait: bool,
+    /// How long to wait; 0 for no limit
+    #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = words::duration)]
+    timeout: Duration,
+}
+
+pub(super) async fn run(command: &Create, out: &mut Output) -> Result<ExitCode> {
+    let place = command.named.find().await?;
+    let mut claim = write(command, &place).await.with_context(|| format!("cannot claim namespace {}", place.name))?;
+    let (began, mut polls, mut said) = (Instant::now(), 0, String::new());
+    while command.wait && claim.ready().is_none_or(|ready| ready.status != "True") {
+        let unseen = "the operator has not answered; it must run with claims.enabled, and have the home in its scope";
+        let why = claim.ready().map_or(unseen.to_owned(), |ready| format!("{}: {}", ready.reason, ready.message));
+        let is_final = claim.ready().is_some_and(|ready| FINAL.map(ClaimReason::word).contains(&ready.reason));
+        if is_final || (!command.timeout.is_zero() && began.elapsed() >= command.timeout) {
+            out.complain(Style::Bad, "not ready", &why);
+            out.data(&claim)?;
+            return Ok(ExitCode::from(1));
+        } else if why != said && claim.ready().is_some_and(|ready| ready.status == "False") {
+            out.complain(Style::Warning, "waiting", &why);
+            said = why;
+        }
+        polls += 1;
+        tokio::time::sleep(POLL.after(polls)).await;
+        claim = place.claims.get(&place.name).await.context("cannot read the claim")?;
+    }
+    out.data(&claim)?;
+    out.line(&place.name)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn write(command: &Create, Place { claims, name, .. }: &Place) -> Result<NamespaceClaim> {
+    let renewal = command.renewal.clone().unwrap_or_else(|| format!("{:.3}", Timestamp::now()));
+    let new = NamespaceClaim::new(name, ClaimSpec { class_name: command.class.clone(), ttl: command.ttl, renewal });
+    // It is read first, because a home that may no longer claim a class can still renew.
+    let old = match claims.get_opt(name).await? {
+        Some(old) => old.spec,
+        None => match claims.create(&PostParams::default(), &new).await {
+            Err(kube::Error::Api(status)) if status.code == 409 => claims.get(name).await?.spec,
+            created => return Ok(created?),
+        },
+    };
+    let ttl = old.ttl.map_or("no ttl".to_owned(), |ttl| format!("ttl {ttl}"));
+    ensure!(
+        (&old.class_name, old.ttl) == (&command.class, command.ttl),
+        "its claim has class {} and {ttl}, which cannot change; pass these, or choose another name",
+        old.class_name
+    );
+    Ok(claims
+        .patch(name, &PatchParams::default(), &Patch::Merge(json!({ "spec": { "renewal": new.spec.renewal } })))
+        .await?)
+}

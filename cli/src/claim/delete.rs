@@ -1,0 +1,83 @@
+//! `nsclass claim delete`
+
+use std::io::{IsTerminal, stdin};
+use std::process::ExitCode;
+
+use anyhow::{Context, Result, ensure};
+use clap::Args as ClapArgs;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{DeleteParams, Preconditions};
+use kube::{Api, ResourceExt};
+use nsclass_shared::names::HOME_LABEL;
+use serde_json::json;
+
+use super::{Named, Place};
+use crate::output::{Output, Style};
+use crate::pages::ignore_not_found;
+
+#[derive(Debug, ClapArgs)]
+#[command(after_help = "\
+Examples:
+  nsclass claim delete pr-42 -n blue
+  nsclass claim delete pr-42 -n blue --yes --ignore-not-found   # in a pipeline
+
+You need the permission to get and delete that namespace. Its class can grant it.
+
+Exit code 0: deleted; 1: you did not confirm; 2: the command failed.")]
+pub(crate) struct Delete {
+    #[command(flatten)]
+    named: Named,
+    /// Do not ask
+    #[arg(short, long)]
+    yes: bool,
+    /// Succeed if there is nothing to delete
+    #[arg(long)]
+    ignore_not_found: bool,
+}
+
+pub(super) async fn run(command: &Delete, out: &mut Output) -> Result<ExitCode> {
+    let Place { client, claims, home, name } = command.named.find().await?;
+    let claim = claims.get_opt(&name).await.with_context(|| format!("cannot read claim {name}"))?;
+    let has_none =
+        claim.as_ref().is_none_or(|it| it.ready().is_some() && it.status.iter().all(|it| it.namespace.is_none()));
+    let namespaces = Api::<Namespace>::all(client);
+    let namespace = match namespaces.get_metadata_opt(&name).await {
+        // A team has no permissions for a namespace that does not exist.
+        Err(kube::Error::Api(status)) if status.code == 403 && has_none => None,
+        found => found.with_context(|| format!("cannot read namespace {name}"))?,
+    };
+    let namespace =
+        namespace.filter(|it| it.labels().get(HOME_LABEL) == Some(&home) && it.metadata.deletion_timestamp.is_none());
+    ensure!(
+        claim.is_some() || namespace.is_some() || command.ignore_not_found,
+        "{home} has no claim {name}, and no such namespace that you may see"
+    );
+    let only = |uid| DeleteParams::default().preconditions(Preconditions { uid, resource_version: None });
+    // The claim goes last, so that the namespace stays in the list if it cannot be deleted.
+    if let Some(namespace) = &namespace {
+        if !command.yes && !confirms(&name, out)? {
+            return Ok(ExitCode::from(1));
+        }
+        let deleted = namespaces.delete(&name, &only(namespace.uid())).await;
+        ignore_not_found(deleted).with_context(|| format!("cannot delete namespace {name}"))?;
+        out.line(format!("namespace {name} deleted"))?;
+    }
+    if let Some(claim) = &claim {
+        ignore_not_found(claims.delete(&name, &only(claim.uid())).await)
+            .with_context(|| format!("cannot delete claim {name}"))?;
+        out.line(format!("claim {name} deleted"))?;
+    }
+    out.data(&json!({ "name": name, "namespaceDeleted": namespace.is_some(), "claimDeleted": claim.is_some() }))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn confirms(name: &str, out: &Output) -> Result<bool> {
+    ensure!(
+        stdin().is_terminal(),
+        "this deletes namespace {name} with everything in it; to confirm without a terminal, pass --yes"
+    );
+    out.complain(Style::Warning, "confirm", &format!("delete namespace {name} with everything in it? (y/N)"));
+    let mut answer = String::new();
+    stdin().read_line(&mut answer)?;
+    Ok(["y", "yes"].contains(&answer.trim().to_lowercase().as_str()))
+}

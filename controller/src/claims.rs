@@ -1,0 +1,98 @@
+//! Reconciles homes: reads one live, asks [`nsclass_shared::claims`], and writes. One worker has a home at a time, so its limits
+//! need no ledger. No claim is kept in memory.
+
+mod read;
+mod write;
+
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use jiff::Timestamp;
+use kube::core::PartialObjectMeta;
+use kube::runtime::watcher::{Config, Event};
+use kube::{Api, ResourceExt};
+use nsclass_shared::api::NamespaceClaim;
+use nsclass_shared::backoff::Backoff;
+use nsclass_shared::claims::{Decision, Home, Rules, Usage};
+use nsclass_shared::runtime::{WATCH_SECONDS, follow_watch, sentence, watch_namespaced};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::metrics::homes::{Series, series};
+use crate::namespace::observe::now;
+use crate::state::context::Context;
+use crate::state::homes::Memory;
+use crate::state::worker;
+
+const WORKERS: usize = 8;
+/// For failures, and for what no watch reports: quotas, classes and the configuration.
+const RETRY: Backoff = Backoff { first: Duration::from_millis(25), longest: Duration::from_secs(15) };
+/// Patches, creations and deletions take a round each. More means that something undoes the writes.
+const MAX_ROUNDS: usize = 5;
+
+/// Watches claims and reconciles homes until shutdown, if claims are enabled.
+pub(crate) async fn run(context: &Context, shutdown: CancellationToken) -> Result<()> {
+    if !context.homes.is_open() {
+        return Ok(());
+    }
+    let (queue, api) = (&context.homes.queue, Api::<PartialObjectMeta<NamespaceClaim>>::all(context.client.clone()));
+    let stream =
+        watch_namespaced(api, Config::default().timeout(WATCH_SECONDS), context.scope.handle().clone(), |_| {});
+    let watch = follow_watch("NamespaceClaim", stream, &context.metrics.watch_errors, shutdown.clone(), |event| {
+        if let Event::Apply(claim) | Event::InitApply(claim) | Event::Delete(claim) = event {
+            queue.add(&claim.namespace().unwrap_or_default());
+        }
+    });
+    let work = |_| {
+        let later = |home: &str| queue.add_at(home, Instant::now() + RETRY.longest);
+        worker::work(queue, &context.metrics.panics, &shutdown, |home| handle(context, home), later)
+    };
+    let workers = futures::future::join_all((0..WORKERS).map(work));
+    tokio::try_join!(watch, async { Ok(workers.await) }).map(drop)
+}
+
+async fn handle(context: &Context, name: String) {
+    let mut memory = context.homes.recall(&name);
+    let decided = match read::home(context, &name).await {
+        Ok(Some(home)) => reconcile(context, home, &mut memory).await,
+        Ok(None) => {
+            context.metrics.homes.replace(&name, &mut memory.series, Series::new());
+            return context.homes.forget(&name);
+        }
+        Err(error) => Err(error),
+    };
+    let decision = decided.unwrap_or_else(|error| {
+        tracing::warn!(home = name, error = sentence(error.as_ref()), "could not reconcile the claims of a home");
+        Decision { is_waiting: true, ..Decision::default() }
+    });
+    memory.waits = if decision.is_waiting { memory.waits.saturating_add(1) } else { 0 };
+    let pause = if decision.is_waiting { RETRY.after(memory.waits) } else { context.settings().periodic_pass() };
+    let due =
+        decision.times.first().map_or(pause, |at| Timestamp::now().duration_until(*at).try_into().unwrap_or_default());
+    context.homes.queue.add_at(&name, Instant::now() + pause.min(due));
+    context.homes.remember(&name, memory);
+}
+
+async fn reconcile(context: &Context, mut home: Home, memory: &mut Memory) -> Result<Decision> {
+    let settings = context.settings();
+    let rules = Rules { catalog: &context.classes, settings: &settings, now: now() };
+    for _ in 0..MAX_ROUNDS {
+        home.is_in_doubt = memory.in_doubt_until.is_some_and(|until| Instant::now() < until);
+        let mut decision = home.decide(rules);
+        if decision.writes.is_empty() {
+            for (name, at) in decision.expiring.difference(&memory.announced) {
+                let note =
+                    format!("namespace {name} will be deleted at {at}; to keep it, change spec.renewal of its claim");
+                write::announce(context, &home, name, "Expiring", &note);
+            }
+            memory.announced = std::mem::take(&mut decision.expiring);
+            context.metrics.homes.replace(&home.name, &mut memory.series, series(&Usage::of(&home, rules), &decision));
+            write::statuses(context, &home, &decision).await?;
+            return Ok(decision);
+        }
+        for (name, change) in decision.writes {
+            write::carry_out(context, &mut home, memory, &name, change).await;
+        }
+    }
+    bail!("its namespaces do not keep what is written to them")
+}

@@ -1,0 +1,105 @@
+//! Reads a home from the API server. A cache could miss the namespace that was created last, or a renewal.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use k8s_openapi::api::core::v1::{Namespace, ResourceQuota};
+use kube::api::{ListParams, ObjectMeta};
+use kube::{Api, ResourceExt};
+use nsclass_shared::api::{NamespaceClaim, NamespaceClassBinding, get_condition};
+use nsclass_shared::claims::{Home, is_home};
+use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::runtime::{Scoped, sentence};
+use nsclass_shared::scope::Verdict;
+
+use crate::api::requests::is_definitely_absent;
+use crate::state::context::Context;
+
+/// Claims on one page. Tenants choose how large their metadata is.
+const PAGE: u32 = 20;
+
+/// Nothing if this instance has nothing to do for it.
+pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> {
+    let instance = context.bindings.read(name, |binding| binding.spec.instance.clone()).filter(|it| !it.is_empty());
+    if context.scoped().verdict(name) == Verdict::OutOfScope
+        || instance.is_some_and(|it| it != context.settings().config.instance)
+    {
+        return Ok(None);
+    }
+    let (api, of_home) =
+        (Api::<Namespace>::all(context.client.clone()), ListParams::default().labels(&format!("{HOME_LABEL}={name}")));
+    let (own, members, claims) =
+        tokio::join!(api.get_metadata(name), api.list_metadata(&of_home), claims(context, name));
+    let namespace = found(own, name)?;
+    let claims = if namespace.is_some() { claims.context("cannot list the claims")? } else { BTreeMap::new() };
+    let members = members?.into_iter().map(|it| (it.name_any(), it)).filter(|(member, _)| member != name).collect();
+    let mut home = Home { name: name.to_owned(), namespace, members, claims, ..Home::default() };
+    home.bindings =
+        home.members.keys().filter_map(|name| Some((name.clone(), context.bindings.get(name).ok()??))).collect();
+    for (name, claim) in &home.claims {
+        if context.namespace(name).is_some_and(|it| it.labels().get(HOME_LABEL) != Some(&home.name)) {
+            home.taken.insert(name.clone());
+        }
+        if let Some(binding) = home.bindings.get(name).filter(|_| claim.ready().is_none_or(|it| it.status != "True"))
+            && let Err(error) = ensure_enforced(context, binding).await
+        {
+            home.unenforced.insert(name.clone(), sentence(error.as_ref()));
+        }
+    }
+    let is_needed = !home.members.is_empty() || !home.claims.is_empty() || home.namespace.as_ref().is_some_and(is_home);
+    Ok(is_needed.then_some(home))
+}
+
+/// The object, or nothing if the answer proves that it does not exist.
+pub(super) fn found<T>(answer: kube::Result<T>, name: &str) -> kube::Result<Option<T>> {
+    match answer {
+        Err(kube::Error::Api(status)) if is_definitely_absent(&status, name) => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
+pub(super) fn in_scope<T>(answer: Scoped<T>) -> Result<T> {
+    let Scoped::InScope(answer) = answer else { bail!("the namespace is not known to be in scope") };
+    Ok(answer)
+}
+
+async fn claims(context: &Context, home: &str) -> Result<BTreeMap<String, NamespaceClaim>> {
+    let (mut all, mut params) = (BTreeMap::new(), ListParams::default().limit(PAGE));
+    loop {
+        let page = in_scope(context.scoped().list::<NamespaceClaim>(&(), Some(home), &params).await?)?;
+        for mut claim in page.items {
+            claim.metadata = ObjectMeta {
+                labels: None,
+                annotations: None,
+                finalizers: None,
+                owner_references: None,
+                ..claim.metadata
+            };
+            all.insert(claim.name_any(), claim);
+        }
+        params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
+        if params.continue_token.is_none() {
+            return Ok(all);
+        }
+    }
+}
+
+/// Checks the quotas of a ready binding. The API server takes the limits from their status.
+async fn ensure_enforced(context: &Context, binding: &NamespaceClassBinding) -> Result<()> {
+    let ready = binding
+        .status
+        .as_ref()
+        .filter(|it| get_condition(&it.conditions, "Ready").is_some_and(|it| it.status == "True"));
+    for entry in ready.map_or(&[][..], |status| &status.inventory) {
+        if entry.group_kind().is("", "ResourceQuota") {
+            let quota: ResourceQuota = in_scope(context.scoped().get(&entry.namespace, &entry.name).await?)?;
+            let is_enforced = quota.spec.and_then(|it| it.hard) == quota.status.and_then(|it| it.hard);
+            ensure!(
+                is_enforced,
+                "ResourceQuota {} has no status yet; if that lasts, check kube-controller-manager",
+                entry.name
+            );
+        }
+    }
+    Ok(())
+}

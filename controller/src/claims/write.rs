@@ -1,0 +1,125 @@
+//! Carries out the decisions for a home.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::core::v1::Namespace;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::api::{DeleteParams, ObjectMeta, Patch, PatchParams, PostParams, Preconditions};
+use kube::core::PartialObjectMetaExt;
+use kube::{Api, Resource, ResourceExt};
+use nsclass_shared::api::NamespaceClaim;
+use nsclass_shared::claims::{Decision, Home, Life, Write};
+use nsclass_shared::names::FIELD_MANAGER;
+use nsclass_shared::runtime::{Unscoped, sentence};
+use serde_json::json;
+use tokio::time::Instant;
+
+use super::read::{found, in_scope};
+use crate::namespace::observe::now;
+use crate::state::context::Context;
+use crate::state::homes::Memory;
+
+/// Longer than the API server works on a request by default.
+const DOUBT: Duration = Duration::from_secs(70);
+
+/// Sends a write, and notes its result in the home.
+pub(super) async fn carry_out(context: &Context, home: &mut Home, memory: &mut Memory, name: &str, write: Write) {
+    let creates = matches!(write, Write::Create(_));
+    let Err(error) = send(context, home, name, write).await else {
+        memory.waits = 0;
+        return;
+    };
+    if creates && !matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code < 500) {
+        memory.in_doubt_until = Some(Instant::now() + DOUBT);
+    }
+    let error = sentence(error.as_ref());
+    tracing::warn!(namespace = name, error, "could not write a claimed namespace");
+    home.failed.insert(name.to_owned(), format!("{error}; the operator tries again"));
+}
+
+async fn send(context: &Context, home: &mut Home, name: &str, write: Write) -> Result<()> {
+    let (api, field_manager) = (Api::<Namespace>::all(context.client.clone()), Some(FIELD_MANAGER.to_owned()));
+    let written = match write {
+        Write::Create(metadata) => {
+            let namespace = Namespace { metadata: *metadata, ..Namespace::default() };
+            let created = api.create(&PostParams { field_manager, dry_run: false }, &namespace).await?;
+            tracing::info!(namespace = name, "created a claimed namespace");
+            created.metadata
+        }
+        Write::Patch(patch) => {
+            api.patch_metadata(name, &PatchParams { field_manager, ..PatchParams::default() }, &Patch::Merge(patch))
+                .await?
+                .metadata
+        }
+        Write::Expire => {
+            let namespace = &home.members[name];
+            let life = Life::of(namespace).context("the namespace has no ttl")?;
+            // Other writes can have taken a while since the claims were listed.
+            if home.namespace.is_some()
+                && let Some(claim) = found(context.scoped().get::<NamespaceClaim>(&home.name, name).await, name)?
+            {
+                ensure!(in_scope(claim)?.spec.renewal == life.renewal, "the claim was renewed at the last moment");
+            }
+            api.delete(name, &only(&namespace.metadata)).await?;
+            tracing::info!(namespace = name, ttl = %life.ttl, "deleted an expired namespace");
+            context.metrics.homes.expired.inc();
+            announce(
+                context,
+                home,
+                name,
+                "Expired",
+                &format!("deleted namespace {name}, because its ttl of {} is over", life.ttl),
+            );
+            ObjectMeta { deletion_timestamp: Some(Time(now())), ..namespace.metadata.clone() }
+        }
+        Write::Forget => {
+            claims(context, home).delete(name, &only(&home.claims[name].metadata)).await?;
+            home.claims.remove(name);
+            return Ok(());
+        }
+    };
+    home.members.insert(name.to_owned(), written.into_response_partial());
+    Ok(())
+}
+
+/// Deletes only the version that was read.
+fn only(read: &ObjectMeta) -> DeleteParams {
+    DeleteParams::default()
+        .preconditions(Preconditions { uid: read.uid.clone(), resource_version: read.resource_version.clone() })
+}
+
+fn claims(context: &Context, home: &Home) -> Api<NamespaceClaim> {
+    Unscoped::Write.api(context.client.clone(), &home.name)
+}
+
+/// Writes the statuses that changed. One that fails does not hold back the others.
+pub(super) async fn statuses(context: &Context, home: &Home, decision: &Decision) -> Result<()> {
+    let mut result = Ok(());
+    for (name, status) in &decision.statuses {
+        let claim = &home.claims[name];
+        if claim.status.as_ref() == Some(status) {
+            continue;
+        }
+        let patch = json!({ "metadata": { "resourceVersion": claim.resource_version() }, "status": status });
+        let params = PatchParams::apply(nsclass_shared::names::STATUS_MANAGER);
+        match claims(context, home).patch_status(name, &params, &Patch::Merge(patch)).await {
+            // The watch reports that change.
+            Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
+            answer => {
+                result =
+                    result.and(answer.map(drop).with_context(|| format!("cannot write the status of claim {name}")));
+            }
+        }
+    }
+    result
+}
+
+/// Queues an event for a namespace and for its claim.
+pub(super) fn announce(context: &Context, home: &Home, name: &str, reason: &str, note: &str) {
+    let (namespace, claim) =
+        (home.members.get(name).map(|it| it.object_ref(&())), home.claims.get(name).map(|it| it.object_ref(&())));
+    for about in claim.into_iter().chain(namespace) {
+        context.events.record(about, reason, true, note.to_owned());
+    }
+}

@@ -1,0 +1,119 @@
+{{- /* These policies come with the controller's rights for claims, whatever policies.enabled says. */ -}}
+{{- if (.Values.claims).enabled -}}
+{{- $cluster := include "nsclass.clusterName" . -}}
+{{- range $role, $verbs := dict "view" "get, list, watch" "edit" "create, update, patch, delete, deletecollection" }}
+---
+# The built-in role admin includes edit, which includes view.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $cluster }}-claims-{{ $role }}
+  labels: {{- include "nsclass.labels" $ | nindent 4 }}
+    rbac.authorization.k8s.io/aggregate-to-{{ $role }}: "true"
+rules:
+- { apiGroups: [nsclass.io], resources: [namespaceclaims], verbs: [{{ $verbs }}] }
+{{- end }}
+---
+# Refuses at once what the controller would never admit.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $cluster }}-claims
+  labels: {{- include "nsclass.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [nsclass.io]
+      apiVersions: [v1alpha1]
+      operations: [CREATE]
+      resources: [namespaceclaims]
+  validations:
+  - expression: "!request.namespace.contains('--')"
+    message: "metadata.namespace: a namespace with -- in its name cannot be a home; create the claim in the home of your team"
+  - expression: >-
+      object.metadata.name.startsWith(request.namespace + '--') && size(object.metadata.name) <= 63 &&
+      !object.metadata.name.contains('.')
+    messageExpression: >-
+      'metadata.name: the namespace gets this name; write ' + request.namespace + '--ANYTHING, with at most 63 characters and no dot'
+  - expression: "('claims.nsclass.io/' + object.spec.className) in namespaceObject.metadata.labels"
+    reason: Forbidden
+    messageExpression: >-
+      'spec.className: namespace ' + request.namespace + ' may not claim this class; an admin allows it with the label
+      claims.nsclass.io/' + object.spec.className + '=COUNT on that namespace'
+---
+# Only warns.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $cluster }}-claims-stay
+  labels: {{- include "nsclass.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [nsclass.io]
+      apiVersions: [v1alpha1]
+      operations: [DELETE]
+      resources: [namespaceclaims]
+  validations:
+  - expression: "!oldObject.?status.?namespace.hasValue()"
+    messageExpression: >-
+      'namespace ' + oldObject.metadata.name + ' stays and still counts; to delete it, run nsclass claim delete ' +
+      oldObject.metadata.name + ' -n ' + request.namespace
+---
+# Limits the damage of a bug in the controller. A policy cannot read the time, so it cannot tell whether a ttl is over.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $cluster }}-confined
+  labels: {{- include "nsclass.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [CREATE, UPDATE, DELETE]
+      resources: [namespaces, namespaces/status, namespaces/finalize]
+  matchConditions:
+  - name: the-controller
+    expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ include "nsclass.controllerName" . }}'
+  variables:
+  - name: subject
+    expression: "object == null ? oldObject : object"
+  - name: labels
+    expression: variables.subject.metadata.?labels.orValue({})
+  - name: annotations
+    expression: variables.subject.metadata.?annotations.orValue({})
+  - name: isClaimed
+    expression: >-
+      variables.subject.metadata.name.contains('--') &&
+      variables.subject.metadata.name.split('--')[0] == variables.labels[?'nsclass.io/home'].orValue('')
+  validations:
+  - expression: request.operation != 'CREATE' || (variables.isClaimed && !has(object.metadata.ownerReferences))
+    reason: Forbidden
+    message: the controller creates only namespaces named HOME--ANYTHING, with the label nsclass.io/home=HOME and without owners
+  - expression: request.operation != 'DELETE' || (variables.isClaimed && 'nsclass.io/ttl' in variables.annotations)
+    reason: Forbidden
+    message: the controller deletes only claimed namespaces with the annotation nsclass.io/ttl
+  - expression: >-
+      request.operation != 'UPDATE' || (
+      object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      ['nsclass.io/ttl', 'nsclass.io/budget'].all(k, object.metadata.?annotations[?k] == oldObject.metadata.?annotations[?k]) &&
+      [object, oldObject].all(it, it.metadata.?labels.orValue({}).all(k,
+      (k != 'nsclass.io/home' && !k.startsWith('claims.nsclass.io/')) || object.metadata.?labels[?k] == oldObject.metadata.?labels[?k])))
+    reason: Forbidden
+    message: the controller does not change the home, the ttl, the limits or the owners of a namespace
+{{- range $policy, $action := dict "claims" "Deny" "claims-stay" "Warn" "confined" "Deny" }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $cluster }}-{{ $policy }}
+  labels: {{- include "nsclass.labels" $ | nindent 4 }}
+spec:
+  policyName: {{ $cluster }}-{{ $policy }}
+  validationActions: [{{ $action }}]
+{{- end }}
+{{- end }}

@@ -1,0 +1,66 @@
+//! Decides whether a claim gets a new namespace (class.md C110, C111, C113).
+
+use kube::ResourceExt;
+use kube::core::ObjectMeta;
+use serde::Deserialize;
+
+use super::ClaimReason::{ClassNotReady, Creating, NameTaken, NotAllowed, Terminating, WriteFailed};
+use super::{Home, Rules, Usage, home_of, member};
+use crate::api::{Assessment, ClaimRules, NamespaceClaim};
+use crate::names::{CLAIMS_PREFIX, HOME_LABEL};
+use crate::validity::is_dns_label;
+
+/// The new namespace, which `usage` then counts, or why the claim waits. It does not rely on the admission policies.
+pub(super) fn admit(
+    home: &Home,
+    claim: &NamespaceClaim,
+    usage: &mut Usage,
+    rules: Rules<'_>,
+) -> Result<ObjectMeta, Assessment> {
+    let (name, class) = (claim.name_any(), &claim.spec.class_name);
+    let own = home.namespace.as_ref().filter(|it| it.metadata.deletion_timestamp.is_none());
+    let own = own.ok_or_else(|| NotAllowed.because("the home is being deleted"))?;
+    if home_of(&name) != Some(&home.name) || !is_dns_label(&name) {
+        return Err(NotAllowed
+            .because("the name must be HOME--ANYTHING, with at most 63 characters and no dot, and a home has no --"));
+    } else if !usage.limits.contains_key(class) {
+        return Err(NotAllowed.because(format!("the home has no label {CLAIMS_PREFIX}{class}; ask an admin to set it")));
+    } else if home.members.contains_key(&name) {
+        return Err(
+            Terminating.because("the earlier namespace is still being deleted; a new one is created when it is gone")
+        );
+    } else if home.taken.contains(&name) {
+        return Err(NameTaken.because(format!(
+            "namespace {name} exists without the label {HOME_LABEL}={}; choose another name",
+            home.name
+        )));
+    }
+    check_class(claim, rules)?;
+    let namespace = member::new(own, claim, rules);
+    if let Some(why) =
+        member::held(home, &namespace, rules).or_else(|| home.failed.get(&name).map(|why| WriteFailed.because(why)))
+    {
+        return Err(why);
+    } else if home.is_in_doubt {
+        return Err(Creating
+            .because("a request for another namespace of the home got no answer; waiting until it has timed out"));
+    }
+    usage.add(&namespace, rules).map(|()| namespace.metadata)
+}
+
+fn check_class(claim: &NamespaceClaim, Rules { catalog, .. }: Rules<'_>) -> Result<(), Assessment> {
+    let name = &claim.spec.class_name;
+    let unusable = |why: &str| ClassNotReady.because(format!("NamespaceClass {name} {why}; ask an admin"));
+    let class = catalog
+        .get(name)
+        .filter(|it| it.metadata.deletion_timestamp.is_none())
+        .ok_or_else(|| unusable("does not exist"))?;
+    let own =
+        Option::<ClaimRules>::deserialize(&class.data["spec"]["claims"]).ok().filter(|_| catalog.is_accepted(&class));
+    match own.ok_or_else(|| unusable("is not accepted"))?.and_then(|it| it.max_ttl) {
+        Some(most) if claim.spec.ttl.is_none_or(|ttl| ttl > most) => Err(NotAllowed.because(format!(
+            "NamespaceClass {name} needs a ttl of at most {most}; delete the claim, and create it with one"
+        ))),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,96 @@
+use kube::ResourceExt;
+use kube::core::{ApiResource, DynamicObject};
+use serde_json::json;
+
+use super::*;
+use crate::api::{ClaimSpec, NamespaceClass};
+use crate::config::Config;
+use crate::testing::{manifest, scope};
+use crate::wanted::ClassSnapshot;
+
+fn quota(name: &str, spec: &Value) -> Value {
+    manifest("v1", "ResourceQuota", name, json!({ "spec": spec }))
+}
+
+fn home(budget: &str, claims: &[&str]) -> Home {
+    let labels = json!({ "claims.nsclass.io/std": "9", "var.nsclass.io/cpu": "1500m", "zone": "a", "other": "x" });
+    let metadata = json!({ "name": "blue", "labels": labels, "annotations": { "nsclass.io/budget": budget } });
+    let spec = ClaimSpec { class_name: "std".into(), ttl: "2h".parse().ok(), ..ClaimSpec::default() };
+    let claims = claims.iter().map(|name| ((*name).to_owned(), NamespaceClaim::new(name, spec.clone()))).collect();
+    Home {
+        name: "blue".into(),
+        namespace: serde_json::from_value(json!({ "metadata": metadata })).ok(),
+        claims,
+        ..Home::default()
+    }
+}
+
+fn decide(home: &Home, spec: &Value, config: &str, hours: i64) -> Decision {
+    let settings = &Config::parse(config).unwrap().settings().unwrap();
+    let class = DynamicObject::new("std", &ApiResource::erase::<NamespaceClass>(&())).data(json!({ "spec": spec }));
+    let catalog = &ClassSnapshot::new([class], settings, &scope, "");
+    home.decide(Rules { catalog, settings, now: Timestamp::from_second(hours * 3600).unwrap() })
+}
+
+fn class() -> Value {
+    let guarded = json!({ "hard": { "cpu": "{{ .Namespace.Labels.var.nsclass.io/cpu }}", "memory": "1Gi" } });
+    let open = json!({ "hard": { "pods": r#"{{ .Namespace.Labels.pods | default "1" }}"# } });
+    let scoped = json!({ "hard": { "cpu": 0, "limits.cpu": 1 }, "scopes": ["Terminating"] });
+    json!({ "resources": [quota("a", &guarded), quota("b", &json!({ "hard": { "requests.cpu": 8 } })), quota("c", &open), quota("d", &scoped)] })
+}
+
+fn said(decision: &Decision) -> String {
+    decision.statuses.values().map(|it| it.conditions[0].message.as_str()).collect()
+}
+
+#[test]
+fn c113_a_namespace_costs_its_smallest_firm_quota() {
+    for (budget, admitted, words) in [
+        ("requests.cpu=3", 2, "it needs 1500m requests.cpu: 3 of 3 used, by blue--a with 1500m, blue--b with 1500m"),
+        ("cpu=9, memory=2G", 1, "1Gi of 2G used"),
+        ("pods=9", 0, "does not limit it"),
+        ("limits.cpu=9", 0, "does not limit it"),
+        ("cpu=1,requests.cpu=9", 0, "twice"),
+        ("cpu=-1", 0, "cannot be read"),
+        ("cpu=1e2147483647", 0, "cannot be read"),
+        ("", 0, "cannot be read"),
+    ] {
+        let decision = decide(&home(budget, &["blue--a", "blue--b", "blue--c"]), &class(), "", 0);
+        assert!(decision.writes.len() == admitted && said(&decision).contains(words), "{budget}: {decision:?}");
+    }
+}
+
+#[test]
+fn c110_c111_the_controller_refuses_without_the_policies_too() {
+    let with = |field: &str, value: Value| json!({ "resources": class()["resources"], field: value });
+    let usual = || home("cpu=9", &["blue--a"]);
+    for (home, class, config, words) in [
+        (home("cpu=9", &["red--a", "blue--a.b", "blue"]), class(), "", "HOME--ANYTHING"),
+        (usual(), with("claims", json!({ "maxTTL": "1h" })), "", "at most 1h"),
+        (usual(), with("drift", json!("Report")), "", "does not limit it"),
+        (usual(), with("includes", json!(["none"])), "", "not accepted"),
+        (usual(), class(), "scope: { namespaces: [blue] }", "does not manage"),
+        (Home { is_in_doubt: true, ..usual() }, class(), "", "no answer"),
+    ] {
+        let decision = decide(&home, &class, config, 0);
+        assert!(decision.writes.is_empty() && said(&decision).contains(words), "{words}: {decision:?}");
+    }
+}
+
+#[test]
+fn c112_c114_a_namespace_gets_the_keys_of_its_home_and_its_claim_goes_a_week_after_it() {
+    let (mut home, config) =
+        (home("cpu=9", &["blue--a"]), "scope: { namespaceSelector: { matchLabels: { zone: a } } }");
+    let (name, Write::Create(metadata)) = decide(&home, &class(), config, 0).writes.remove(0) else { panic!() };
+    let namespace = WatchedNamespace { metadata: *metadata, ..WatchedNamespace::default() };
+    let keys = ["kubernetes.io/metadata.name", "nsclass.io/home", "nsclass.io/name", "var.nsclass.io/cpu", "zone"];
+    assert!(namespace.labels().keys().eq(keys));
+    home.members.insert(name.clone(), namespace);
+    let mut early = decide(&home, &class(), config, 1);
+    assert_eq!(Vec::from_iter(early.times), [Timestamp::from_second(5400).unwrap()]);
+    home.claims.get_mut(&name).unwrap().status = early.statuses.remove(&name);
+    assert_eq!(decide(&home, &class(), config, 2).writes, [(name.clone(), Write::Expire)]);
+    home.members.clear();
+    assert_eq!(decide(&home, &class(), config, 169).writes, []);
+    assert_eq!(decide(&home, &class(), config, 170).writes, [(name, Write::Forget)]);
+}

@@ -1,0 +1,156 @@
+//! What a home may have, and what its namespaces use (class.md C113).
+
+use std::collections::BTreeMap;
+
+use kube::ResourceExt;
+use serde_json::{Value, json};
+
+use super::amounts::{self, Amounts, written};
+use super::{ClaimReason, Home, Rules};
+use crate::api::Assessment;
+use crate::names::{BUDGET_ANNOTATION, CLAIMS_PREFIX};
+use crate::scope::WatchedNamespace;
+use crate::text::{counted, few};
+use crate::wanted::class_of;
+
+/// The limits of a home and their use.
+#[derive(Clone, Debug)]
+pub struct Usage {
+    /// How many namespaces of each class it may have. Nothing if the label is not a number.
+    pub limits: BTreeMap<String, Option<u32>>,
+    /// Its budget, which is empty if it has none, or why it cannot be read.
+    pub budget: Result<Amounts, String>,
+    users: Vec<User>,
+}
+
+/// A namespace that counts.
+#[derive(Clone, Debug)]
+struct User {
+    name: String,
+    /// Why the list of claims does not show it.
+    remark: &'static str,
+    class: String,
+    cost: Amounts,
+}
+
+impl Usage {
+    /// Adds up the namespaces of a home.
+    pub fn of(home: &Home, rules: Rules<'_>) -> Self {
+        let labels = home.namespace.iter().flat_map(ResourceExt::labels);
+        let limits = labels
+            .filter_map(|(key, value)| Some((key.strip_prefix(CLAIMS_PREFIX)?.to_owned(), value.parse().ok())))
+            .collect();
+        let budget = home.namespace.as_ref().and_then(|it| it.annotations().get(BUDGET_ANNOTATION));
+        let budget = budget.map_or(Ok(Amounts::new()), |text| amounts::budget(text));
+        let budget =
+            budget.map_err(|why| format!("the annotation {BUDGET_ANNOTATION} of the home cannot be read: {why}"));
+        let mut usage = Self { limits, budget, users: Vec::new() };
+        for (name, namespace) in &home.members {
+            let remark = match (&namespace.metadata.deletion_timestamp, home.claims.get(name)) {
+                (Some(_), _) => " (being deleted)",
+                (None, None) => " (no claim)",
+                (None, Some(_)) => "",
+            };
+            usage.users.push(User { remark, ..usage.user(namespace, rules) });
+        }
+        usage.users.sort_by_key(|user| user.remark.is_empty());
+        usage
+    }
+
+    fn user(&self, namespace: &WatchedNamespace, rules: Rules<'_>) -> User {
+        let cost = if self.budgeted().next().is_some() { amounts::cost(namespace, rules) } else { Amounts::new() };
+        User { name: namespace.name_any(), remark: "", class: class_of(namespace).unwrap_or_default().to_owned(), cost }
+    }
+
+    /// The resources of the budget with their amounts.
+    pub fn budgeted(&self) -> impl Iterator<Item = (&str, i128)> {
+        self.budget.iter().flatten().map(|(resource, amount)| (resource.as_str(), *amount))
+    }
+
+    /// How many namespaces have this class.
+    pub fn count(&self, class: &str) -> u32 {
+        self.users.iter().map(|user| u32::from(user.class == class)).sum()
+    }
+
+    /// How much of a resource the namespaces have together.
+    ///
+    /// # Errors
+    /// The cost of one of them is unknown.
+    pub fn used(&self, resource: &str) -> Result<i128, String> {
+        self.users.iter().try_fold(0_i128, |sum, user| {
+            let unknown = || format!("namespace {} has no accepted class that limits {resource}", user.name);
+            Ok(sum.saturating_add(*user.cost.get(resource).ok_or_else(unknown)?))
+        })
+    }
+
+    /// Counts a new namespace if it fits.
+    pub(super) fn add(&mut self, namespace: &WatchedNamespace, rules: Rules<'_>) -> Result<(), Assessment> {
+        let unknown = |why: &str| ClaimReason::BudgetUnknown.because(format!("{why}; ask an admin to correct that"));
+        let over = |what: String| {
+            ClaimReason::OverBudget.because(format!("{what}; delete a namespace, or ask an admin for more"))
+        };
+        let class = class_of(namespace).unwrap_or_default();
+        let limit = self.limits.get(class).copied().flatten().ok_or_else(|| unknown(&self.of_class(class)))?;
+        self.budget.as_ref().map_err(|why| unknown(why))?;
+        if self.count(class) >= limit {
+            return Err(over(self.of_class(class)));
+        }
+        let user = self.user(namespace, rules);
+        for (resource, budget) in self.budgeted() {
+            let cost = *user.cost.get(resource).ok_or_else(|| {
+                ClaimReason::NotAllowed.because(format!(
+                    "the home has a budget for {resource}, but NamespaceClass {class} does not limit it; the class needs a \
+                     ResourceQuota with drift: Repair, without scopes, and with only guarded variables"
+                ))
+            })?;
+            // A budget that was lowered does not stop a namespace that needs none of it.
+            if self.used(resource).map_err(|why| unknown(&why))?.saturating_add(cost) > budget && cost > 0 {
+                return Err(over(format!("it needs {} {}", written(cost), self.of_resource(resource, budget))));
+            }
+        }
+        self.users.push(user);
+        Ok(())
+    }
+
+    fn of_class(&self, class: &str) -> String {
+        let Some(Some(limit)) = self.limits.get(class) else {
+            return format!("the label {CLAIMS_PREFIX}{class} of the home is not a number");
+        };
+        let users = self.by(|user| (user.class == class).then(String::new));
+        format!("class {class}: {} of {} used{users}", self.count(class), counted(limit, "namespace"))
+    }
+
+    fn of_resource(&self, resource: &str, budget: i128) -> String {
+        let users = self.by(|user| Some(format!(" with {}", written(*user.cost.get(resource)?))));
+        self.used(resource)
+            .map_or_else(|why| why, |used| format!("{resource}: {} of {} used{users}", written(used), written(budget)))
+    }
+
+    fn by(&self, share: impl Fn(&User) -> Option<String>) -> String {
+        let users = few(
+            self.users.iter().filter_map(|user| Some(format!("{}{}{}", user.name, user.remark, share(user)?))),
+            6,
+            ", ",
+        );
+        if users.is_empty() { users } else { format!(", by {users}") }
+    }
+
+    /// A line for each limit.
+    pub fn lines(&self) -> Vec<String> {
+        let classes = self.limits.keys().map(|class| self.of_class(class));
+        classes
+            .chain(self.budgeted().map(|(resource, budget)| self.of_resource(resource, budget)))
+            .chain(self.budget.clone().err())
+            .collect()
+    }
+
+    /// The same for programs. What cannot be read is null.
+    pub fn data(&self) -> Value {
+        let classes =
+            self.limits.iter().map(|(class, limit)| (class, json!({ "limit": limit, "used": self.count(class) })));
+        let budget = self.budgeted().map(|(resource, limit)| {
+            (resource, json!({ "limit": written(limit), "used": self.used(resource).ok().map(written) }))
+        });
+        json!({ "classes": classes.collect::<Value>(), "budget": self.budget.is_ok().then(|| budget.collect::<Value>()) })
+    }
+}

@@ -1,0 +1,111 @@
+//! Teams claim namespaces. The controller and the teams have only the rights of the chart.
+
+mod faults;
+mod guards;
+mod life;
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result, anyhow, ensure};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
+use kube::{Api, ResourceExt};
+use nsclass_shared::api::NamespaceClaim;
+use nsclass_testkit::claims::{claim, home, install};
+use nsclass_testkit::{ControlPlane, Identity, Operator, Program, eventually};
+use serde_json::{Value, json};
+use tokio::sync::OnceCell;
+
+const CONFIG: &str = "
+claims: { enabled: true }
+scope: { namespaceSelector: { matchExpressions: [{ key: outside, operator: DoesNotExist }] } }";
+const DRY: PostParams = PostParams { dry_run: true, field_manager: None };
+
+async fn shared() -> Result<(&'static ControlPlane, &'static Operator)> {
+    static SHARED: OnceCell<Result<Operator, Arc<anyhow::Error>>> = OnceCell::const_new();
+    let cp = ControlPlane::shared("claims").await?;
+    let start = async || Operator::start_with(cp.kubeconfig("controller", &install(cp).await?)?, CONFIG, &[]).await;
+    let operator = SHARED.get_or_init(async || start().await.map_err(Arc::new)).await;
+    Ok((cp, operator.as_ref().map_err(|error| anyhow!("{error:#}"))?))
+}
+
+/// A home. Methods take names without its prefix.
+struct Team<'a> {
+    cp: &'a ControlPlane,
+    home: &'a str,
+    pipeline: Identity,
+    /// With the rights of the pipeline.
+    claims: Api<NamespaceClaim>,
+    /// With the rights of an admin.
+    namespaces: Api<Namespace>,
+}
+
+impl<'a> Team<'a> {
+    async fn new(cp: &'a ControlPlane, name: &'a str, count: usize, budget: &str) -> Result<Self> {
+        home(cp, name, count, budget).await?;
+        let pipeline = cp.service_account(name, "ci").await?;
+        let team = Self {
+            cp,
+            home: name,
+            claims: Api::namespaced(cp.client(&pipeline), name),
+            pipeline,
+            namespaces: Api::all(cp.admin()),
+        };
+        eventually("the pipeline may claim", async || {
+            team.claims.list(&ListParams::default()).await?;
+            Ok(team.claims.create(&DRY, &claim(&team.name("a"), "1h")).await?)
+        })
+        .await?;
+        Ok(team)
+    }
+
+    fn name(&self, short: &str) -> String {
+        format!("{}--{short}", self.home)
+    }
+
+    async fn claim(&self, short: &str, ttl: &str) -> Result<NamespaceClaim> {
+        Ok(self.claims.create(&PostParams::default(), &claim(&self.name(short), ttl)).await?)
+    }
+
+    async fn drop_claim(&self, short: &str) -> Result<()> {
+        Ok(self.claims.delete(&self.name(short), &DeleteParams::default()).await.map(drop)?)
+    }
+
+    /// Waits until a claim has this reason, and returns the message.
+    async fn says(&self, short: &str, reason: &str) -> Result<String> {
+        eventually(format!("{} says {reason}", self.name(short)), async || {
+            let claim = self.claims.get(&self.name(short)).await?;
+            let ready = claim.ready().context("no condition")?;
+            ensure!(ready.reason == reason, "{}: {}", ready.reason, ready.message);
+            Ok(ready.message.clone())
+        })
+        .await
+    }
+
+    /// Its namespaces that are not being deleted.
+    async fn alive(&self) -> Result<Vec<String>> {
+        let all =
+            self.namespaces.list(&ListParams::default().labels(&format!("nsclass.io/home={}", self.home))).await?;
+        Ok(all
+            .iter()
+            .filter(|it| it.metadata.deletion_timestamp.is_none())
+            .map(|it| it.name_any().replace(&self.name(""), ""))
+            .collect())
+    }
+
+    /// Patches the metadata of a namespace, by its whole name.
+    async fn set(&self, name: &str, metadata: Value) -> Result<Namespace> {
+        Ok(self.namespaces.patch(name, &PatchParams::default(), &Patch::Merge(json!({ "metadata": metadata }))).await?)
+    }
+
+    /// Lets the time of a namespace run out.
+    async fn age(&self, short: &str) -> Result<Namespace> {
+        let now = format!("{:.0}", jiff::Timestamp::now());
+        self.set(&self.name(short), json!({ "annotations": { "nsclass.io/expires-at": now } })).await
+    }
+
+    async fn nsclass(&self, line: &str, code: i32) -> Result<String> {
+        let setup = Program::named("nsclass").args(line.split(' ')).args(["-n", self.home]);
+        setup.env("KUBECONFIG", self.cp.kubeconfig(self.home, &self.pipeline)?).exits_with(code).await
+    }
+}

@@ -1,0 +1,93 @@
+//! What the API server refuses to teams and to the controller.
+
+use anyhow::{Context, Result};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::Api;
+use kube::api::{DeleteParams, Patch, PatchParams};
+use nsclass_testkit::claims::claim;
+use nsclass_testkit::install::ensure_namespace;
+use nsclass_testkit::{OPERATOR_NAMESPACE, says, until_rule_denies};
+use serde_json::{Value, json};
+
+use super::{DRY, Team, shared};
+
+fn refused<T>(answer: kube::Result<T>, words: &str) -> Result<()> {
+    says(&answer.err().with_context(|| format!("not refused: {words}"))?.to_string(), &[words])
+}
+
+fn guarded_changes() -> [Patch<Value>; 4] {
+    [
+        json!({ "labels": { "claims.nsclass.io/claimed-preview": null } }),
+        json!({ "labels": { "nsclass.io/home": "other" } }),
+        json!({ "annotations": { "nsclass.io/budget": "cpu=99" } }),
+        json!({ "annotations": { "nsclass.io/ttl": "1s" } }),
+    ]
+    .map(|metadata| Patch::Merge(json!({ "metadata": metadata })))
+}
+
+#[tokio::test]
+async fn c110_c111_a_team_keeps_to_its_names_classes_and_limits() -> Result<()> {
+    let (cp, _) = shared().await?;
+    let team = Team::new(cp, "pink", 0, "cpu=1").await?;
+    for name in ["other--a", "pink-a", "pink--a.b", &format!("pink--{}", "a".repeat(58))] {
+        until_rule_denies("pink--ANYTHING", async || team.claims.create(&DRY, &claim(name, "1h")).await).await?;
+    }
+    let mut other = claim("pink--a", "1h");
+    other.spec.class_name = "preview".into();
+    refused(team.claims.create(&DRY, &other).await, "claims.nsclass.io/preview=COUNT")?;
+    ensure_namespace(&cp.admin(), "pink--b").await?;
+    let nested = Api::namespaced(cp.admin(), "pink--b");
+    until_rule_denies("cannot be a home", async || nested.create(&DRY, &claim("pink--b--c", "1h")).await).await?;
+    team.claim("a", "1h").await?;
+    let params = PatchParams::default();
+    for spec in [json!({ "ttl": "2h" }), json!({ "ttl": null }), json!({ "className": "preview" })] {
+        refused(team.claims.patch("pink--a", &params, &Patch::Merge(json!({ "spec": spec }))).await, "cannot change")?;
+    }
+    refused(team.claims.patch_status("pink--a", &params, &Patch::Merge(json!({}))).await, "forbidden")?;
+
+    cp.apply_yaml(
+        "
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: pink }
+rules: [{ apiGroups: ['', nsclass.io], resources: [namespaces, namespaceclassbindings], resourceNames: [pink], verbs: [patch, manage] }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: pink }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: pink }
+subjects: [{ kind: ServiceAccount, name: ci, namespace: pink }]",
+    ).await?;
+    let (own, dry) = (Api::<Namespace>::all(cp.client(&team.pipeline)), params.dry_run());
+    for change in guarded_changes() {
+        until_rule_denies("manage on all", async || own.patch("pink", &dry, &change).await).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c116_the_controller_cannot_touch_other_namespaces() -> Result<()> {
+    let (cp, _) = shared().await?;
+    let team = Team::new(cp, "teal", 1, "cpu=1").await?;
+    let api = Api::<Namespace>::all(cp.client(&cp.service_account(OPERATOR_NAMESPACE, "nsclass-controller").await?));
+    let owners = json!([{ "apiVersion": "v1", "kind": "Namespace", "name": "none", "uid": "1" }]);
+    let labels = json!({ "nsclass.io/home": "teal" });
+    for metadata in [
+        json!({ "name": "teal--a" }),
+        json!({ "name": "other--a", "labels": labels }),
+        json!({ "name": "teal--a", "labels": labels, "ownerReferences": owners }),
+    ] {
+        refused(api.create(&DRY, &serde_json::from_value(json!({ "metadata": metadata }))?).await, "creates only")?;
+    }
+    ensure_namespace(&cp.admin(), "teal--kept").await?;
+    team.set("teal--kept", json!({ "labels": labels })).await?;
+    for name in ["teal", "teal--kept"] {
+        refused(api.delete(name, &DeleteParams::default()).await, "deletes only")?;
+    }
+    for change in
+        guarded_changes().into_iter().chain([Patch::Merge(json!({ "metadata": { "ownerReferences": owners } }))])
+    {
+        refused(api.patch("teal", &PatchParams::default(), &change).await, "does not change")?;
+    }
+    Ok(())
+}
