@@ -50,7 +50,10 @@ fn evaluate(expression: &IdedExpr, names: &Names, depth: u16) -> Option<Term> {
             ),
             _ => call(func_name, &target.as_deref().into_iter().chain(args).map(inner).collect::<Option<Vec<_>>>()?),
         },
-        Expr::Comprehension(it) if it.iter_var2.is_none() => unrolled(it, names.clone(), depth),
+        // A macro inside of another one would multiply the work.
+        Expr::Comprehension(it) if it.iter_var2.is_none() && !names.contains_key(&it.accu_var) => {
+            unrolled(it, names.clone(), depth)
+        }
         _ => None,
     }
 }

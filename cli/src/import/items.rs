@@ -52,7 +52,11 @@ pub(super) fn items(
     }
     let mut items = Items::new();
     for entry in &generate.foreach {
-        let (elements, holder) = match context.expression(&entry.list)? {
+        let (passing, elements) = match context.expression(&entry.list)? {
+            Term::Choice(test, lists) if lists[1] == Term::List(Vec::new()) => (test.yes, lists[0].clone()),
+            whole => (Condition::constant(true), whole),
+        };
+        let (elements, holder) = match elements {
             Term::List(elements) => (elements, None),
             Term::Elements(holder) => (vec![Term::variable(Variable::Item)], Some(holder)),
             _ => return Err(format!("{} is neither a constant list nor one in a label or an annotation", entry.list)),
@@ -61,7 +65,7 @@ pub(super) fn items(
             let index = holder.is_none().then(|| Term::Scalar(json!(index)));
             let context =
                 context.clone().with("element", Some(element)).with("elementIndex", index).with_entries(&entry.context);
-            let namespaces = meeting(&entry.preconditions, &context)?;
+            let namespaces = meeting(&entry.preconditions, &context)?.and(&passing)?;
             for mut item in objects(entry, &context, kinds, list)? {
                 if let Some(holder) = &holder {
                     item["metadata"]["annotations"][FOR_EACH_ANNOTATION] = json!(holder.to_string());

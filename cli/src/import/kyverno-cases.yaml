@@ -164,3 +164,19 @@ spec:
   - expression: >-
       generator.Apply(object.metadata.name, [])
 refuses: the match condition user
+---
+rules:
+- generate:
+    foreach:
+    - list: split(request.object.metadata.labels.env, ',')[?@ != 'dev']
+      kind: ConfigMap
+      namespace: "{{ request.name }}"
+      name: "{{ element }}"
+gives: t-prod/prod
+---
+rules:
+- generate: { foreach: [{ list: "split(request.object.metadata.annotations.users, ',')[?@ != 'X']" }] }
+refuses: a class has no variable for
+---
+spec: { variables: [{ name: nested, expression: "[1].all(a, [1].all(b, true))" }] }
+refuses: the variable nested

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use jmespath::ast::Ast;
-use nsclass_shared::class::template::{CLOSE, OPEN};
+use jmespath::ast::{Ast, Comparator};
+use nsclass_shared::class::template::{CLOSE, OPEN, Variable};
 use serde_json::{Value, json};
 
 use super::term::Term;
@@ -107,6 +107,35 @@ fn evaluate(ast: &Ast, current: &Term) -> Option<Term> {
         Ast::Or { lhs, rhs, .. } => evaluate(lhs, current)?.or(&evaluate(rhs, current)?, true),
         Ast::MultiList { elements, .. } => Term::List(all(elements)?).bounded(),
         Ast::Function { name, args, .. } => call(name, &all(args)?),
+        Ast::Projection { lhs, rhs, .. } => filtered(evaluate(lhs, current)?, rhs),
+        _ => None,
+    }
+}
+
+/// A list after a filter that leaves out some texts.
+fn filtered(list: Term, filter: &Ast) -> Option<Term> {
+    let Ast::Condition { predicate, then, .. } = filter else { return None };
+    let texts = left_out(predicate).filter(|_| matches!(**then, Ast::Identity { .. }))?;
+    match &list {
+        // A class leaves out empty elements anyway.
+        Term::Elements(_) if texts.iter().all(String::is_empty) => Some(list),
+        // A label cannot have a comma, so it is its only element.
+        Term::Elements(label @ Variable::NamespaceLabel(_)) => {
+            let is_left_out = Term::variable(label.clone()).has("", &Term::literal(&json!(texts))?, "")?.as_test()?;
+            Some(Term::Choice(is_left_out.not(), Box::new([list, Term::List(Vec::new())])))
+        }
+        _ => None,
+    }
+}
+
+/// The texts in `@ != 'a' && @ != 'b'`.
+fn left_out(predicate: &Ast) -> Option<Vec<String>> {
+    match predicate {
+        Ast::And { lhs, rhs, .. } => Some([left_out(lhs)?, left_out(rhs)?].concat()),
+        Ast::Comparison { comparator: Comparator::NotEqual, lhs, rhs, .. } => match (&**lhs, &**rhs) {
+            (Ast::Identity { .. }, Ast::Literal { value, .. }) => Some(vec![value.as_string()?.clone()]),
+            _ => None,
+        },
         _ => None,
     }
 }
