@@ -24,7 +24,8 @@ const DRY: PostParams = PostParams { dry_run: true, field_manager: None };
 async fn shared() -> Result<(&'static ControlPlane, &'static Operator)> {
     static SHARED: OnceCell<Result<Operator, Arc<anyhow::Error>>> = OnceCell::const_new();
     let cp = ControlPlane::shared("claims").await?;
-    let start = async || Operator::start_with(cp.kubeconfig("controller", &install(cp).await?)?, CONFIG, &[]).await;
+    let config = format!("{CONFIG}\ncontroller: {{ markProtected: true }}");
+    let start = async || Operator::start_with(cp.kubeconfig("controller", &install(cp).await?)?, &config, &[]).await;
     let operator = SHARED.get_or_init(async || start().await.map_err(Arc::new)).await;
     Ok((cp, operator.as_ref().map_err(|error| anyhow!("{error:#}"))?))
 }

@@ -7,6 +7,7 @@ use kube::ResourceExt;
 use super::ClaimReason::{Creating, Expired, Lost, Mismatch, QuotaNotEnforced, Usable, WriteFailed};
 use super::{Decision, Home, Life, Rules, Write, member};
 use crate::api::{Assessment, ClaimStatus, NamespaceClaim, get_condition, set_condition};
+use crate::names::PROTECTED_LABEL;
 use crate::plan::is_suspended;
 use crate::scope::WatchedNamespace;
 use crate::wanted::class_of;
@@ -93,6 +94,10 @@ fn readiness(home: &Home, claim: &NamespaceClaim, namespace: &WatchedNamespace, 
             message: it.message.clone(),
         },
         (_, Some(why)) => QuotaNotEnforced.because(why),
+        _ if rules.settings.config.controller.mark_protected && !namespace.labels().contains_key(PROTECTED_LABEL) => {
+            Creating
+                .because(format!("the namespace does not have the label {PROTECTED_LABEL} yet, so pods can be refused"))
+        }
         (_, None) => Usable.because("the namespace has the objects of its class"),
     }
 }

@@ -19,6 +19,7 @@ async fn c110_c112_a_pipeline_claims_uses_renews_and_deletes_a_namespace() -> Re
     let team = Team::new(cp, "blue", 2, "cpu=9").await?;
     team.set("blue", json!({ "labels": { "var.nsclass.io/team": "a", "var.nsclass.io/old": "1" } })).await?;
     ensure!(team.nsclass(CREATE, 0).await?.starts_with("blue--a\n"));
+    ensure!(team.namespaces.get("blue--a").await?.labels().contains_key("nsclass.io/protected"));
     let maps = Api::<ConfigMap>::namespaced(cp.client(&team.pipeline), "blue--a");
     eventually("the pipeline has access", async || Ok(maps.list(&ListParams::default()).await?)).await?;
 
