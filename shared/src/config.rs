@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn bad13_an_error_names_the_invalid_field() {
-        insta::assert_snapshot!(refused("instanze: a"), @"line 1 column 1: unknown field `instanze`, expected one of instance, operatorNamespace, scope, policy, removals, controller, certificates, writeback, leaderElection, webhook, gate, usage");
+        insta::assert_snapshot!(refused("instanze: a"), @"line 1 column 1: unknown field `instanze`, expected one of instance, operatorNamespace, scope, policy, removals, controller, certificates, writeback, leaderElection, webhook, gate, usage, claims");
         insta::assert_snapshot!(refused("instance: Team_A"), @r#"instance: "Team_A" is not a DNS label: lower-case letters, digits and dashes, at most 63"#);
         insta::assert_snapshot!(refused("policy: { deny: [ConfigMap] }"), @r#"policy.deny[0]: "ConfigMap" must have two or three parts; write version/Kind for the core group (v1/Secret) or group/version/Kind (apps/v1/Deployment); each part can be *"#);
         insta::assert_snapshot!(refused("policy: { guardedKeys: [a b] }"), @r#"policy.guardedKeys[0]: "a b" is not a valid label or annotation key; write prefix/name or name, as in the metadata of a namespace"#);

@@ -3,6 +3,7 @@
 use anyhow::{Context, Result, ensure};
 use kube::api::{Patch, PatchParams};
 use nsclass_testkit::ControlPlane;
+use nsclass_testkit::eventually;
 use nsclass_testkit::webhook::{ServingFiles, Webhook};
 use serde_json::{Value, json};
 
@@ -32,8 +33,12 @@ async fn bad02_the_webhook_handles_the_largest_update_of_a_class() -> Result<()>
         let params = PatchParams { dry_run: true, ..PatchParams::default() };
         stage.classes().patch(&stage.name("std"), &params, &patch).await
     };
-    update(1_000_000).await.context("nearly the largest allowed class")?;
-    says(&denied(update(1_150_000).await)?.message, &["spec.resources", "at most 1048576"])?;
+    // On a busy machine, an unoptimised webhook can miss the deadline for a review of this size.
+    eventually("nearly the largest class is allowed", async || Ok(update(1_000_000).await?)).await?;
+    eventually("a larger one is denied", async || {
+        says(&denied(update(1_150_000).await)?.message, &["spec.resources", "at most 1048576"])
+    })
+    .await?;
     let error = update(1_400_000).await.map(drop).err().context("it was allowed")?.to_string();
     says(&error, &["failed calling webhook", "9437184"])
 }

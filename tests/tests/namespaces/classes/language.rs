@@ -1,11 +1,14 @@
 //! Some keys of a copy, lists, functions and name patterns.
 
+use std::fs;
+
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use nsclass_testkit::eventually;
+use nsclass_shared::class::template::Template;
+use nsclass_testkit::{ScratchDir, eventually, helm::Helm};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, items, objects, says};
@@ -132,5 +135,24 @@ async fn c25_patterns_select_namespaces_and_items() -> Result<()> {
         ensure_maps(&world, name, maps).await?;
     }
     ensure!(world.binding("other").await?.is_none() && world.binding("team-old").await?.is_none());
+    Ok(())
+}
+
+#[test]
+fn c24_functions_give_what_they_give_in_helm() -> Result<()> {
+    let functions = r#"lower,upper,b64enc,sha256sum,trunc 0,trunc 2,trunc -2,trunc 99,trunc -99,replace "a" "bb",replace "" "-",trimPrefix "a",trimSuffix "a""#;
+    let cases = || functions.split(',').flat_map(|function| ["", "aa-Baa", "Größe İ ΑΣ"].map(|text| (text, function)));
+    let calls: Vec<String> = cases().map(|(text, function)| format!("({} | {function})", json!(text))).collect();
+    let chart = ScratchDir::new("nsclass-functions-")?;
+    fs::create_dir(chart.path().join("templates"))?;
+    fs::write(chart.path().join("Chart.yaml"), "{ apiVersion: v2, name: functions, version: 1.0.0 }")?;
+    fs::write(chart.path().join("templates/all.yaml"), format!("all: {{{{ list {} | toJson }}}}", calls.join(" ")))?;
+    let helms: Value =
+        serde_saphyr::from_str(&Helm::find()?.run(["template".as_ref(), chart.path().as_os_str()])?.ok()?)?;
+    for (index, (text, function)) in cases().enumerate() {
+        let ours =
+            Template::parse(&format!("{{{{ .Class.Name | {function} }}}}")).unwrap().evaluate(1000, |_| Some(text));
+        assert_eq!(ours.as_ref(), Ok(&helms["all"][index]), "{text} | {function}");
+    }
     Ok(())
 }

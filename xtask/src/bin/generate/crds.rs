@@ -32,7 +32,8 @@ mod tests {
                 "gitproviders.nsclass.io.yaml",
                 "gittargets.nsclass.io.yaml",
                 "watchrules.nsclass.io.yaml",
-                "clusterwatchrules.nsclass.io.yaml"
+                "clusterwatchrules.nsclass.io.yaml",
+                "namespaceclaims.nsclass.io.yaml"
             ]
         );
         for (file, crd) in files.iter().zip(api::crds()) {
