@@ -40,7 +40,7 @@ pub(crate) struct Output {
     out: BufWriter<io::Stdout>,
     is_colored: bool,
     is_error_colored: bool,
-    /// Stands for the escape character in painted text until it is printed. The text of users cannot contain it.
+    /// Replaces the escape character in painted text until it is printed. The text of users cannot contain it.
     escape: String,
     format: Format,
     /// The lines that were not printed because of the format. They are the result of a command that has no data.

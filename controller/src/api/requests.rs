@@ -76,6 +76,14 @@ pub fn is_definitely_absent(status: &Status, name: &str) -> bool {
     status.code == 404 && status.reason == "NotFound" && status.details.as_ref().is_some_and(|d| d.name == name)
 }
 
+/// The object, or nothing if the answer proves that it does not exist.
+pub(crate) fn found<T>(answer: kube::Result<T>, name: &str) -> kube::Result<Option<T>> {
+    match answer {
+        Err(kube::Error::Api(status)) if is_definitely_absent(&status, name) => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
 async fn read_live(
     client: &ScopedClient,
     object: &ObjectIdentity,

@@ -9,14 +9,11 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::api::{NamespaceClaim, NamespaceClassBinding, get_condition};
 use nsclass_shared::claims::{Home, is_home};
 use nsclass_shared::names::HOME_LABEL;
-use nsclass_shared::runtime::{Scoped, sentence};
+use nsclass_shared::runtime::{PAGE, Scoped, sentence};
 use nsclass_shared::scope::Verdict;
 
-use crate::api::requests::is_definitely_absent;
+use crate::api::requests::found;
 use crate::state::context::Context;
-
-/// Claims on one page. Tenants choose how large their metadata is.
-const PAGE: u32 = 20;
 
 /// Nothing if this instance has nothing to do for it.
 pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> {
@@ -48,14 +45,6 @@ pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> 
     }
     let is_needed = !home.members.is_empty() || !home.claims.is_empty() || home.namespace.as_ref().is_some_and(is_home);
     Ok(is_needed.then_some(home))
-}
-
-/// The object, or nothing if the answer proves that it does not exist.
-pub(super) fn found<T>(answer: kube::Result<T>, name: &str) -> kube::Result<Option<T>> {
-    match answer {
-        Err(kube::Error::Api(status)) if is_definitely_absent(&status, name) => Ok(None),
-        answer => answer.map(Some),
-    }
 }
 
 pub(super) fn in_scope<T>(answer: Scoped<T>) -> Result<T> {

@@ -15,7 +15,8 @@ use nsclass_shared::runtime::{Unscoped, sentence};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::read::{found, in_scope};
+use super::read::in_scope;
+use crate::api::requests::found;
 use crate::namespace::observe::now;
 use crate::state::context::Context;
 use crate::state::homes::Memory;

@@ -90,9 +90,5 @@ pub fn now() -> Timestamp {
 
 async fn live_namespace(context: &Context, name: &str) -> Result<Option<WatchedNamespace>, kube::Error> {
     let api: Api<Namespace> = Api::all(context.client.clone());
-    match api.get_metadata(name).await {
-        Ok(live) => Ok(Some(live)),
-        Err(kube::Error::Api(status)) if requests::is_definitely_absent(&status, name) => Ok(None),
-        Err(error) => Err(error),
-    }
+    requests::found(api.get_metadata(name).await, name)
 }
