@@ -4,14 +4,14 @@
 //! This process cannot do that itself: statics are never dropped, and no code of ours runs after SIGKILL.
 
 use std::env;
+use std::fs;
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{ChildStdin, Command, Stdio};
 use std::sync::Mutex;
 
 use anyhow::{Context, Result};
-use tempfile::TempDir;
 
 use nsclass_shared::mutex::lock;
 
@@ -60,7 +60,7 @@ fn start_janitor() -> io::Result<Option<ChildStdin>> {
 /// A temporary directory that is removed on drop, or by the janitor.
 #[derive(Debug)]
 pub struct ScratchDir {
-    dir: TempDir,
+    dir: PathBuf,
 }
 
 impl ScratchDir {
@@ -75,23 +75,33 @@ impl ScratchDir {
 
     /// Creates it in `parent`, which must be an absolute path.
     pub(crate) fn new_in(parent: &Path, prefix: &str) -> Result<Self> {
-        let made = tempfile::Builder::new().prefix(prefix).tempdir_in(parent);
-        let dir = made.with_context(|| format!("no temporary directory can be made in {}", parent.display()))?;
-        send(&format!("dir {}", dir.path().display()))?;
-        Ok(Self { dir })
+        let made = tempfile::Builder::new().prefix(prefix).disable_cleanup(true).make_in(parent, create_dir);
+        let made = made.with_context(|| format!("no temporary directory can be made in {}", parent.display()))?;
+        Ok(Self { dir: made.path().to_owned() })
     }
 
     /// Where it is.
     pub fn path(&self) -> &Path {
-        self.dir.path()
+        &self.dir
     }
+}
+
+/// The janitor gets the name first, because this process can end between any two steps.
+fn create_dir(dir: &Path) -> io::Result<()> {
+    if dir.try_exists()? {
+        return Err(io::ErrorKind::AlreadyExists.into());
+    }
+    send(&format!("dir {}", dir.display()))?;
+    fs::create_dir(dir).or_else(|error| forget(dir).and(Err(error)))
+}
+
+fn forget(dir: &Path) -> io::Result<()> {
+    send(&format!("removed {}", dir.display()))
 }
 
 impl Drop for ScratchDir {
     fn drop(&mut self) {
         // If this fails, the janitor tries again. A drop cannot return an error.
-        if std::fs::remove_dir_all(self.dir.path()).is_ok() {
-            let _ = send(&format!("removed {}", self.dir.path().display()));
-        }
+        let _ = fs::remove_dir_all(&self.dir).and_then(|()| forget(&self.dir));
     }
 }

@@ -7,6 +7,7 @@ use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
+use std::time::Instant;
 use std::{env, thread};
 
 use anyhow::{Context, Result, ensure};
@@ -72,6 +73,17 @@ impl Machine {
         ensure!(status.code() == Some(1) && error.contains("leave out --download"), "{status}: {error}");
         ensure!(self.cached()? == ["kubernetes.lock"], "{:?}", self.cached()?);
         Ok(error)
+    }
+
+    /// Interrupts the demo, which must leave no programs in the cache.
+    async fn interrupt(&self, demo: &Program) -> Result<()> {
+        let status = demo.terminate().await?;
+        ensure!(status.code() == Some(130), "{status}");
+        eventually("the partial download is removed", async || {
+            ensure!(self.cached()? == ["kubernetes.lock"], "{:?}", self.cached()?);
+            Ok(())
+        })
+        .await
     }
 
     /// The names of the files in the cache.
@@ -162,19 +174,26 @@ async fn an_incomplete_download_is_an_error_and_leaves_no_files() -> Result<()> 
 
 #[tokio::test]
 async fn an_interrupted_download_ends_at_once_and_leaves_no_files() -> Result<()> {
-    // Without `serve`, the server accepts connections but never responds.
+    // Without `serve`, the server never responds.
     let machine = Machine::new()?;
     let demo = machine.demo().await?;
-    demo.eventually("the download has begun", async || {
-        ensure!(machine.cached()?.len() == 2);
-        Ok(())
-    })
-    .await?;
-    let status = demo.terminate().await?;
-    ensure!(status.code() == Some(130), "{status}");
-    eventually("the partial download is removed", async || {
-        ensure!(machine.cached()? == ["kubernetes.lock"]);
-        Ok(())
-    })
-    .await
+    machine.server.set_nonblocking(true)?;
+    let _connection = demo.eventually("the download has begun", async || Ok(machine.server.accept()?)).await?;
+    machine.interrupt(&demo).await
+}
+
+#[tokio::test]
+async fn a_directory_is_removed_however_soon_after_its_creation_the_interrupt_comes() -> Result<()> {
+    for _ in 0..10 {
+        let machine = Machine::new()?;
+        let demo = machine.demo().await?;
+        let deadline = Instant::now() + GENEROUS;
+        // `eventually` would pause, and miss the first moment.
+        while !machine.cached().is_ok_and(|files| files.len() == 2) {
+            demo.ensure_running()?;
+            ensure!(Instant::now() < deadline, "the demo creates no directory");
+        }
+        machine.interrupt(&demo).await?;
+    }
+    Ok(())
 }
