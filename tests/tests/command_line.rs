@@ -3,6 +3,7 @@
 mod connection;
 mod credentials;
 mod files;
+mod proxies;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,48 +1,15 @@
-//! Proxies, credential plugins and OIDC.
+//! Credential plugins and OIDC.
 
 use std::fs;
-use std::net::Ipv4Addr;
 
 use anyhow::{Context, Result, bail, ensure};
-use nsclass_testkit::{Identity, Operator, assets, says};
+use nsclass_testkit::{Identity, assets, says};
 use serde_json::json;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, copy_bidirectional};
-use tokio::net::{TcpListener, TcpStream};
 
 use super::Terminal;
 use crate::denier::Denier;
 
-const COMMAND: &str = "folder check @/folder --cluster --kubeconfig @/changed";
-
-/// Connects a client with the password to the API server, whichever host it asks for.
-async fn tunnel(client: TcpStream, server: String) -> Result<()> {
-    let (mut client, mut head) = (BufReader::new(client), String::new());
-    while client.read_line(&mut head).await? > 2 {}
-    says(&head, &["CONNECT api.invalid:443", "Basic dXNlcjpwQHNz"])?;
-    client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?;
-    copy_bidirectional(&mut client, &mut TcpStream::connect(server).await?).await?;
-    Ok(())
-}
-
-#[tokio::test]
-async fn c82_the_tool_and_the_controller_work_through_a_proxy() -> Result<()> {
-    let terminal = Terminal::open("proxy").await?;
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-    let (proxy, server) =
-        (format!("http://user:p%40ss@{}", listener.local_addr()?), terminal.cp.url().replace("https://", ""));
-    tokio::spawn(async move {
-        while let Ok((client, _)) = listener.accept().await {
-            tokio::spawn(tunnel(client, server.clone()));
-        }
-    });
-    let mut cluster = json!({ "server": "https://api.invalid", "tls-server-name": "127.0.0.1" });
-    terminal.kubeconfig(&cluster, None)?;
-    terminal.nsclass(COMMAND).env("HTTPS_PROXY", &proxy).env("NO_PROXY", "127.0.0.1,").exits_with(0).await?;
-
-    cluster["proxy-url"] = json!(proxy);
-    let config = "{ instance: proxied, operatorNamespace: kube-public, scope: { namespaces: [none] } }";
-    Operator::start_with(terminal.kubeconfig(&cluster, None)?, config, &[]).await.map(drop)
-}
+pub(super) const COMMAND: &str = "folder check @/folder --cluster --kubeconfig @/changed";
 
 #[tokio::test]
 async fn c82_a_credential_plugin_runs_once_unless_its_token_expires() -> Result<()> {
