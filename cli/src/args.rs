@@ -148,7 +148,7 @@ Exit code 0: written, or nothing to write; 1: refused; 2: another error.")]
     Put {
         #[command(flatten)]
         target: Target,
-        /// Files or directories with live objects; - for standard input
+        /// Files, directories or URLs with live objects; - for standard input
         #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
         files: Vec<PathBuf>,
         #[command(flatten)]

@@ -61,7 +61,7 @@ Exit code 0: all generate rules are in the classes; 1: some are not; 2: the impo
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct Kyverno {
-    /// Files or directories with the policies, which can contain other objects too; - for standard input
+    /// Files, directories or URLs with the policies, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
     #[command(flatten)]

@@ -1,6 +1,7 @@
 //! How every command reads files and standard input: as kubectl does (class.md C83).
 
 mod documents;
+mod url;
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -25,13 +26,14 @@ pub(crate) struct Recursion {
     recursive: bool,
 }
 
-/// The text of a file, or of standard input.
+/// The text of a file, of a URL, or of standard input.
 pub(crate) fn text(path: &Path) -> Result<String> {
     let read = || {
-        let is_url = path.starts_with("http://") || path.starts_with("https://");
-        ensure!(!is_url, "URLs are not supported; download the file, or pipe it to -f -");
-        let source: Box<dyn Read> =
-            if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
+        let source: Box<dyn Read> = match url::of(path) {
+            Some(url) => Box::new(url::open(url)?),
+            None if path == Path::new("-") => Box::new(io::stdin()),
+            None => Box::new(File::open(path)?),
+        };
         let (mut source, mut bytes) = (source.take((MOST_MEBIBYTES << 20) + 1), Vec::new());
         source.read_to_end(&mut bytes)?;
         ensure!(source.limit() > 0, "it has more than {MOST_MEBIBYTES} MiB; split it");
@@ -59,7 +61,7 @@ pub(crate) fn settings(path: &Path) -> Result<Settings> {
     for warning in config_warnings(&text) {
         print_warning(&format!("{}: {warning}", shown(path)));
     }
-    Config::parse(&text).and_then(Config::settings).with_context(|| path.display().to_string())
+    Config::parse(&text).and_then(Config::settings).with_context(|| shown(path))
 }
 
 /// The built-in kinds, and those in a file with the output of `kubectl api-resources`.
@@ -97,7 +99,11 @@ pub(crate) fn all_shown(paths: &[PathBuf]) -> String {
 
 /// The name of a file in messages.
 pub(crate) fn shown(path: &Path) -> String {
-    if path == Path::new("-") { "standard input".to_owned() } else { path.display().to_string() }
+    match url::of(path) {
+        Some(url) => url::shown(url),
+        None if path == Path::new("-") => "standard input".to_owned(),
+        None => path.display().to_string(),
+    }
 }
 
 /// Adds the file, or the manifests of the directory. Links to other directories are not followed.

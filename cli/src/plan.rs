@@ -73,7 +73,7 @@ classes would create, and sends dry runs for those that differ.
 Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
 With --fail-on, 0: nothing that it names was found; 3: something was.")]
 pub(crate) struct Plan {
-    /// Files or directories with new or changed classes, which can contain other objects too; - for standard input
+    /// Files, directories or URLs with new or changed classes, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present_any = ["delete", "namespace", "adopt"])]
     files: Vec<PathBuf>,
     #[command(flatten)]

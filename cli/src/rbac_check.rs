@@ -41,7 +41,7 @@ admin.
 
 Exit code 0: no permissions are missing; 1: permissions are missing; 2: the check failed.")]
 pub(crate) struct RbacCheck {
-    /// Files or directories with classes, which can contain other objects too; - for standard input. By default, the classes of the
+    /// Files, directories or URLs with classes, which can contain other objects too; - for standard input. By default, the classes of the
     /// cluster
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     files: Vec<PathBuf>,

@@ -43,7 +43,7 @@ adds. Errors and warnings are printed to standard error, all of them at once.
 
 Exit code 0: rendered; 1: the class is not valid for this namespace; 2: a file could not be read.")]
 pub(crate) struct Render {
-    /// Files or directories with the class and those that it includes, which can contain other objects too; - for standard input
+    /// Files, directories or URLs with the class and those that it includes, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
     class: Vec<PathBuf>,
     #[command(flatten)]

@@ -1,11 +1,14 @@
 //! The forms of files, and classes that the API server refuses.
 
 use anyhow::{Result, ensure};
+use axum::response::{IntoResponse, Redirect};
+use http::{StatusCode, Uri};
 use kube::api::{Patch, PatchParams};
-use nsclass_testkit::{World, says};
+use nsclass_testkit::{Program, World, says};
 use serde_json::{Value, json};
 
 use super::{OBJECTS, Terminal, WITH_MANIFESTS};
+use crate::denier::Denier;
 
 #[tokio::test]
 async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
@@ -33,8 +36,17 @@ async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
         terminal.write(name, bytes)?;
         files.push(format!("@/{name}"));
     }
+    let answer = |uri: &Uri| {
+        Some(match uri.path() {
+            "/latest" => Redirect::temporary("/objects").into_response(),
+            "/objects" => OBJECTS.into_response(),
+            _ => (StatusCode::NOT_FOUND, OBJECTS).into_response(),
+        })
+    };
+    let server = crate::front::start(terminal.cp.admin(), answer).await?;
+    files.push(format!("{server}/latest"));
     for (name, arguments, code, words) in WITH_MANIFESTS {
-        let run = |file: &str| terminal.nsclass(&format!("{name} {arguments} -f {file}"));
+        let run = |file: &str| terminal.nsclass(&format!("{name} {arguments} -f {file}")).env("NO_PROXY", "127.0.0.1");
         let expected = run("@/objects.yaml").exits_with(*code).await?;
         says(&expected, &[words])?;
         for file in &files {
@@ -42,6 +54,7 @@ async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
             ensure!(said == expected, "{name} -f {file}: {said}");
         }
         says(&run("@/top/dir/README.md").exits_with(2).await?, &["README.md:1: "])?;
+        says(&run(&format!("{server}/none")).exits_with(2).await?, &["/none cannot be read", "404 Not Found"])?;
         let (json, yaml) = (run("@/list -o json").start().await?, run("@/list -o yaml").start().await?);
         tokio::try_join!(json.wait(nsclass_testkit::GENEROUS), yaml.wait(nsclass_testkit::GENEROUS))?;
         ensure!(
@@ -50,6 +63,19 @@ async fn c83_every_command_reads_what_kubectl_reads() -> Result<()> {
         );
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn c83_a_url_needs_a_trusted_certificate_and_its_secrets_are_not_printed() -> Result<()> {
+    let terminal = Terminal::open("url").await?;
+    let list = json!({ "kind": "List", "items": serde_saphyr::from_multiple::<Value>(OBJECTS)? });
+    let server = Denier::answering(move |_, _, _| list.clone())?;
+    let url = format!("https://user:secret@127.0.0.1:{}/class?token=secret", server.port);
+    let render = Program::named("nsclass").args(["render", "-f", &url]).env("NO_PROXY", "127.0.0.1");
+    let said = render.clone().exits_with(2).await?;
+    says(&said, &[&format!("https://127.0.0.1:{}/class cannot be read", server.port), "certificate"])?;
+    ensure!(!said.contains("secret"), "{said}");
+    says(&render.env("SSL_CERT_FILE", terminal.write("ca.crt", &server.ca)?).exits_with(0).await?, &["123e4567"])
 }
 
 #[tokio::test]
