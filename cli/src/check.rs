@@ -82,12 +82,12 @@ pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
 async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()> {
     let installation = subject.installation;
     report.add(Ok(subject.definitions_are_current().await?))?;
-    report.add(subject.policies_deny().await)?;
+    let found = installation.configuration(&subject.client).await;
+    let config = found.map(|found| found.map_or_else(|| installation.defaults(), |(config, _)| config));
+    report.add(subject.policies_deny(config.as_ref().ok()).await)?;
     report.add(subject.user_can_write_classes().await)?;
     report.add(subject.controller_leads().await)?;
-    let found =
-        installation.configuration(&subject.client).await.context("cannot read the operator's configuration")?;
-    let config = found.map_or_else(|| installation.defaults(), |(config, _)| config);
+    let config = config.context("cannot read the operator's configuration")?;
     report.add(subject.controller_has_rights(&config).await)?;
     let configuration = subject.webhook_configuration().await?.ok_or_else(|| {
         Failure::error(

@@ -4,6 +4,7 @@ use anyhow::{Context, Result};
 use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding};
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
+use nsclass_shared::config::Config;
 
 use super::Subject;
 use super::failure::Failure;
@@ -19,8 +20,11 @@ const REQUIRED: [&str; 6] = [
     "nsclass-rule-authors",
 ];
 
+/// The policies that each instance with claims needs, without its prefix.
+const FOR_CLAIMS: [&str; 2] = ["claims", "confined"];
+
 impl Subject<'_> {
-    pub(super) async fn policies_deny(&self) -> Result<Outcome> {
+    pub(super) async fn policies_deny(&self, config: Option<&Config>) -> Result<Outcome> {
         let all = ListParams::default();
         let policies = Api::<ValidatingAdmissionPolicy>::all(self.client.clone()).list_metadata(&all).await;
         let policies = policies.context("cannot list ValidatingAdmissionPolicies")?;
@@ -32,11 +36,17 @@ impl Subject<'_> {
             let mut actions = bound.flat_map(|spec| spec.validation_actions.iter().flatten());
             policies.iter().any(|policy| policy.name_any() == name) && actions.any(|action| action == "Deny")
         };
-        let missing: Vec<&str> = REQUIRED.into_iter().filter(|name| !denies(name)).collect();
+        let mut missing = REQUIRED.map(str::to_owned).to_vec();
+        let mut remedy = "run helm upgrade with policies.enabled, or kubectl apply -f deploy/policies";
+        if let Some(config) = config.filter(|config| config.claims.enabled) {
+            missing.extend(FOR_CLAIMS.map(|name| format!("nsclass-{}-{name}", config.instance)));
+            remedy = "run helm upgrade with policies.enabled and claims.enabled";
+        }
+        missing.retain(|name| !denies(name));
         if !missing.is_empty() {
             return Err(Failure::error(
                 format!("these admission policies are missing, or have no binding that denies: {}", missing.join(", ")),
-                "run helm upgrade with policies.enabled, or kubectl apply -f deploy/policies",
+                remedy,
             ));
         }
         Ok(if denies("nsclass-lock") {

@@ -1,15 +1,15 @@
 //! What the API server refuses to teams and to the controller.
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_testkit::claims::claim;
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::{OPERATOR_NAMESPACE, says, until_rule_denies};
+use nsclass_testkit::{Identity, OPERATOR_NAMESPACE, Program, says, until_rule_denies};
 use serde_json::{Value, json};
 
-use super::{DRY, Team, shared};
+use super::{CONFIG, DRY, Team, shared};
 
 fn refused<T>(answer: kube::Result<T>, words: &str) -> Result<()> {
     says(&answer.err().with_context(|| format!("not refused: {words}"))?.to_string(), &[words])
@@ -88,6 +88,41 @@ async fn c116_the_controller_cannot_touch_other_namespaces() -> Result<()> {
         guarded_changes().into_iter().chain([Patch::Merge(json!({ "metadata": { "ownerReferences": owners } }))])
     {
         refused(api.patch("teal", &PatchParams::default(), &change).await, "does not change")?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c114_deleting_a_claim_warns_that_its_namespace_stays() -> Result<()> {
+    let (cp, _) = shared().await?;
+    let team = Team::new(cp, "lime", 1, "cpu=1").await?;
+    for (short, reason, warns) in [("a", "Usable", true), ("b", "OverBudget", false)] {
+        team.claim(short, "1h").await?;
+        team.says(short, reason).await?;
+        let request = http::Request::delete(format!("{}/lime--{short}", team.claims.resource_url()));
+        let answer = cp.client(&team.pipeline).send(request.body(Vec::new().into())?).await?;
+        let warning = answer.headers().get("warning").map_or(Ok(""), |it| it.to_str())?;
+        ensure!(answer.status().is_success() && warning.contains("stays and still counts") == warns, "{warning}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c116_check_finds_an_instance_with_claims_that_is_not_confined() -> Result<()> {
+    let (cp, _) = shared().await?;
+    for (instance, words) in [
+        ("default", "the admission policies are installed"),
+        ("loose", "denies: nsclass-loose-claims, nsclass-loose-confined\n"),
+    ] {
+        let labels = json!({ "app.kubernetes.io/name": "nsclass" });
+        let map = json!({
+            "apiVersion": "v1", "kind": "ConfigMap",
+            "metadata": { "name": instance, "namespace": "kube-public", "labels": labels },
+            "data": { "nsclass.yaml": format!("{CONFIG}\ninstance: {instance}") },
+        });
+        cp.apply_yaml(&map.to_string()).await?;
+        let check = Program::named("nsclass").args(["check", "-n", "kube-public", "--instance", instance]);
+        says(&check.env("KUBECONFIG", cp.kubeconfig("check", &Identity::Admin)?).exits_with(1).await?, &[words])?;
     }
     Ok(())
 }
