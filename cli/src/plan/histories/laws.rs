@@ -95,11 +95,14 @@ pub(super) fn check_event(world: &World, [earlier, before, after]: [&Views; 3]) 
         }
         let was_left = !earlier.class().is_empty() && after.class().is_empty();
         law(!was_left || before.things == after.things, "leaving a class is delayed");
+        // When one removal is finished, the next step of a rollout can bring another.
+        let rolls = model.classes.get(after.class()).is_some_and(|spec| spec.rolls);
+        let waits_anew = rolls && before.says("RemovalsWaiting") && world.operator.finished.contains(name);
         let is_withdrawn =
             |item: &Item| (*item == Item::Grant && after.labels[ROLE].is_null()) || item.is_unlisted(&after.labels);
         for item in ITEMS.iter().filter(|item| lost(item) && !is_withdrawn(item)) {
             law(before.managed.contains_key(item.name()), "it deletes only what it manages");
-            law(!after.says("RemovalsWaiting"), "a namespace that waits has lost nothing");
+            law(!after.says("RemovalsWaiting") || waits_anew, "a namespace that waits has lost nothing");
             let has_record = !world.unrecorded.contains(name);
             law(
                 !(has_record && must_stay(model, name, *item, &before.things[item.name()], after.class())),
@@ -110,7 +113,7 @@ pub(super) fn check_event(world: &World, [earlier, before, after]: [&Views; 3]) 
             *opened.entry(before.paced_by.clone().unwrap_or_default()).or_insert(0) += 1;
         }
         let has_given = |classes| gives(classes, name, &after.labels).is_some_and(|things| after.has(&things));
-        let rolls = model.classes.get(after.class()).is_some_and(|spec| spec.rolls);
+
         let has_one = has_given(&model.classes) || (rolls && model.history.iter().any(has_given));
         law(has_one || !after.says("Ready"), "a ready namespace has one whole revision");
         let class = world.operator.classes.get(after.class()).map(|class| &class.data["status"]["conditions"]);

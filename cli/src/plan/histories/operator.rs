@@ -1,6 +1,6 @@
 //! The loop of the controller around the product's decisions, without I/O and with a clock of the test.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::api::{ApiResource, DynamicObject};
@@ -29,6 +29,8 @@ pub(super) struct Operator {
     pub(super) paces: BTreeMap<String, Pace>,
     /// Whether something happens later without an event.
     pub(super) is_waiting: bool,
+    /// The namespaces that have finished a reconcile since the last event, with no removal left to wait for.
+    pub(super) finished: BTreeSet<&'static str>,
 }
 
 fn class(name: &str) -> DynamicObject {
@@ -41,7 +43,14 @@ impl Operator {
         let settings = Config::parse(&scope.to_string()).unwrap().settings().unwrap();
         let environment = Environment { settings, ..crate::plan::tests::environment() };
         let places = NAMESPACES.map(|name| (name, Place::new(name))).into();
-        Self { environment, classes: BTreeMap::new(), places, paces: BTreeMap::new(), is_waiting: false }
+        Self {
+            environment,
+            classes: BTreeMap::new(),
+            places,
+            paces: BTreeMap::new(),
+            is_waiting: false,
+            finished: BTreeSet::new(),
+        }
     }
 
     pub(super) fn write_class(&mut self, name: &str, spec: Value) {
@@ -71,6 +80,7 @@ impl Operator {
 
     /// Reconciles until nothing changes. Then deleted classes are gone.
     pub(super) fn settle(&mut self, mut cut: Option<usize>) {
+        self.finished.clear();
         for _ in 0..20 {
             let before = (self.places.clone(), self.classes.clone());
             self.is_waiting = false;
@@ -87,7 +97,7 @@ impl Operator {
 
     /// Reconciles every namespace, with at most so many requests, and then every class.
     fn round(&mut self, requests: usize) {
-        let Self { environment, classes: stored, places, paces, is_waiting } = self;
+        let Self { environment, classes: stored, places, paces, is_waiting, finished } = self;
         let existing =
             ["vault"].into_iter().chain(places["n0"].objects.contains_key(Item::Login.name()).then_some("n0"));
         let source =
@@ -98,7 +108,9 @@ impl Operator {
         for (name, place) in &mut *places {
             let namespace = classes.labelled(&place.namespace()).into_owned();
             place.namespace_mut()["metadata"] = json!(namespace.metadata);
-            let mut pass = Pass::begin(classes.situation(&namespace, place.binding.as_ref()));
+            let mut situation = classes.situation(&namespace, place.binding.as_ref());
+            situation.observed.suspects = place.suspects();
+            let mut pass = Pass::begin(situation);
             for _ in 0..requests {
                 let outcome = match pass.next_step() {
                     Some(Step::AskPace { class }) => paces
@@ -112,8 +124,11 @@ impl Operator {
                 pass.record(outcome);
             }
             *is_waiting |= pass.waits_for_turn() || matches!(pass.report().requeue, Requeue::At(_));
-            for pace in paces.values_mut().filter(|_| requests == usize::MAX && !pass.waits_for_turn()) {
-                pace.is_through(name);
+            if requests == usize::MAX && !pass.waits_for_turn() {
+                finished.insert(name);
+                for pace in paces.values_mut() {
+                    pace.is_through(name);
+                }
             }
         }
         let catalog = classes.catalog;

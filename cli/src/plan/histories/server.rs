@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use nsclass_shared::api::NamespaceClassBinding;
-use nsclass_shared::plan::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step};
+use nsclass_shared::api::{InventoryEntry, NamespaceClassBinding};
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::names::RENDERED_ANNOTATION;
+use nsclass_shared::plan::{Inspected, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, Suspect};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::WatchedNamespace;
 use serde::Deserialize;
@@ -39,6 +41,11 @@ fn key(ObjectRef { identity, .. }: &ObjectRef) -> String {
     if identity.kind == NAMESPACE { NAMESPACE.to_owned() } else { format!("{} {}", identity.kind, identity.name) }
 }
 
+fn live(whole: &Value) -> LiveObject {
+    let metadata = Deserialize::deserialize(&whole["metadata"]).unwrap();
+    LiveObject { whole: whole.clone(), ..crate::plan::check::live(&metadata) }
+}
+
 impl Place {
     pub(super) fn new(name: &str) -> Self {
         let labels = json!({ ROLE: "view", USERS: "A,B", "kubernetes.io/metadata.name": name });
@@ -69,6 +76,19 @@ impl Place {
         }
     }
 
+    /// What the watches of the controller report: objects that an interrupted reconcile has changed, but not recorded.
+    pub(super) fn suspects(&self) -> BTreeMap<ObjectIdentity, Suspect> {
+        let differs = |entry: &&InventoryEntry| {
+            let Some(object) = self.objects.get(&format!("{} {}", entry.kind, entry.name)) else { return false };
+            entry.rendered_hash().is_some_and(|hash| object["metadata"]["annotations"][RENDERED_ANNOTATION] != hash)
+        };
+        self.inventory().filter(differs).map(|entry| (entry.identity(), Suspect { seen: true, waits: false })).collect()
+    }
+
+    fn inventory(&self) -> impl Iterator<Item = &InventoryEntry> {
+        self.binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory)
+    }
+
     pub(super) fn answer(&mut self, step: &Step) -> Outcome {
         match step {
             Step::WriteBinding(binding) | Step::RecordSuccess(binding) => {
@@ -76,12 +96,11 @@ impl Place {
                 return Outcome::BindingWritten(binding.clone());
             }
             Step::DeleteBinding(_) => self.binding = None,
-            Step::Read(object) => {
-                let live = |whole: &Value| {
-                    let metadata = Deserialize::deserialize(&whole["metadata"]).unwrap();
-                    Box::new(LiveObject { whole: whole.clone(), ..crate::plan::check::live(&metadata) })
-                };
-                return Outcome::Read(self.objects.get(&key(object)).map(live));
+            Step::Read(object) => return Outcome::Read(self.objects.get(&key(object)).map(|it| live(it).into())),
+            // Only objects that differ are suspects.
+            Step::Inspect { object, .. } => {
+                let (live, difference) = (live(&self.objects[&key(object)]), Ok(Some(json!({ "f:metadata": {} }))));
+                return Outcome::Inspected(Inspected { live, difference }.into());
             }
             Step::Apply { object, manifest, precondition, .. } => return self.apply(object, manifest, precondition),
             Step::Replace { object, manifest, .. } if step.as_patch().is_some() => {
@@ -90,6 +109,9 @@ impl Place {
                     self.objects[ACCOUNT]["imagePullSecrets"][0]["name"], "theirs",
                     "an entry of others was lost"
                 );
+            }
+            Step::Replace { object, manifest, uid } => {
+                return self.apply(object, manifest, &Precondition::Uid(uid.clone()));
             }
             Step::Delete { object, uid } => {
                 self.ensure_recorded(object);
@@ -130,8 +152,6 @@ impl Place {
 
     fn ensure_recorded(&self, object: &ObjectRef) {
         assert!(![NAMESPACE, ACCOUNT].contains(&&*key(object)), "{object:?} is not ours");
-        let mut inventory =
-            self.binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
-        assert!(inventory.any(|entry| entry.is(&object.identity)), "{object:?} is not in the inventory");
+        assert!(self.inventory().any(|entry| entry.is(&object.identity)), "{object:?} is not in the inventory");
     }
 }
