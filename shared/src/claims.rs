@@ -54,6 +54,17 @@ pub struct Home {
     pub failed: BTreeMap<String, String>,
     /// Whether a namespace may still appear, because a request to create it got no answer.
     pub is_in_doubt: bool,
+    /// What waits for a licence.
+    pub unlicensed: Option<Unlicensed>,
+}
+
+/// What waits for a licence, and why (scope.md S60, S61).
+#[derive(Clone, Debug)]
+pub enum Unlicensed {
+    /// No namespace is created, because it would not get its quotas.
+    New(String),
+    /// Nothing is created, renewed or deleted.
+    All(String),
 }
 
 /// What all homes have in common.

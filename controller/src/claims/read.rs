@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Namespace, ResourceQuota};
 use kube::api::{ListParams, ObjectMeta};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{NamespaceClaim, NamespaceClassBinding, get_condition};
-use nsclass_shared::claims::{Home, is_home};
+use nsclass_shared::claims::{Home, Unlicensed, is_home};
 use nsclass_shared::names::HOME_LABEL;
 use nsclass_shared::runtime::{PAGE, Scoped, sentence};
 use nsclass_shared::scope::Verdict;
@@ -30,7 +31,8 @@ pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> 
     let namespace = found(own, name)?;
     let claims = if namespace.is_some() { claims.context("cannot list the claims")? } else { BTreeMap::new() };
     let members = members?.into_iter().map(|it| (it.name_any(), it)).filter(|(member, _)| member != name).collect();
-    let mut home = Home { name: name.to_owned(), namespace, members, claims, ..Home::default() };
+    let mut home =
+        Home { name: name.to_owned(), namespace, members, claims, unlicensed: unlicensed(context), ..Home::default() };
     home.bindings =
         home.members.keys().filter_map(|name| Some((name.clone(), context.bindings.get(name).ok()??))).collect();
     for (name, claim) in &home.claims {
@@ -45,6 +47,11 @@ pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> 
     }
     let is_needed = !home.members.is_empty() || !home.claims.is_empty() || home.namespace.as_ref().is_some_and(is_home);
     Ok(is_needed.then_some(home))
+}
+
+fn unlicensed(context: &Context) -> Option<Unlicensed> {
+    let why = |has_class| context.licence.why_waiting(Some(Timestamp::MAX), has_class);
+    why(true).map(Unlicensed::All).or_else(|| why(false).map(Unlicensed::New))
 }
 
 pub(super) fn in_scope<T>(answer: Scoped<T>) -> Result<T> {

@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use serde_json::{Value, json};
 
-use super::{ClaimReason, Decision, Home, Rules, SEPARATOR, Write};
+use super::{ClaimReason, Decision, Home, Rules, SEPARATOR, Unlicensed, Write};
 use crate::api::{Assessment, NamespaceClaim, Ttl};
 use crate::names::{
     CLAIMS_PREFIX, CLASS_LABEL, EXPIRES_ANNOTATION, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL,
@@ -99,7 +99,8 @@ fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace, rules: Rul
     }
 }
 
-/// Why a namespace must not be created, changed or deleted now.
+/// Why a namespace must not be created, changed or deleted now. It does not matter which instance applies its class:
+/// if scopes overlap, that is chance.
 pub(super) fn held(
     home: &Home,
     namespace: &WatchedNamespace,
@@ -107,16 +108,18 @@ pub(super) fn held(
 ) -> Option<Assessment> {
     let name = namespace.name_any();
     let both = || home.namespace.iter().chain([namespace]);
-    let is_elsewhere =
-        home.bindings.get(&name).is_some_and(|it| !["", &settings.config.instance].contains(&&*it.spec.instance));
-    if is_elsewhere
-        || settings.is_reserved(&name)
+    if settings.is_reserved(&name)
         || both().any(|it| settings.scope.judge(&it.name_any(), it.labels()) != Verdict::InScope)
     {
         let message = format!(
             "this instance of the operator does not manage a namespace {name}; ask an admin to check its scope"
         );
         return Some(ClaimReason::OutOfScope.because(message));
+    }
+    if let (Some(Unlicensed::All(why)), _) | (Some(Unlicensed::New(why)), None) =
+        (&home.unlicensed, home.members.get(&name))
+    {
+        return Some(ClaimReason::LicenceRequired.because(why));
     }
     let suspended = both().find(|it| is_suspended(it.annotations())).map(|it| format!("namespace {}", it.name_any()));
     let suspended =

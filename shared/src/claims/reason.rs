@@ -29,6 +29,8 @@ pub enum ClaimReason {
     WriteFailed,
     /// The home, the namespace or its class is suspended.
     Suspended,
+    /// The operator has no valid licence.
+    LicenceRequired,
     /// This instance does not manage the namespace.
     OutOfScope,
     /// A user deleted the namespace.

@@ -1,11 +1,11 @@
 //! The status of a claim that has a namespace, or had one (class.md C114, C115).
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 
 use super::ClaimReason::{Creating, Expired, Lost, Mismatch, QuotaNotEnforced, Usable, WriteFailed};
-use super::{Decision, Home, Life, Rules, Write, member};
+use super::{Decision, Home, Life, Rules, Unlicensed, Write, member};
 use crate::api::{Assessment, ClaimStatus, NamespaceClaim, get_condition, set_condition};
 use crate::names::PROTECTED_LABEL;
 use crate::plan::is_suspended;
@@ -23,9 +23,9 @@ pub(super) fn of_served(
     decision: &mut Decision,
 ) -> Option<ClaimStatus> {
     let (name, served_renewal) = (claim.name_any(), Some(claim.spec.renewal.clone()));
+    let expires = home.members.get(&name).and_then(|namespace| Life::of(namespace)?.expires);
+    let expires_at = expires.and_then(|at| Timestamp::from_second(at.as_second()).ok()).map(Time);
     if let Some(namespace) = home.members.get(&name).filter(|it| it.metadata.deletion_timestamp.is_none()) {
-        let expires_at =
-            Life::of(namespace).and_then(|life| jiff::Timestamp::from_second(life.expires?.as_second()).ok()).map(Time);
         let ready = readiness(home, claim, namespace, rules);
         decision.is_waiting |= home.unenforced.contains_key(&name);
         return Some(with(
@@ -38,11 +38,14 @@ pub(super) fn of_served(
     let before =
         claim.status.as_ref().filter(|it| it.served_renewal == served_renewal && !home.taken.contains(&name))?;
     let remedy = "change spec.renewal to get a new one";
-    let ready = match before.expires_at.as_ref().map(|time| time.0) {
+    // An admin can have shortened the time on the namespace.
+    let expires_at = expires_at.or_else(|| before.expires_at.clone());
+    let ready = match expires_at.as_ref().map(|time| time.0) {
         Some(at) if at <= rules.now => {
             if rules.now < at + KEPT {
                 decision.times.insert(at + KEPT);
             } else if !home.failed.contains_key(&name)
+                && !matches!(home.unlicensed, Some(Unlicensed::All(_)))
                 && !home.namespace.iter().any(|it| is_suspended(it.annotations()))
             {
                 decision.writes.push((name, Write::Forget));
@@ -54,7 +57,7 @@ pub(super) fn of_served(
             Lost.because(format!("the namespace was deleted; {remedy}"))
         }
     };
-    Some(with(claim, ClaimStatus { namespace: None, ..before.clone() }, &ready, rules))
+    Some(with(claim, ClaimStatus { namespace: None, expires_at, ..before.clone() }, &ready, rules))
 }
 
 /// The status with this condition.

@@ -93,4 +93,6 @@ fn c112_c114_a_namespace_gets_the_keys_of_its_home_and_its_claim_goes_a_week_aft
     home.members.clear();
     assert_eq!(decide(&home, &class(), config, 169).writes, []);
     assert_eq!(decide(&home, &class(), config, 170).writes, [(name, Write::Forget)]);
+    home.unlicensed = Some(Unlicensed::All(String::new()));
+    assert_eq!(decide(&home, &class(), config, 170).writes, []);
 }

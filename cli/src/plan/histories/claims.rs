@@ -7,7 +7,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_shared::api::{ClaimSpec, NamespaceClaim};
-use nsclass_shared::claims::{Home, Rules, Write};
+use nsclass_shared::claims::{Home, Rules, Unlicensed, Write};
 use nsclass_shared::scope::WatchedNamespace;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -33,6 +33,7 @@ pub(super) enum Event {
     /// Claims lose their status.
     Restore,
     Home(Value),
+    Licence(Option<Unlicensed>),
     Later,
 }
 
@@ -47,6 +48,7 @@ pub(super) fn events() -> impl Strategy<Value = Vec<Event>> {
         2 => name.prop_map(Event::Delete),
         5 => select(vec![Event::Gone, Event::Gone, Event::Later, Event::Later, Event::Restore]),
         1 => set("labels", "claims.nsclass.io/one", &[None, Some("1"), Some("3"), Some("many")]),
+        1 => select(vec![None, None, Some(Unlicensed::New(String::new())), Some(Unlicensed::All(String::new()))]).prop_map(Event::Licence),
         1 => set("labels", SIZE, &[None, Some("big")]),
         1 => set("labels", OUTSIDE, &[None, None, Some("yes")]),
         1 => set("annotations", BUDGET, &[None, Some("pods=3"), Some("pods=8"), Some("pods")]),
@@ -126,6 +128,7 @@ impl Team {
             Event::Gone => members.retain(|_, it| it.metadata.deletion_timestamp.is_none()),
             Event::Restore => claims.values_mut().for_each(|claim| claim.status = None),
             Event::Home(change) => patch(namespace.as_mut().unwrap(), &change),
+            Event::Licence(unlicensed) => self.home.unlicensed = unlicensed,
             Event::Later => self.now += SignedDuration::from_mins(15),
         }
     }
@@ -150,6 +153,10 @@ impl Team {
             }
             Write::Forget => panic!("no history lasts a week"),
         }
+        assert!(
+            !matches!((&self.home.unlicensed, write), (Some(Unlicensed::All(_)), _) | (Some(_), Write::Create(_))),
+            "{write:?} without a licence"
+        );
         let is_held = !home["labels"][OUTSIDE].is_null() || !home["annotations"][SUSPEND].is_null();
         assert!(
             !is_held && !model.is_suspended(&self.home.members[name].labels()[CLASS]),
