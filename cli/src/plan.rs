@@ -275,13 +275,16 @@ fn compare<'a>(
             let relabelled = edit.relabel(namespace);
             let after = relabelled.as_ref().unwrap_or(namespace);
             let (old, new) = (now.labelled(namespace), next.labelled(after));
-            let mut classes = class_of(&old).into_iter().chain(binding.map(|binding| binding.spec.class_name.as_str()));
+            let bound = binding.map(|binding| binding.spec.class_name.as_str());
+            let mut classes = class_of(&old).into_iter().chain(bound);
             let is_concerned = |class| now.has_part(class, &edited) || next.has_part(class, &edited);
             if class_of(&old) != class_of(&new) || classes.any(is_concerned) {
                 if environment.scope(after) != Verdict::InScope {
                     groups.out_of_scope.push(name.clone());
                 } else if now.is_suspended(&old) || next.is_suspended(&new) {
                     groups.suspended.push(name.clone());
+                } else if class_of(&new).is_some_and(|class| now.catches_up(&next, class, bound)) {
+                    groups.catching_up.push(name.clone());
                 }
                 groups.add(&name, comparison.effect(&old, &new, binding));
             }

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::claims::Rules;
 use nsclass_shared::class::copy::Sources;
 use nsclass_shared::class::selection::{Choice, Selecting};
@@ -98,6 +98,20 @@ impl<'a> Classes<'a> {
     pub(crate) fn is_suspended(&self, namespace: &WatchedNamespace) -> bool {
         is_suspended(namespace.annotations())
             || class_of(namespace).is_some_and(|class| self.catalog.suspended_part(class).is_some())
+    }
+
+    /// Whether the change to `next` starts a rollout of this class, and a namespace that has the objects of `bound` must first
+    /// catch up with an earlier revision.
+    pub(crate) fn catches_up(&self, next: &Self, class: &str, bound: Option<&str>) -> bool {
+        let (Some(old), Some(new)) = (self.catalog.get(class), next.catalog.get(class)) else { return false };
+        if (bound == Some(class) && self.catalog.is_accepted(&old)) || !next.catalog.is_accepted(&new) {
+            return false;
+        }
+        let last = next.catalog.composed(&new, &self.environment.settings.guarded);
+        let is_earlier = |it: ClassStatus| it.rollout.is_some() || it.revision.is_some_and(|it| it != last.revision);
+        last.rollout.is_some()
+            && self.catalog.composed(&old, &self.environment.settings.guarded).revision != last.revision
+            && ClassStatus::of(&old).is_some_and(is_earlier)
     }
 
     /// Whether the earlier revisions of a class were read.

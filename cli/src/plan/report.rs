@@ -20,6 +20,9 @@ pub(crate) struct Report {
     /// Namespaces of the changed classes in which the operator writes nothing for now.
     pub(crate) suspended: Vec<String>,
     pub(crate) out_of_scope: Vec<String>,
+    /// Namespaces that can get an earlier revision of their class first. The plan lacks what that does.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) catching_up: Vec<String>,
     /// What `--check` has asked the API server about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) check: Option<Asked>,
@@ -56,6 +59,7 @@ pub(crate) struct Group {
 pub(crate) struct Groups {
     effects: HashMap<Effect, Vec<String>>,
     pending: BTreeMap<String, Vec<String>>,
+    pub(crate) catching_up: Vec<String>,
     pub(crate) suspended: Vec<String>,
     pub(crate) out_of_scope: Vec<String>,
 }
@@ -71,6 +75,7 @@ impl Groups {
     }
 
     pub(crate) fn merge(&mut self, others: Self) {
+        self.catching_up.extend(others.catching_up);
         self.suspended.extend(others.suspended);
         self.out_of_scope.extend(others.out_of_scope);
         for (effect, namespaces) in others.effects {
@@ -87,10 +92,17 @@ impl Groups {
         let mut report = Report {
             groups: groups.collect(),
             suspended: self.suspended,
+            catching_up: self.catching_up,
             out_of_scope: self.out_of_scope,
             ..Report::default()
         };
         report.sort();
+        if !report.catching_up.is_empty() {
+            report.notes.push(format!(
+"not complete for {}: until the rollout arrives there, an earlier revision of the class is applied. Its \
+                 objects can be created or taken over, and deleted later. To skip that, remove spec.rollout for this change",
+first_few(&report.catching_up, ", ")));
+        }
         let mut paced: BTreeMap<&str, usize> = BTreeMap::new();
         for group in &report.groups {
             if let Some(class) = &group.effect.paced {

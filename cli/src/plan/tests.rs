@@ -451,3 +451,21 @@ fn c91_existing_objects_are_taken_over_or_say_why_not() {
     Nothing was changed.
     ");
 }
+
+#[test]
+fn c80_a_plan_names_the_namespaces_that_join_during_a_rollout() {
+    let mut namespaces = teams(2);
+    namespaces.push(namespace("joins", &json!({ "team": "red" })));
+    let mut cluster = Cluster::settled(&[team(53, &[])], namespaces);
+    let revision = cluster.bindings["ns-0"].status.as_ref().unwrap().revision;
+    cluster.classes.get_mut("team").unwrap().data["status"] = json!({ "revision": revision });
+    for (port, rolls, expected) in [(54, true, &["joins"][..]), (53, true, &[]), (54, false, &[])] {
+        let mut changed = team(port, &[]);
+        if rolls {
+            changed.1.data["spec"]["rollout"] = json!({ "steps": [1] });
+        }
+        let report = cluster.plan(&Edit { labelled: Some(("joins".into(), "team".into())), ..edit(changed) });
+        assert_eq!(report.catching_up, expected);
+        assert_eq!(text(&report).contains("not complete for joins"), !expected.is_empty());
+    }
+}

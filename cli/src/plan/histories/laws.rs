@@ -101,13 +101,21 @@ pub(super) fn check_event(world: &World, [earlier, before, after]: [&Views; 3]) 
         let is_withdrawn =
             |item: &Item| (*item == Item::Grant && after.labels[ROLE].is_null()) || item.is_unlisted(&after.labels);
         for item in ITEMS.iter().filter(|item| lost(item) && !is_withdrawn(item)) {
-            law(before.managed.contains_key(item.name()), "it deletes only what it manages");
+            // A namespace that joins during a rollout gets an earlier revision first, which takes its items over.
+            let had_item = |classes| gives(classes, name, &after.labels).is_some_and(|it| it.contains_key(item.name()));
+            let joins = !before.says("Ready") || earlier.class() != after.class();
+            let is_taken_over = rolls && joins && model.history.iter().any(had_item);
+            law(before.managed.contains_key(item.name()) || is_taken_over, "it deletes only what it manages");
+            let content = if is_taken_over { after.class() } else { &before.things[item.name()] };
             law(!after.says("RemovalsWaiting") || waits_anew, "a namespace that waits has lost nothing");
+            // A grant keeps its content if the class that takes it over has another role.
+            let grants = |class: &&String| model.classes.get(class.as_str()).is_some_and(|it| it.items.contains(item));
+            let is_outdated = *item == Item::Grant
+                && !before.things[item.name()].ends_with(after.labels[ROLE].as_str().unwrap_or_default());
+            let content =
+                before.paced_by.iter().flatten().find(grants).filter(|_| is_outdated).map_or(content, String::as_str);
             let has_record = !world.unrecorded.contains(name);
-            law(
-                !(has_record && must_stay(model, name, *item, &before.things[item.name()], after.class())),
-                "orphans and sources stay",
-            );
+            law(!(has_record && must_stay(model, name, *item, content, after.class())), "orphans and sources stay");
         }
         if GUARDRAILS.iter().any(lost) {
             *opened.entry(before.paced_by.clone().unwrap_or_default()).or_insert(0) += 1;
@@ -159,6 +167,7 @@ fn must_stay(model: &Model, namespace: &str, item: Item, content: &str, requeste
     let is_source =
         item == Item::Login && model.classes.values().any(|it| it.items.contains(&item) && it.source() == namespace);
     let from = content.split('-').next().unwrap_or_default();
+    let item = if item == Item::BigQuota && !content.ends_with("-big") { Item::Quota } else { item };
     let orphans = model.classes.get(from).is_some_and(|it| it.orphans && it.items.contains(&item));
     item == Item::Data || is_source || (orphans && from != requested)
 }
@@ -188,10 +197,10 @@ pub(super) fn check_rest(world: &World) {
     }
 }
 
-/// The plan equals what then happens.
+/// The plan equals what then happens, unless it says that it is not complete.
 pub(super) fn check_plan(plan: &Report, before: &Places, after: &Places) {
     let has_source = |places: &Places| places["n0"].objects.contains_key(Item::Login.name());
-    for name in NAMESPACES {
+    for name in NAMESPACES.into_iter().filter(|name| !plan.catching_up.iter().any(|it| it == name)) {
         let groups = plan.groups.iter().filter(|group| group.namespaces.iter().any(|it| it == name));
         let changes: Vec<_> = groups.flat_map(|group| &group.effect.changes).collect();
         let (old, new) = (view(&before[name]), view(&after[name]));
