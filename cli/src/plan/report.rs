@@ -99,9 +99,10 @@ impl Groups {
         report.sort();
         if !report.catching_up.is_empty() {
             report.notes.push(format!(
-"not complete for {}: until the rollout arrives there, an earlier revision of the class is applied. Its \
+                "not complete for {}: until the rollout arrives there, an earlier revision of the class is applied. Its \
                  objects can be created or taken over, and deleted later. To skip that, remove spec.rollout for this change",
-first_few(&report.catching_up, ", ")));
+                first_few(&report.catching_up, ", ")
+            ));
         }
         let mut paced: BTreeMap<&str, usize> = BTreeMap::new();
         for group in &report.groups {
