@@ -99,11 +99,12 @@ pub(crate) fn all_shown(paths: &[PathBuf]) -> String {
 
 /// The name of a file in messages.
 pub(crate) fn shown(path: &Path) -> String {
-    match url::of(path) {
-        Some(url) => url::shown(url),
-        None if path == Path::new("-") => "standard input".to_owned(),
-        None => path.display().to_string(),
-    }
+    if path == Path::new("-") { "standard input".to_owned() } else { without_secrets(path) }
+}
+
+/// The argument as it was given, except for the user and the query of a URL.
+pub(crate) fn without_secrets(path: &Path) -> String {
+    url::of(path).map_or_else(|| path.display().to_string(), url::shown)
 }
 
 /// Adds the file, or the manifests of the directory. Links to other directories are not followed.

@@ -23,11 +23,15 @@ pub(super) fn documents(files: &[PathBuf], keys: &[PublicKey]) -> Result<Vec<Doc
         let text = input::text(file)?;
         let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
         if lines.len() < 2 {
-            documents.push(Document::read(file.display().to_string(), text.as_bytes(), keys));
+            documents.push(Document::read(input::without_secrets(file), text.as_bytes(), keys));
             continue;
         }
         for (index, line) in lines.iter().enumerate() {
-            documents.push(Document::read(format!("{}, licence {}", file.display(), index + 1), line.as_bytes(), keys));
+            documents.push(Document::read(
+                format!("{}, licence {}", input::without_secrets(file), index + 1),
+                line.as_bytes(),
+                keys,
+            ));
         }
     }
     Ok(documents)

@@ -10,7 +10,7 @@ use nsclass_shared::licence::{Licence, SigningKey, sign_with_limit};
 use nsclass_shared::names::LICENCE_LABEL;
 use serde_json::json;
 
-use crate::input::text;
+use crate::input::{text, without_secrets};
 use crate::output::{Output, print_warning};
 
 #[derive(Debug, ClapArgs)]
@@ -75,7 +75,7 @@ pub(super) fn run(command: &Issue, out: &mut Output) -> Result<ExitCode> {
     if command.namespaces.is_some() {
         print_warning(deprecated::ISSUE_NAMESPACES);
     }
-    let key = SigningKey::from_pem(&text(&command.key)?).with_context(|| command.key.display().to_string())?;
+    let key = SigningKey::from_pem(&text(&command.key)?).with_context(|| without_secrets(&command.key))?;
     let not_before = command.not_before.unwrap_or_else(now);
     let days = i64::from(command.days.unwrap_or_default());
     let duration = SignedDuration::from_secs(command.seconds.map_or(days * 86_400, i64::from));

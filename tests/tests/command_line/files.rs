@@ -4,6 +4,7 @@ use anyhow::{Result, ensure};
 use axum::response::{IntoResponse, Redirect};
 use http::{StatusCode, Uri};
 use kube::api::{Patch, PatchParams};
+use nsclass_shared::licence::SigningKey;
 use nsclass_testkit::{Program, World, says};
 use serde_json::{Value, json};
 
@@ -75,7 +76,14 @@ async fn c83_a_url_needs_a_trusted_certificate_and_its_secrets_are_not_printed()
     let said = render.clone().exits_with(2).await?;
     says(&said, &[&format!("https://127.0.0.1:{}/class cannot be read", server.port), "certificate"])?;
     ensure!(!said.contains("secret"), "{said}");
-    says(&render.env("SSL_CERT_FILE", terminal.write("ca.crt", &server.ca)?).exits_with(0).await?, &["123e4567"])
+    let ca = terminal.write("ca.crt", &server.ca)?;
+    says(&render.env("SSL_CERT_FILE", &ca).exits_with(0).await?, &["123e4567"])?;
+
+    let key = SigningKey::generate()?.public().to_string();
+    let verify = Program::named("nsclass").args(["licence", "verify", "-f", &url, "--public-key", &key]);
+    let said = verify.env("NO_PROXY", "127.0.0.1").env("SSL_CERT_FILE", ca).exits_with(1).await?;
+    ensure!(said.contains("/class") && !said.contains("secret"), "{said}");
+    Ok(())
 }
 
 #[tokio::test]
