@@ -3,6 +3,7 @@
 mod api_server;
 mod clients;
 mod components;
+mod etcd;
 mod kubeconfig;
 mod node;
 mod options;

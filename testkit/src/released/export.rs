@@ -13,12 +13,15 @@ pub const REPOSITORY: &str = "/REPOSITORY";
 /// Stands for the directory in which the controller clones repositories.
 pub const CLONES: &str = "/CLONES";
 
-/// The kinds of an export, in an order in which they can be created.
-const KINDS: [(&str, &str, &str); 11] = [
+/// The kinds of an export.
+const KINDS: [(&str, &str, &str); 15] = [
     ("", "v1", "Namespace"),
     ("nsclass.io", "v1alpha1", "NamespaceClass"),
     ("", "v1", "ConfigMap"),
     ("", "v1", "Secret"),
+    ("", "v1", "ServiceAccount"),
+    ("", "v1", "ResourceQuota"),
+    ("rbac.authorization.k8s.io", "v1", "RoleBinding"),
     ("networking.k8s.io", "v1", "NetworkPolicy"),
     ("rbac.authorization.k8s.io", "v1", "ClusterRole"),
     ("apps", "v1", "ControllerRevision"),
@@ -26,6 +29,7 @@ const KINDS: [(&str, &str, &str); 11] = [
     ("nsclass.io", "v1alpha1", "GitProvider"),
     ("nsclass.io", "v1alpha1", "GitTarget"),
     ("nsclass.io", "v1alpha1", "WatchRule"),
+    ("nsclass.io", "v1alpha1", "NamespaceClaim"),
 ];
 
 /// The content of `export.json`.
@@ -49,8 +53,16 @@ pub async fn objects(client: &Client) -> Result<Vec<DynamicObject>> {
     for (group, version, kind) in KINDS {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
         let api: Api<DynamicObject> = Api::all_with(client.clone(), &resource);
-        for mut object in api.list(&ListParams::default().labels("!kubernetes.io/bootstrapping")).await? {
-            if !is_built_in(&object.name_any()) && !object.namespace().is_some_and(|it| is_built_in(&it)) {
+        let listed = match api.list(&ListParams::default().labels("!kubernetes.io/bootstrapping")).await {
+            // Not every release has every kind.
+            Err(kube::Error::Api(status)) if status.code == 404 => continue,
+            listed => listed?,
+        };
+        for mut object in listed {
+            let has_our_fields = object.data["imagePullSecrets"].is_array();
+            if (has_our_fields || !is_built_in(&object.name_any()))
+                && !object.namespace().is_some_and(|it| is_built_in(&it))
+            {
                 object.types = Some(TypeMeta { api_version: resource.api_version.clone(), kind: kind.to_owned() });
                 objects.push(object);
             }
@@ -59,14 +71,10 @@ pub async fn objects(client: &Client) -> Result<Vec<DynamicObject>> {
     Ok(objects)
 }
 
-/// The API for the kind and the namespace of an object.
+/// The API resource of an object.
 ///
 /// # Errors
 /// When the object has no kind.
-pub fn api(client: &Client, object: &DynamicObject) -> Result<Api<DynamicObject>> {
-    let resource = ApiResource::from_gvk(&object.types.as_ref().context("an object has no kind")?.try_into()?);
-    Ok(match object.namespace() {
-        Some(namespace) => Api::namespaced_with(client.clone(), &namespace, &resource),
-        None => Api::all_with(client.clone(), &resource),
-    })
+pub fn resource(object: &DynamicObject) -> Result<ApiResource> {
+    Ok(ApiResource::from_gvk(&object.types.as_ref().context("an object has no kind")?.try_into()?))
 }

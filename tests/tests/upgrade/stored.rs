@@ -20,11 +20,16 @@ use serde_json::{Value, json};
 use super::restore::restore;
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 8] = [
+const KEPT: [&str; 13] = [
     "/metadata/uid",
+    "/metadata/annotations/nsclass.io~1expires-at",
+    "/metadata/labels/pod-security.kubernetes.io~1enforce",
     "/data",
+    "/imagePullSecrets",
     "/rules",
     "/spec",
+    "/subjects",
+    "/status/fields",
     "/status/objectsGo/at",
     "/status/revision",
     "/status/rollout/previous",
@@ -46,10 +51,14 @@ async fn upgrade(release: &Path) -> Result<()> {
     // Exports have the same cluster-scoped names, so they cannot share a control plane.
     let cp = ControlPlane::start(Options::default()).await?;
     cp.install_crds(&crds()).await?;
-    let mut export = serde_json::from_str(&text.replace(REPOSITORY, &origin.path().to_string_lossy()))?;
+    let mut export: Export = serde_json::from_str(&text.replace(REPOSITORY, &origin.path().to_string_lossy()))?;
     add_retired_conditions(&mut export);
-    restore(&cp.admin(), &export).await?;
+    restore(&cp, &export).await?;
     let (before, mark) = (snapshot(&cp).await?, cp.audit().mark().await?);
+    if export.objects.iter().any(|object| object.labels().contains_key(AGREED_STATE_LABEL)) {
+        // Without the stored state, a change during the upgrade would be a conflict and not reach Git.
+        set_level(&cp, "debug").await?;
+    }
 
     let clones = ScratchDir::new("nsclass-clones-")?;
     let config = read(&release.join("config.yaml"))?.replace(CLONES, &clones.path().to_string_lossy());
@@ -133,7 +142,7 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
     })
     .await?;
     for level in ["debug", "info"] {
-        maps("steady").patch("settings", &params, &Patch::Merge(json!({ "data": { "level": level } }))).await?;
+        set_level(cp, level).await?;
         eventually("the change is in Git", async || {
             let files = origin.files()?;
             ensure!(files.values().any(|text| text.contains(&format!("level: {level}"))), "{files:?}");
@@ -157,6 +166,12 @@ async fn ensure_working(cp: &ControlPlane, operator: &Operator, origin: &Origin)
         Ok(())
     })
     .await
+}
+
+async fn set_level(cp: &ControlPlane, level: &str) -> Result<()> {
+    let patch = Patch::Merge(json!({ "data": { "level": level } }));
+    Api::<ConfigMap>::namespaced(cp.admin(), "steady").patch("settings", &PatchParams::default(), &patch).await?;
+    Ok(())
 }
 
 /// The objects by `Kind namespace/name`, without the usage report, which changes with time.

@@ -37,10 +37,15 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
     cp.apply_yaml(&run(&cli, issue)?.0).await?;
 
     let writeback = if names.contains("config writeback") { "writeback" } else { "git" };
-    let config = json!({
+    let mut config = json!({
         "gate": { "mode": "Strict", "publicKeys": [public_key.trim()] },
         writeback: { "enabled": true, "allowLocal": true, "directory": clones },
     });
+    let has_claims = names.contains("config claims.enabled");
+    if has_claims {
+        config["claims"] = json!({ "enabled": true });
+        cp.apply_yaml(include_str!("claims.yaml")).await?;
+    }
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
     let (config, _) = run(&controller, ["--config", &file, "--print-config"])?;
@@ -57,6 +62,9 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
     }
     if names.contains("field v1alpha1/NamespaceClass spec.rollout") {
         begin_rollout(&cp).await?;
+    }
+    if has_claims {
+        serve_claims(&cp).await?;
     }
     let committed = eventually("the ConfigMap is in Git", async || {
         let files = origin.files()?;
@@ -95,6 +103,14 @@ async fn begin_rollout(cp: &ControlPlane) -> Result<()> {
     } }));
     World::new(cp, "record").classes().patch("staged", &PatchParams::default(), &edit).await?;
     until(cp, "NamespaceClass", "staged", |status| status["rollout"]["readySince"].is_string()).await
+}
+
+async fn serve_claims(cp: &ControlPlane) -> Result<()> {
+    for claim in ["blue--expiring", "blue--permanent"] {
+        until(cp, "NamespaceClaim", claim, is_ready).await?;
+    }
+    until(cp, "NamespaceClaim", "blue--waiting", |status| status["conditions"].is_array()).await?;
+    until(cp, "NamespaceClass", "preview", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await
 }
 
 fn is_ready(status: &Value) -> bool {
