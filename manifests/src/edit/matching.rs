@@ -1,37 +1,18 @@
 //! Matches the items of a list before and after a change (F41).
 
+use super::item_name::{ITEM_KEYS, item_names};
 use super::walk::same;
 use serde_json::Value;
 
 /// For each wanted item, the index of the current item that it corresponds to, or `None` if it is new.
 pub(crate) fn matching(current: &[Value], wanted: &[Value]) -> Vec<Option<usize>> {
-    let identities: [fn(&Value) -> Option<String>; 4] =
-        [|item| field(item, "name"), |item| field(item, "key"), port, |item| field(item, "mountPath")];
-    for identity in identities {
-        if let (Some(current), Some(wanted)) = (unique(current, identity), unique(wanted, identity)) {
+    for key in ITEM_KEYS {
+        if let (Some(current), Some(wanted)) = (item_names(current, key), item_names(wanted, key)) {
             let matched = wanted.iter().map(|wanted| current.iter().position(|current| current == wanted)).collect();
             return pair_rest(current.len(), matched);
         }
     }
     by_index(current, wanted)
-}
-
-fn field(item: &Value, name: &str) -> Option<String> {
-    item.get(name)?.as_str().map(str::to_owned)
-}
-
-/// `containerPort` or `port` with the protocol, which defaults to TCP.
-fn port(item: &Value) -> Option<String> {
-    let port = item.get("containerPort").or_else(|| item.get("port"))?;
-    let protocol = item.get("protocol").and_then(Value::as_str).unwrap_or("TCP");
-    Some(format!("{port}/{protocol}"))
-}
-
-/// The identities of all items, if every item has one and no two are equal.
-fn unique(items: &[Value], identity: fn(&Value) -> Option<String>) -> Option<Vec<String>> {
-    let found: Vec<String> = items.iter().map(identity).collect::<Option<_>>()?;
-    let distinct: std::collections::HashSet<&String> = found.iter().collect();
-    (distinct.len() == found.len()).then_some(found)
 }
 
 /// Pairs the items without a match that stand in the same place: an item whose name changed is still the same item.

@@ -1,13 +1,11 @@
 //! Divides a value into the fields that are merged one by one: the entries of a mapping, and the items of a list that
 //! have an identity (folders.md F41). Any other list is one field.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
+use nsclass_manifests::edit::{ITEM_KEYS, item_names};
 use nsclass_manifests::live::means_the_same;
 use serde_json::Value;
-
-/// The fields that can identify the items of a list. Stored states refer to their positions.
-const IDENTITIES: [&str; 5] = ["name", "key", "containerPort", "port", "mountPath"];
 
 /// One step of the path to a field.
 #[derive(Clone, Debug)]
@@ -69,11 +67,7 @@ impl Shape {
             return Some(Self::Mapping);
         }
         let lists: Vec<&Vec<Value>> = values().map(|value| value.as_array()).collect::<Option<_>>()?;
-        let is_unique = |items: &[Value], key| {
-            let mut seen = HashSet::new();
-            items.iter().all(|item| identity(item, key).is_some_and(|name| seen.insert(name)))
-        };
-        let found = (0..).zip(IDENTITIES).find(|(_, key)| lists.iter().all(|items| is_unique(items, key)));
+        let found = (0..).zip(ITEM_KEYS).find(|(_, key)| lists.iter().all(|items| live_names(items, key).is_some()));
         found.map(|(position, _)| Self::List(position))
     }
 
@@ -89,8 +83,8 @@ impl Shape {
         let all: Vec<(String, &Value)> = match (self, value) {
             (Self::Mapping, Some(Value::Object(map))) => map.iter().map(|(key, value)| (key.clone(), value)).collect(),
             (Self::List(position), Some(Value::Array(items))) => {
-                let key = IDENTITIES[usize::from(position)];
-                items.iter().filter_map(|item| Some((identity(item, key)?, item))).collect()
+                let names = live_names(items, ITEM_KEYS[usize::from(position)]);
+                names.into_iter().flatten().zip(items).collect()
             }
             _ => Vec::new(),
         };
@@ -101,14 +95,10 @@ impl Shape {
     }
 }
 
-/// The name of an item. One with a variable has none, because its live name is another.
-fn identity(item: &Value, key: &str) -> Option<String> {
-    match (item.get(key)?, item["protocol"].as_str()) {
-        (Value::String(text), _) if !text.contains("${") => Some(format!("{key}={text}")),
-        (Value::Number(port), None | Some("TCP")) => Some(format!("{key}={port}")),
-        (Value::Number(port), Some(protocol)) => Some(format!("{key}={port}/{protocol}")),
-        _ => None,
-    }
+/// The names of the items, if they are also those of the live items. A name with a variable is another one there, so its
+/// list is merged as a whole, and the editor then finds the item by its place.
+fn live_names(items: &[Value], key: &str) -> Option<Vec<String>> {
+    item_names(items, key).filter(|names| !names.iter().any(|name| name.contains("${")))
 }
 
 /// The names of `first` in their order. Those that only `second` has follow their predecessors there.
