@@ -34,6 +34,7 @@ use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
+use nsclass_shared::wanted::suspension;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -139,7 +140,7 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     }
     let any = |has: fn(&effect::Effect) -> bool| report.groups.iter().any(|group| has(&group.effect));
     let found = command.fail_on.iter().find_map(|what| match what {
-        FailOn::Blocked => any(|it| !it.problems.is_empty()).then_some("blocked namespaces"),
+        FailOn::Blocked => any(effect::Effect::is_blocked).then_some("blocked namespaces"),
         FailOn::Removals => (!report.removals().is_empty() || any(|it| it.paced.is_some())).then_some("removals"),
     });
     let Some(found) = found else { return Ok(ExitCode::SUCCESS) };
@@ -254,7 +255,8 @@ fn compare<'a>(
     existing: &ExistingObjects,
 ) -> Result<(Report, Classes<'a>)> {
     let now = Classes::new(&cluster.classes, environment);
-    let next = now.changed_to(&edit.apply(&cluster.classes, environment)?);
+    let changed = edit.apply(&cluster.classes, environment)?;
+    let (meanwhile, next) = (now.just_changed_to(&changed), now.changed_to(&changed));
     let errors: Vec<_> = edit
         .changed
         .keys()
@@ -267,7 +269,8 @@ fn compare<'a>(
     }
     let edited = edit.classes();
     let part = |namespaces: &[WatchedNamespace]| {
-        let mut comparison = Comparison { now: &now, next: &next, existing, diffs: HashMap::new() };
+        let mut comparison =
+            Comparison { now: &now, meanwhile: meanwhile.as_ref(), next: &next, existing, diffs: HashMap::new() };
         let mut groups = Groups::default();
         for namespace in namespaces {
             let name = namespace.name_any();
@@ -281,10 +284,8 @@ fn compare<'a>(
             if class_of(&old) != class_of(&new) || classes.any(is_concerned) {
                 if environment.scope(after) != Verdict::InScope {
                     groups.out_of_scope.push(name.clone());
-                } else if now.is_suspended(&old) || next.is_suspended(&new) {
+                } else if suspension(&next.catalog, &new, binding.map(Arc::as_ref)).is_some() {
                     groups.suspended.push(name.clone());
-                } else if class_of(&new).is_some_and(|class| now.catches_up(&next, class, bound)) {
-                    groups.catching_up.push(name.clone());
                 }
                 groups.add(&name, comparison.effect(&old, &new, binding));
             }

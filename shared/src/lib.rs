@@ -6,6 +6,7 @@ pub mod api_error;
 pub mod backoff;
 pub mod claims;
 pub mod class;
+pub mod class_pass;
 pub mod config;
 pub mod deprecated;
 pub mod identity;

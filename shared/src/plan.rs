@@ -8,7 +8,7 @@
 //! [`Pass::next_step`] and records its outcome. A test can therefore interrupt a pass before and after any step, and
 //! start a new one from the state of the server.
 //!
-//! Invariants, each a property test in `shared/tests/integration/plan_laws.rs`:
+//! Invariants, each a property test in `tests/histories/tests/histories/crashes.rs`:
 //! - an object is in the stored inventory before it is created (class.md C30);
 //! - a pass never deletes an object that it applied;
 //! - each delete has a UID as precondition, and is only for an object whose marks name the object itself (C40);
@@ -30,6 +30,7 @@ mod look;
 pub mod marks;
 mod observed;
 pub mod pace;
+mod paces;
 mod pass;
 mod protected;
 mod prune;
@@ -51,6 +52,7 @@ pub use observed::{
     AppliedMetadata, ClassFacts, ClassState, Coverage, Desired, NamespaceFacts, NamespaceState, Observed, Refused,
     Rendering, Suspect, Suspended, Waiting, allows_removals, is_suspended,
 };
+pub use paces::Paces;
 pub use pass::Pass;
 pub use rebuild::{Search, damage};
 pub use rendering::{protection, rendering, short_hash};

@@ -5,7 +5,7 @@
 //!                                                          └──▶ the caller looks up kinds and sources ──┘
 //! ```
 //! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A new
-//! feature of classes is an input here, and an event of the property test in `cli/src/plan/histories.rs`.
+//! feature of classes is an input here, and an event of the histories in `tests/histories`.
 
 mod catalog;
 mod label;
@@ -119,7 +119,7 @@ impl<'a> Wanted<'a> {
                 .map(|((class, version), target)| ((*class).to_owned(), version.state(target, lookups, settings))),
             bound: self.left.as_ref().map(|state| lookups.unless_withdrawn(state)),
             unlicensed: None,
-            suspended: self.suspension(),
+            suspended: subject.namespace.and_then(|it| suspension(catalog, it, subject.binding.map(Arc::as_ref))),
             namespace_finalizer: settings.config.controller.namespace_finalizer,
             mark_protected: settings.config.controller.mark_protected,
             binding: subject.binding.cloned(),
@@ -140,17 +140,19 @@ impl<'a> Wanted<'a> {
         }
         situation
     }
+}
 
-    /// What is suspended: the namespace, a class that it requests or has objects of, or a class that one of them includes.
-    fn suspension(&self) -> Option<Suspended> {
-        let namespace = self.subject.namespace?;
-        if is_suspended(namespace.annotations()) {
-            return Some(Suspended::Namespace);
-        }
-        let of_binding =
-            self.subject.binding.into_iter().flat_map(|it| it.waiting_classes().chain([it.spec.class_name.as_str()]));
-        let mut classes: Vec<&str> = of_binding.chain(class_of(namespace)).collect();
-        classes.dedup();
-        classes.into_iter().find_map(|class| self.catalog.suspended_part(class)).map(Suspended::Class)
+/// What is suspended: the namespace, a class that it requests or has objects of, or a class that one of them includes.
+pub fn suspension(
+    catalog: &dyn Catalog,
+    namespace: &WatchedNamespace,
+    binding: Option<&NamespaceClassBinding>,
+) -> Option<Suspended> {
+    if is_suspended(namespace.annotations()) {
+        return Some(Suspended::Namespace);
     }
+    let of_binding = binding.into_iter().flat_map(|it| it.waiting_classes().chain([it.spec.class_name.as_str()]));
+    let mut classes: Vec<&str> = of_binding.chain(class_of(namespace)).collect();
+    classes.dedup();
+    classes.into_iter().find_map(|class| catalog.suspended_part(class)).map(Suspended::Class)
 }

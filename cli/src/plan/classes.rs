@@ -10,14 +10,14 @@ use std::sync::{Arc, Mutex};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::claims::Rules;
 use nsclass_shared::class::copy::Sources;
 use nsclass_shared::class::selection::{Choice, Selecting};
 use nsclass_shared::config::Settings;
 use nsclass_shared::kinds::Kinds;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
-use nsclass_shared::plan::{Situation, is_suspended};
+use nsclass_shared::plan::Situation;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
 pub(crate) use nsclass_shared::wanted::class_of;
@@ -66,6 +66,8 @@ pub(crate) struct Classes<'a> {
     pub(crate) catalog: ClassSnapshot,
     selecting: Vec<Selecting>,
     general: Mutex<GeneralManifests>,
+    /// The revisions that a change has just replaced.
+    replaced: BTreeMap<String, ParsedClass>,
 }
 
 impl<'a> Classes<'a> {
@@ -74,7 +76,7 @@ impl<'a> Classes<'a> {
         let catalog = environment.snapshot(objects);
         let selecting =
             objects.values().filter_map(|class| selecting(&catalog, &environment.settings, class)).collect();
-        Self { environment, catalog, selecting, general: Mutex::default() }
+        Self { environment, catalog, selecting, general: Mutex::default(), replaced: BTreeMap::new() }
     }
 
     /// The classes after a change, when the rollouts that it starts are over.
@@ -82,6 +84,14 @@ impl<'a> Classes<'a> {
         let mut next = Self::new(objects, self.environment);
         next.catalog.roll_out_since(&self.catalog);
         next
+    }
+
+    /// The classes right after a change, when its rollouts have reached no namespace. Nothing if no class has rollouts.
+    pub(crate) fn just_changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Option<Self> {
+        objects.values().find(|class| class.data["spec"]["rollout"].is_object())?;
+        let composed = |class: Arc<_>| self.catalog.composed(&class, &self.environment.settings.guarded);
+        let replaced = objects.keys().filter_map(|name| Some((name.clone(), composed(self.catalog.get(name)?))));
+        Some(Self { replaced: replaced.collect(), ..Self::new(objects, self.environment) })
     }
 
     /// What decides about claims.
@@ -94,26 +104,6 @@ impl<'a> Classes<'a> {
         !self.catalog.included_in(class).is_disjoint(names)
     }
 
-    /// Whether a namespace, its class or an included one is suspended.
-    pub(crate) fn is_suspended(&self, namespace: &WatchedNamespace) -> bool {
-        is_suspended(namespace.annotations())
-            || class_of(namespace).is_some_and(|class| self.catalog.suspended_part(class).is_some())
-    }
-
-    /// Whether the change to `next` starts a rollout of this class, and a namespace that has the objects of `bound` must first
-    /// catch up with an earlier revision.
-    pub(crate) fn catches_up(&self, next: &Self, class: &str, bound: Option<&str>) -> bool {
-        let (Some(old), Some(new)) = (self.catalog.get(class), next.catalog.get(class)) else { return false };
-        if (bound == Some(class) && self.catalog.is_accepted(&old)) || !next.catalog.is_accepted(&new) {
-            return false;
-        }
-        let last = next.catalog.composed(&new, &self.environment.settings.guarded);
-        let is_earlier = |it: ClassStatus| it.rollout.is_some() || it.revision.is_some_and(|it| it != last.revision);
-        last.rollout.is_some()
-            && self.catalog.composed(&old, &self.environment.settings.guarded).revision != last.revision
-            && ClassStatus::of(&old).is_some_and(is_earlier)
-    }
-
     /// Whether the earlier revisions of a class were read.
     pub(crate) fn has_history(&self, class: &str) -> bool {
         self.environment.revisions.contains_key(class)
@@ -122,7 +112,8 @@ impl<'a> Classes<'a> {
     fn history(&self) -> impl Fn(&str, Revision) -> Result<Option<ParsedClass>, Infallible> {
         |class, revision| {
             let last = || Some(self.catalog.composed(&*self.catalog.get(class)?, &self.environment.settings.guarded));
-            Ok(self.environment.revisions.get(class).map_or_else(last, |stored| stored.get(&revision).cloned()))
+            let assumed = || self.replaced.get(class).cloned().or_else(last);
+            Ok(self.environment.revisions.get(class).map_or_else(assumed, |stored| stored.get(&revision).cloned()))
         }
     }
 

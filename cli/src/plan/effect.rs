@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use nsclass_shared::api::{NamespaceClassBinding, get_condition};
+use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::RENDERED_ANNOTATION;
 use nsclass_shared::plan::ClassState;
@@ -15,7 +15,7 @@ use similar::TextDiff;
 
 use super::classes::{Classes, General, class_of, with_variables};
 use super::existing::ExistingObjects;
-use super::simulation;
+use super::simulation::{self, Simulation};
 
 /// The effect of a change on a namespace. Namespaces with the same effect are shown together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -35,6 +35,33 @@ pub(crate) struct Effect {
     /// How long the operator waits before it removes anything.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) delay: Option<String>,
+    /// What happens instead of `changes`, unless the rollout reaches the namespace at once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) earlier_revision: Option<EarlierRevision>,
+}
+
+/// A namespace gets an earlier revision of its class until a rollout reaches it (class.md C70).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub(crate) struct EarlierRevision {
+    pub(crate) revision: Revision,
+    /// What that revision does.
+    pub(crate) changes: Vec<Change>,
+    /// What the last revision does after it.
+    pub(crate) then: Vec<Change>,
+    /// What cannot be applied only on this way.
+    pub(crate) problems: Vec<String>,
+}
+
+impl Effect {
+    /// All changes that can happen.
+    pub(crate) fn all_changes(&self) -> impl Iterator<Item = &Change> {
+        self.changes.iter().chain(self.earlier_revision.iter().flat_map(|it| it.changes.iter().chain(&it.then)))
+    }
+
+    /// Whether something cannot be applied, at any time.
+    pub(crate) fn is_blocked(&self) -> bool {
+        !self.problems.is_empty() || self.earlier_revision.as_ref().is_some_and(|it| !it.problems.is_empty())
+    }
 }
 
 /// The change of an object.
@@ -66,6 +93,8 @@ pub(crate) struct Pending(pub(crate) String);
 /// The cluster before and after a change.
 pub(crate) struct Comparison<'a> {
     pub(crate) now: &'a Classes<'a>,
+    /// Before the rollouts of the change have reached a namespace, if there are any.
+    pub(crate) meanwhile: Option<&'a Classes<'a>>,
     pub(crate) next: &'a Classes<'a>,
     pub(crate) existing: &'a ExistingObjects,
     /// The differences that were found so far, by the hashes of the two manifests.
@@ -81,44 +110,70 @@ impl Comparison<'_> {
         after: &WatchedNamespace,
         binding: Option<&Arc<NamespaceClassBinding>>,
     ) -> (Option<Effect>, Option<Pending>) {
+        let stored = binding.map(Arc::as_ref);
         let then = self.next.simulation(after, binding).run(self.existing);
-        if then.changes.is_empty() && then.failures.is_empty() {
+        let first = self.first(after, binding).filter(|(.., first)| !first.changes.is_empty());
+        if then.changes.is_empty() && then.failures.is_empty() && first.is_none() {
             return (None, None);
         }
         let anyway = self.now.simulation(before, binding).run(self.existing);
-        let (mut is_pending, mut differing) = (false, Vec::new());
-        for (object, change) in &then.changes {
-            let earlier = anyway.changes.get(object);
-            is_pending |= earlier.is_some() && !change.is_copy();
-            let is_missing =
-                matches!((earlier, change), (Some(simulation::Change::Created(_)), simulation::Change::Created(_)));
-            if earlier != Some(change) && !is_missing {
-                differing.push((object, change));
-            }
-        }
-        let pending = is_pending.then(|| Pending(reason(binding.map(Arc::as_ref))));
-        let known = anyway.problems();
-        let problems: Vec<String> = then.problems().into_iter().filter(|problem| !known.contains(problem)).collect();
-        if differing.is_empty() && problems.is_empty() {
+        let is_pending = then.changes.iter().any(|(object, it)| anyway.changes.contains_key(object) && !it.is_copy());
+        let pending = is_pending.then(|| Pending(reason(stored)));
+        let mut known = anyway.problems();
+        let problems = unknown(then.problems(), &mut known);
+        let differing = caused(&then, &anyway);
+        let first = first.filter(|(.., first)| !caused(first, &anyway).is_empty());
+        if differing.is_empty() && problems.is_empty() && first.is_none() {
             return (None, pending);
         }
         let bound = binding.map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let (had, has) = (bound.or(class_of(before)), class_of(after));
-        let stored = binding.map(Arc::as_ref);
         let none = || Version::Unusable(ClassState::Absent);
         let old = had.map_or_else(none, |class| self.now.version(class, before, stored));
         let new = has.map_or_else(none, |class| self.next.version(class, after, stored));
-        let (old, new) = (self.now.manifests([&old, &new], before), self.next.manifests([&new, &old], after));
-        let changes = differing.into_iter().map(|(object, change)| self.describe(object, change, &old, &new)).collect();
+        let mut paced = then.paced.clone();
+        let earlier_revision = first.map(|(revision, earlier, first)| {
+            let second = self.next.simulation(first.namespace(), first.binding()).after(&first).run(self.existing);
+            paced = paced.take().or(first.paced.clone()).or(second.paced.clone());
+            EarlierRevision {
+                revision,
+                changes: self.describe_all(caused(&first, &anyway), [&old, &earlier], [before, after]),
+                then: self.describe_all(second.changes.iter().collect(), [&earlier, &new], [after, after]),
+                problems: [first.problems(), second.problems()].map(|all| unknown(all, &mut known)).concat(),
+            }
+        });
         let effect = Effect {
             class: has.or(had).unwrap_or_default().to_owned(),
             previous_class: had.filter(|had| has.is_some_and(|has| has != *had)).map(str::to_owned),
-            changes,
+            changes: self.describe_all(differing, [&old, &new], [before, after]),
             problems,
-            paced: then.paced,
+            paced,
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
+            earlier_revision,
         };
         (Some(effect), pending)
+    }
+
+    /// The earlier revision that a namespace has until the rollout of the change reaches it, and what that does.
+    fn first<'n>(
+        &self,
+        namespace: &'n WatchedNamespace,
+        binding: Option<&Arc<NamespaceClassBinding>>,
+    ) -> Option<(Revision, Version, Simulation<'n>)> {
+        let (meanwhile, class) = (self.meanwhile?, class_of(namespace)?);
+        let [earlier, last] = [meanwhile, self.next].map(|it| it.version(class, namespace, binding.map(Arc::as_ref)));
+        let revision = earlier.revision().filter(|revision| Some(*revision) != last.revision())?;
+        Some((revision, earlier, meanwhile.simulation(namespace, binding).run(self.existing)))
+    }
+
+    fn describe_all(
+        &mut self,
+        changes: Vec<(&ObjectIdentity, &simulation::Change)>,
+        [old, new]: [&Version; 2],
+        [before, after]: [&WatchedNamespace; 2],
+    ) -> Vec<Change> {
+        let (old, new) = (self.now.manifests([old, new], before), self.next.manifests([new, old], after));
+        changes.into_iter().map(|(object, change)| self.describe(object, change, &old, &new)).collect()
     }
 
     fn describe(
@@ -150,6 +205,22 @@ impl Comparison<'_> {
         let object = format!("{} {}", object.kind, with_variables(name.unwrap_or(&object.name)));
         Change { object, action, diff, fields }
     }
+}
+
+/// The changes that would not happen `anyway`.
+fn caused<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec<(&'s ObjectIdentity, &'s simulation::Change)> {
+    let is_caused = |(object, change): &(&ObjectIdentity, &simulation::Change)| match anyway.changes.get(object) {
+        Some(simulation::Change::Created(_)) => !matches!(change, simulation::Change::Created(_)),
+        earlier => earlier != Some(change),
+    };
+    then.changes.iter().filter(is_caused).collect()
+}
+
+/// The problems that are not `known` yet. They are afterwards.
+fn unknown(mut problems: Vec<String>, known: &mut Vec<String>) -> Vec<String> {
+    problems.retain(|problem| !known.contains(problem));
+    known.extend_from_slice(&problems);
+    problems
 }
 
 /// Why a namespace does not have the current version of its class yet.

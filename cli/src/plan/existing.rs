@@ -7,6 +7,7 @@ use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::plan::{LiveObject, Outcome};
 
 /// An object that no class has created.
+#[derive(Default)]
 pub(crate) struct Existing {
     pub(super) live: LiveObject,
     /// Why the API server refuses the change, if it does.

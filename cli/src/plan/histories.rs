@@ -1,187 +1,171 @@
-//! Random histories of all features of classes together. The operator's decisions run against a cluster in memory, and are
-//! compared with a model that shares no code with them. A new feature adds its items to `model` and its events here.
-//!
-//! `PROPTEST_CASES` sets the number of histories, and `PROPTEST_RNG_SEED` the seed.
-
-mod claims;
-mod laws;
-mod model;
-mod operator;
-mod server;
+//! After a random history, the plan of one more edit equals what the operator then does (class.md C80).
 
 use std::collections::BTreeSet;
 
-use jiff::SignedDuration;
-use proptest::prelude::*;
-use proptest::sample::{select, subsequence};
-use serde_json::{Value, json};
+use kube::api::{ApiResource, DynamicObject};
+use nsclass_histories::events::{Event, Timing, history, spec, timing};
+use nsclass_histories::model::{CLASS, CLASSES, Item, NAMESPACES, ROLE, Rollout, Spec, THINGS};
+use nsclass_histories::server::Server;
+use nsclass_histories::view::View;
+use nsclass_histories::{World, operator, play_random};
+use nsclass_shared::api::{Host, NamespaceClass};
+use proptest::sample::select;
 
-use model::{CLASSES, ITEMS, Item, Model, NAMESPACES, Spec};
-use operator::Operator;
+use super::classes::Environment;
+use super::effect::{Action, Change, Effect};
+use super::existing::{Existing, ExistingObjects};
+use super::report::Report;
+use super::{Cluster, Edit, compare};
 
-/// What people do. A list of namespaces is a script that changes them at once.
-#[derive(Clone, Debug)]
-enum Event {
-    Write(&'static str, Spec),
-    Orphan(&'static str),
-    Delete(&'static str),
-    Suspend(&'static str, bool),
-    Label(Vec<&'static str>, &'static str, Option<&'static str>),
-    /// The namespace is deleted and created again: from a backup or empty, with its binding or without.
-    Recreate {
-        namespace: &'static str,
-        from_backup: bool,
-        with_binding: bool,
-    },
-    NewLeader,
-    Later,
-}
-
-fn spec() -> impl Strategy<Value = Spec> {
-    let flags = [0.7, 0.15, 0.3, 0.3].map(prop::bool::weighted);
-    (subsequence(ITEMS.to_vec(), 1..=ITEMS.len()), 0..3_u8, flags).prop_map(
-        |(mut items, value, [includes, orphans, selects, rolls])| {
-            // One item gives both objects.
-            let users = [Item::UserA, Item::UserB];
-            if items.extract_if(.., |item| users.contains(item)).count() > 0 {
-                items.extend(users);
-            }
-            Spec { items, value, includes, orphans, selects, rolls }
-        },
-    )
-}
-
-fn event() -> impl Strategy<Value = Event> {
-    let class = || select(CLASSES.to_vec());
-    let label = |key: &'static str, values: &'static [Option<&'static str>]| {
-        let namespaces = subsequence(NAMESPACES.to_vec(), 1..=NAMESPACES.len());
-        (namespaces, select(values)).prop_map(move |(namespaces, value)| Event::Label(namespaces, key, value))
+/// What `nsclass plan` says about this spec, if it can read the objects that no class manages.
+fn plan(world: &World, name: &str, spec: &Spec) -> Report {
+    let operator = &world.operator;
+    let environment = Environment {
+        settings: operator::settings(),
+        kinds: Box::new(operator::kinds),
+        sources: operator.sources(),
+        revisions: operator.revisions.clone(),
+        now: operator.now,
     };
-    prop_oneof![
-        6 => (class(), spec()).prop_map(|(class, spec)| Event::Write(class, spec)),
-        2 => class().prop_map(Event::Orphan),
-        2 => class().prop_map(Event::Delete),
-        1 => (class(), any::<bool>()).prop_map(|(class, on)| Event::Suspend(class, on)),
-        5 => label(model::CLASS, &[None, Some("one"), Some("two")]),
-        2 => label(model::SIZE, &[None, Some("big")]),
-        2 => label(model::ROLE, &[None, Some("view"), Some("edit")]),
-        3 => label(model::USERS, &[None, Some("A"), Some("B, A"), Some(r#"["B"]"#)]),
-        1 => label(model::OUTSIDE, &[None, Some("yes")]),
-        3 => (select(NAMESPACES.to_vec()), any::<[bool; 2]>()).prop_map(|(namespace, [from_backup, with_binding])| Event::Recreate { namespace, from_backup, with_binding }),
-        1 => Just(Event::NewLeader),
-        3 => Just(Event::Later),
-    ]
-}
-
-struct World {
-    operator: Operator,
-    model: Model,
-    /// Namespaces that were restored without their bindings. They may keep objects that no class has.
-    unrecorded: BTreeSet<&'static str>,
-}
-
-impl World {
-    /// Lets the event happen and the operator work, and checks the laws. With `cut`, the first reconcile of each namespace
-    /// is interrupted after so many requests.
-    fn play(&mut self, event: &Event, cut: Option<usize>) {
-        let earlier = laws::observe(&self.operator);
-        self.happen(event);
-        let before = laws::observe(&self.operator);
-        self.operator.settle(cut);
-        laws::check_event(self, [&earlier, &before, &laws::observe(&self.operator)]);
-    }
-
-    fn happen(&mut self, event: &Event) {
-        let Self { operator, model, unrecorded } = self;
-        match event {
-            Event::Write(class, spec) => {
-                operator.write_class(class, spec.manifest(class));
-                model.write(class, Some(spec.clone()));
-            }
-            Event::Orphan(class) => {
-                if let Some(spec) = model.classes.get(class).cloned() {
-                    self.happen(&Event::Write(class, Spec { orphans: true, ..spec }));
-                }
-            }
-            Event::Delete(class) => {
-                operator.delete_class(class);
-                model.write(class, None);
-            }
-            Event::Suspend(class, on) => {
-                if let Some(object) = operator.classes.get_mut(*class) {
-                    object.metadata.annotations = Some([("nsclass.io/suspend".to_owned(), on.to_string())].into());
-                    model.suspended.insert(class, *on);
-                }
-            }
-            Event::Label(namespaces, key, value) => {
-                let patch: Value = json!({ "metadata": { "labels": { *key: value } } });
-                for namespace in namespaces {
-                    server::merge(operator.places.get_mut(namespace).unwrap().namespace_mut(), &patch);
-                }
-            }
-            Event::Recreate { namespace, from_backup, with_binding } => {
-                let place = operator.places.get_mut(namespace).unwrap();
-                place.recreate(*from_backup, *with_binding);
-                // Outside the scope, the binding of the previous namespace is deleted.
-                let keeps_binding =
-                    *with_binding && place.namespace_mut()["metadata"]["labels"][model::OUTSIDE].is_null();
-                unrecorded.extend((*from_backup && !keeps_binding).then_some(namespace));
-            }
-            Event::NewLeader => operator.paces.clear(),
-            Event::Later => operator.environment.now += SignedDuration::from_mins(15),
+    let servers = || operator.servers.values();
+    let cluster = Cluster {
+        classes: operator.classes.objects.iter().map(|(name, class)| (name.clone(), Clone::clone(&**class))).collect(),
+        namespaces: servers().filter_map(Server::namespace).collect(),
+        bindings: servers().filter_map(|it| Some((it.name.to_owned(), it.binding.clone()?))).collect(),
+    };
+    let mut existing = ExistingObjects::new();
+    for server in servers() {
+        let is_unmanaged =
+            |object: &_| Host::of(object).is_none() && server.entry(object).is_none_or(|it| it.uid.is_empty());
+        for (identity, object) in server.objects.iter().filter(|(identity, _)| is_unmanaged(identity)) {
+            existing.insert(identity.clone(), Existing { live: object.live(identity), ..Existing::default() });
         }
     }
+    let mut changed = DynamicObject::new(name, &ApiResource::erase::<NamespaceClass>(&()));
+    changed.data["spec"] = spec.manifest(name);
+    let edit = Edit { changed: [(name.to_owned(), changed)].into(), ..Edit::default() };
+    compare(&cluster, &edit, &environment, &existing).unwrap().0
+}
 
-    /// Lets time pass until no delay, pace or rollout is left.
-    fn rest(&mut self) {
-        for _ in 0..20 {
-            if !self.operator.is_waiting {
-                return laws::check_rest(self);
-            }
-            self.play(&Event::Later, None);
+/// What a plan says about the object of a thing.
+fn planned<'c>(changes: impl IntoIterator<Item = &'c Change>, thing: Item) -> Vec<Action> {
+    let name = if thing == Item::Level { String::new() } else { thing.identity("").name };
+    let object = format!("{} {name}", thing.kind());
+    changes.into_iter().filter(|change| change.object.starts_with(&object)).map(|change| change.action).collect()
+}
+
+/// What happened to the object of a thing between two states.
+fn happened(thing: Item, [(old, before), (new, after)]: [(&View, &Server); 2]) -> Option<Action> {
+    let differs = |thing| old.things.get(thing) != new.things.get(thing);
+    let [was_managed, is_managed] = [old, new].map(|view| view.managed.contains_key(&thing));
+    let [was, is] = [before, after].map(|server| server.objects.get(&thing.identity(server.name)));
+    match (thing, was, is) {
+        (Item::Account | Item::PullSecret, ..) => {
+            [Item::Account, Item::PullSecret].iter().any(differs).then_some(Action::Update)
         }
-        panic!("the operator does not come to rest");
+        (Item::Level, ..) if differs(&thing) => Some(Action::Update),
+        (_, None, Some(_)) => Some(Action::Create),
+        (_, Some(_), None) => Some(Action::Delete),
+        _ if was_managed && !is_managed => Some(Action::Release),
+        (Item::Level, ..) => (was_managed != is_managed).then_some(Action::Update),
+        _ if is_managed && !was_managed => Some(Action::Adopt),
+        _ => (was.map(|it| &it.json) != is.map(|it| &it.json)).then_some(Action::Update),
     }
 }
 
-fn cases() -> u32 {
-    std::env::var("PROPTEST_CASES").map_or(200, |cases| cases.parse().unwrap())
+/// Whether a thing exists and is managed, after these actions.
+fn state_after(view: &View, thing: Item, actions: &[Action]) -> [bool; 2] {
+    match actions.last() {
+        None => [view.things.contains_key(&thing), view.managed.contains_key(&thing)],
+        Some(Action::Create | Action::Update | Action::Adopt) => [true, true],
+        Some(Action::Release) => [true, false],
+        Some(Action::Delete) => [false, false],
+    }
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig { cases: cases(), max_shrink_time: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
+/// The things that a plan cannot see. It assumes that the API server accepts every change, and reads neither the account
+/// `default` nor what the plan itself does to a source.
+fn unseen(states: &[View], source_changes: bool) -> BTreeSet<Item> {
+    let mut unseen = BTreeSet::from_iter(source_changes.then_some(Item::Login));
+    for view in states {
+        if view.role().is_some_and(|role| view.labels[ROLE] != role) {
+            unseen.insert(Item::Grant);
+        }
+        if view.has_unmanaged(Item::Account) || view.has_unmanaged(Item::PullSecret) {
+            unseen.extend([Item::Account, Item::PullSecret]);
+        }
+    }
+    unseen
+}
 
-    #[test]
-    fn c47_c51_c61_c80_c113_c114_the_promises_hold_in_every_history(
-        first in [spec(), spec(), spec()],
-        events in prop::collection::vec((event(), prop::option::weighted(0.3, 0..8_usize), claims::events()), 0..14),
-        (class, last) in (select(CLASSES.to_vec()), spec()),
-    ) {
-        let mut world = World { operator: Operator::new(), model: Model::default(), unrecorded: BTreeSet::new() };
-        for (class, spec) in CLASSES.into_iter().zip(first) {
-            world.happen(&Event::Write(class, spec));
+fn check(effect: &Effect, states: &[View], servers: [&Server; 2], source_changes: bool) {
+    let (old, new, name) = (&states[0], &states[states.len() - 1], servers[0].name);
+    let earlier = effect.earlier_revision.as_ref();
+    let earlier = earlier.filter(|earlier| states[1..].iter().any(|view| view.revision == Some(earlier.revision)));
+    let unseen = unseen(states, source_changes);
+    for thing in THINGS.into_iter().filter(|thing| !unseen.contains(thing)) {
+        let law = |holds: bool, law: &str| assert!(holds, "{law}: {thing:?} in {name}\n{effect:?}\n{old:?}\n{new:?}");
+        let (all, direct) = (planned(effect.all_changes(), thing), planned(&effect.changes, thing));
+        for (before, after) in states.iter().zip(&states[1..]) {
+            let (was, is) = (before.things.get(&thing), after.things.get(&thing));
+            law(was == is || !all.is_empty(), "the plan shows every object that changes");
+            let is_deleted = was.is_some() && is.is_none() && !thing.is_field();
+            law(!is_deleted || all.contains(&Action::Delete), "the plan shows every deletion");
         }
-        world.play(&Event::Label(NAMESPACES.to_vec(), model::CLASS, Some("one")), None);
-        let mut team = claims::Team::new();
-        for (event, cut, of_team) in &events {
-            world.play(event, *cut);
-            team.play(of_team, &world, *cut);
-        }
-        for class in CLASSES {
-            world.happen(&Event::Suspend(class, false));
-        }
-        world.play(&Event::Label(NAMESPACES.to_vec(), model::OUTSIDE, None), None);
-        world.rest();
+        let is_direct = direct.first().copied() == happened(thing, [(old, servers[0]), (new, servers[1])]);
+        // The rollout can arrive while a removal of the earlier revision waits for its turn (C47).
+        let is_on_its_way = earlier.is_some_and(|earlier| {
+            let actions = planned(earlier.changes.iter().chain(&earlier.then), thing);
+            (thing.is_field() && !actions.is_empty())
+                || state_after(old, thing, &actions) == state_after(new, thing, &[])
+        });
+        law(is_direct || is_on_its_way, "the plan equals what happens");
+    }
+}
 
+/// Plans an edit, lets it happen, and compares.
+fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Timing) -> Report {
+    let (report, before) = (plan(&world, class, &spec), world.operator.clone());
+    for name in NAMESPACES {
+        world.take_trace(name);
+    }
+    world.play(&Event::Write(class, spec), timing);
+    world.finish(CLASSES);
+    let states = NAMESPACES.map(|name| [vec![View::of(&before.servers[name])], world.take_trace(name)].concat());
+    let has_source = |view: &View| view.things.contains_key(&Item::Login);
+    let source_changes = states[0].iter().any(|view| has_source(view) != has_source(&states[0][0]));
+    for (name, states) in NAMESPACES.into_iter().zip(&states) {
+        let group = report.groups.iter().find(|group| group.namespaces.iter().any(|it| it == name));
+        let effect = group.map(|group| group.effect.clone()).unwrap_or_default();
+        check(&effect, states, [&before.servers[name], &world.operator.servers[name]], source_changes);
+    }
+    report
+}
+
+#[test]
+fn c80_the_plan_equals_what_happens_after_every_history() {
+    play_random(60, &(history(), select(CLASSES.to_vec()), spec(), timing()), |(history, class, spec, timing)| {
+        let mut world = World::after(history);
         // A plan refuses a class whose include is missing.
         let class = if world.model.classes.contains_key("base") { class } else { "base" };
-        let (planned, before) = (world.operator.plan(class, last.manifest(class)), world.operator.places.clone());
-        world.play(&Event::Write(class, last), None);
-        world.rest();
-        laws::check_plan(&planned, &before, &world.operator.places);
+        // A plan shows the end of the rollouts that its edit starts. Other halted rollouts go on first.
+        let is_edited = world.model.classes.get(class).is_none_or(|old| old.value != spec.value);
+        world.finish(CLASSES.into_iter().filter(|other| *other != class || !is_edited));
+        plan_and_check(world, class, spec, timing);
+    });
+}
 
-        // Chance rarely brings these two together.
-        world.play(&Event::Delete("base"), None);
-        world.play(&Event::Recreate { namespace: "n4", from_backup: false, with_binding: false }, None);
+#[test]
+fn c80_a_plan_shows_that_an_earlier_revision_takes_over_and_deletes_what_the_last_one_would_release() {
+    let spec = |items: &[Item]| Spec { items: items.to_vec(), includes: true, ..Spec::default() };
+    let rolling = |items: &[Item]| Spec { rollout: Rollout::Halts, ..spec(items) };
+    let orphaning = Spec { orphans: true, includes: false, ..spec(&[Item::Map]) };
+    let mut world = World::new([spec(&[Item::Map]), orphaning, rolling(&[Item::Policy])]);
+    // The namespaces ask for a class that is broken, and keep what they have.
+    for event in [Event::Delete("base"), Event::Label(NAMESPACES.to_vec(), CLASS, Some("two"))] {
+        world.play(&event, Timing::default());
     }
+    let report = plan_and_check(world, "base", spec(&[Item::Quota]), Timing::default());
+    assert_eq!(planned(&report.groups[0].effect.changes, Item::Map), [Action::Release]);
+    assert_eq!(report.removals(), [("ConfigMap about", NAMESPACES.len())].into());
 }

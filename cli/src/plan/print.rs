@@ -4,21 +4,21 @@ use std::collections::HashSet;
 
 use nsclass_shared::text::{counted, first_few};
 
-use super::effect::{Action, Change, Effect};
+use super::effect::{Action, Change, EarlierRevision, Effect};
 use super::report::{Adoption, Asked, Group, Report};
 use crate::escape;
 use crate::output::{Output, Style};
 
 /// The report for people. In Markdown, differences are in code blocks.
 pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String {
-    let (heading, item, indent) = if markdown { ("### ", "- ", "  ") } else { ("", "  ", "    ") };
+    let heading = if markdown { "### " } else { "" };
     let text = if markdown { escape::markdown } else { escape::one_line };
     let mut lines = Vec::new();
     for groups in report.groups.chunk_by(|a, b| a.effect.class == b.effect.class) {
         let count = groups.iter().map(|group| group.namespaces.len()).sum();
         let title = format!("NamespaceClass {}: {}", text(&groups[0].effect.class), namespaces(count));
         lines.push(format!("{heading}{}\n", out.paint(Style::Strong, &title)));
-        let mut shown = HashSet::new();
+        let mut list = ChangeList { markdown, text, out, shown: HashSet::new() };
         for Group { namespaces: names, effect } in groups {
             lines.push(format!(
                 "{}: {}{}",
@@ -26,24 +26,13 @@ pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String 
                 first_few(names, ", "),
                 circumstances(effect, text)
             ));
-            // Markdown needs an empty line before a list.
-            lines.extend(markdown.then(String::new));
-            for change in &effect.changes {
-                if change.diff.is_empty() {
-                    lines.push(format!("{item}{}", phrase(change, text)));
-                } else if !shown.insert(change) {
-                    lines.push(format!("{item}{}, as above", phrase(change, text)));
-                } else {
-                    lines.push(format!("{item}{}", phrase(change, text)));
-                    let fence = escape::backticks(&change.diff, 3);
-                    lines.extend(markdown.then(|| format!("{indent}{fence}diff")));
-                    lines.extend(change.diff.lines().map(|line| format!("{indent}{}", painted(line, out))));
-                    lines.extend(markdown.then(|| format!("{indent}{fence}")));
-                }
+            lines.extend(list.of(&effect.changes, &effect.problems));
+            if let Some(EarlierRevision { revision, changes, then, problems }) = &effect.earlier_revision {
+                lines.push(format!("Unless the rollout starts there, revision {revision} comes first:"));
+                lines.extend(list.of(changes, problems));
+                lines.push("When the rollout arrives:".to_owned());
+                lines.extend(list.of(then, &[]));
             }
-            let blocked = out.paint(Style::Warning, "blocked");
-            lines.extend(effect.problems.iter().map(|problem| format!("{item}{blocked}: {}", text(problem))));
-            lines.push(String::new());
         }
     }
     let removals =
@@ -77,6 +66,43 @@ pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String 
     let end = if report.groups.is_empty() { "No namespace would change." } else { "Nothing was changed." };
     lines.push(end.to_owned());
     lines.join("\n")
+}
+
+/// Lists the changes of one class. Each difference is shown once.
+struct ChangeList<'a> {
+    markdown: bool,
+    text: fn(&str) -> String,
+    out: &'a Output,
+    shown: HashSet<&'a Change>,
+}
+
+impl<'a> ChangeList<'a> {
+    fn of(&mut self, changes: &'a [Change], problems: &[String]) -> Vec<String> {
+        let Self { markdown, text, out, .. } = *self;
+        let (item, indent) = if markdown { ("- ", "  ") } else { ("  ", "    ") };
+        // Markdown needs an empty line before a list.
+        let mut lines = Vec::from_iter(markdown.then(String::new));
+        for change in changes {
+            if change.diff.is_empty() {
+                lines.push(format!("{item}{}", phrase(change, text)));
+            } else if !self.shown.insert(change) {
+                lines.push(format!("{item}{}, as above", phrase(change, text)));
+            } else {
+                lines.push(format!("{item}{}", phrase(change, text)));
+                let fence = escape::backticks(&change.diff, 3);
+                lines.extend(markdown.then(|| format!("{indent}{fence}diff")));
+                lines.extend(change.diff.lines().map(|line| format!("{indent}{}", painted(line, out))));
+                lines.extend(markdown.then(|| format!("{indent}{fence}")));
+            }
+        }
+        let blocked = out.paint(Style::Warning, "blocked");
+        lines.extend(problems.iter().map(|problem| format!("{item}{blocked}: {}", text(problem))));
+        if changes.is_empty() && problems.is_empty() {
+            lines.push(format!("{item}no object changes"));
+        }
+        lines.push(String::new());
+        lines
+    }
 }
 
 fn painted(line: &str, out: &Output) -> String {

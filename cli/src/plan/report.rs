@@ -1,6 +1,6 @@
 //! The result of a plan: namespaces with the same effect together.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use nsclass_shared::plan::pace::{AT_ONCE, WINDOW, rate};
 use nsclass_shared::text::first_few;
@@ -20,7 +20,7 @@ pub(crate) struct Report {
     /// Namespaces of the changed classes in which the operator writes nothing for now.
     pub(crate) suspended: Vec<String>,
     pub(crate) out_of_scope: Vec<String>,
-    /// Namespaces that can get an earlier revision of their class first. The plan lacks what that does.
+    /// Namespaces that can get an earlier revision of their class first. Their groups say what that does.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) catching_up: Vec<String>,
     /// What `--check` has asked the API server about.
@@ -59,7 +59,6 @@ pub(crate) struct Group {
 pub(crate) struct Groups {
     effects: HashMap<Effect, Vec<String>>,
     pending: BTreeMap<String, Vec<String>>,
-    pub(crate) catching_up: Vec<String>,
     pub(crate) suspended: Vec<String>,
     pub(crate) out_of_scope: Vec<String>,
 }
@@ -75,7 +74,6 @@ impl Groups {
     }
 
     pub(crate) fn merge(&mut self, others: Self) {
-        self.catching_up.extend(others.catching_up);
         self.suspended.extend(others.suspended);
         self.out_of_scope.extend(others.out_of_scope);
         for (effect, namespaces) in others.effects {
@@ -92,15 +90,17 @@ impl Groups {
         let mut report = Report {
             groups: groups.collect(),
             suspended: self.suspended,
-            catching_up: self.catching_up,
             out_of_scope: self.out_of_scope,
             ..Report::default()
         };
         report.sort();
+        let catching_up = report.groups.iter().filter(|group| group.effect.earlier_revision.is_some());
+        report.catching_up = catching_up.flat_map(|group| group.namespaces.clone()).collect();
+        report.catching_up.sort();
         if !report.catching_up.is_empty() {
             report.notes.push(format!(
-                "not complete for {}: until the rollout arrives there, an earlier revision of the class is applied. Its \
-                 objects can be created or taken over, and deleted later. To skip that, remove spec.rollout for this change",
+                "an earlier revision is applied in {} until the rollout arrives there. To skip it, remove spec.rollout for \
+                 this change",
                 first_few(&report.catching_up, ", ")
             ));
         }
@@ -157,8 +157,9 @@ impl Report {
     pub(crate) fn removals(&self) -> BTreeMap<&str, usize> {
         let mut removals = BTreeMap::new();
         for group in &self.groups {
-            for change in group.effect.changes.iter().filter(|change| change.action == Action::Delete) {
-                *removals.entry(&*change.object).or_default() += group.namespaces.len();
+            let deleted = group.effect.all_changes().filter(|change| change.action == Action::Delete);
+            for object in deleted.map(|change| &*change.object).collect::<BTreeSet<_>>() {
+                *removals.entry(object).or_default() += group.namespaces.len();
             }
         }
         removals

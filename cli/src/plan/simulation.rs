@@ -1,10 +1,12 @@
 //! Runs the operator's reconcile of one namespace against an API server that accepts everything.
 
-use std::collections::BTreeMap;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::SignedDuration;
-use nsclass_shared::api::Host;
+use kube::ResourceExt;
+use nsclass_shared::api::{Host, NamespaceClassBinding};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{
     LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION, OBJECT_NAMESPACE_LABEL,
@@ -16,7 +18,7 @@ use nsclass_shared::plan::{
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
-use super::existing::ExistingObjects;
+use super::existing::{Existing, ExistingObjects};
 
 /// The most passes of one simulation. Leaving a class takes two: one that waits, and one that removes.
 const MOST_PASSES: u8 = 4;
@@ -45,7 +47,10 @@ impl Change {
 /// The passes until the namespace has what it should have.
 pub(crate) struct Simulation<'a> {
     situation: Situation,
-    namespace: &'a WatchedNamespace,
+    /// With the keys that were set on it.
+    namespace: Cow<'a, WatchedNamespace>,
+    /// Objects that an earlier simulation left behind.
+    released: BTreeSet<ObjectIdentity>,
     pass: Pass,
     passes: u8,
     /// What happened so far.
@@ -62,7 +67,8 @@ impl<'a> Simulation<'a> {
         Self {
             pass: Pass::begin(situation.clone()),
             situation,
-            namespace,
+            namespace: Cow::Borrowed(namespace),
+            released: BTreeSet::new(),
             passes: 1,
             changes: BTreeMap::new(),
             failures: Vec::new(),
@@ -81,9 +87,20 @@ impl<'a> Simulation<'a> {
     }
 
     /// The binding at the end.
-    #[cfg(test)]
-    pub(crate) fn binding(&self) -> Option<&Arc<nsclass_shared::api::NamespaceClassBinding>> {
+    pub(crate) fn binding(&self) -> Option<&Arc<NamespaceClassBinding>> {
         self.pass.binding()
+    }
+
+    /// The namespace at the end.
+    pub(crate) fn namespace(&self) -> &WatchedNamespace {
+        &self.namespace
+    }
+
+    /// Begins where `earlier` ended.
+    pub(crate) fn after(mut self, earlier: &Self) -> Self {
+        let released = earlier.changes.iter().filter(|(_, change)| **change == Change::Released);
+        self.released = released.map(|(object, _)| object.clone()).collect();
+        self
     }
 
     /// The next request, also of later passes.
@@ -115,7 +132,10 @@ impl<'a> Simulation<'a> {
     /// The outcome if the API server accepts the step, if every recorded object is as it was applied, and if no other
     /// objects exist than these.
     pub(crate) fn assume(&self, step: &Step, existing: &ExistingObjects) -> Outcome {
-        let foreign = |object: &ObjectRef| existing.get(&object.identity);
+        let released = Existing::default();
+        let foreign = |object: &ObjectRef| {
+            self.released.contains(&object.identity).then_some(&released).or_else(|| existing.get(&object.identity))
+        };
         match step {
             Step::WriteBinding(binding) | Step::RecordSuccess(binding) => Outcome::BindingWritten(binding.clone()),
             Step::Read(object) => {
@@ -175,6 +195,11 @@ impl<'a> Simulation<'a> {
             (Step::Replace { object, manifest, .. }, Outcome::Applied { .. })
                 if Host::of(&object.identity).is_some() =>
             {
+                if Host::of(&object.identity) == Some(Host::Namespace) {
+                    let namespace = self.namespace.to_mut();
+                    set_keys(namespace.labels_mut(), &manifest["metadata"]["labels"]);
+                    set_keys(namespace.annotations_mut(), &manifest["metadata"]["annotations"]);
+                }
                 Some((
                     object,
                     if only_unlocks(manifest) { Change::Released } else { Change::Updated(manifest.clone()) },
@@ -195,6 +220,16 @@ impl<'a> Simulation<'a> {
             None => format!("{} ({})", failure.message, failure.reason),
         };
         self.failures.iter().map(phrase).collect()
+    }
+}
+
+/// Applies the part of a merge patch that is for labels or annotations.
+fn set_keys(keys: &mut BTreeMap<String, String>, patch: &Value) {
+    for (key, value) in patch.as_object().into_iter().flatten() {
+        match value.as_str() {
+            Some(value) => keys.insert(key.clone(), value.to_owned()),
+            None => keys.remove(key),
+        };
     }
 }
 

@@ -13,7 +13,7 @@ use effect::Action;
 use existing::Existing;
 use report::Group;
 
-pub(super) fn environment() -> Environment {
+fn environment() -> Environment {
     let kinds = |gvk: &Gvk| if gvk.kind == "ClusterRole" { Scope::ClusterScoped } else { Scope::Namespaced };
     Environment {
         settings: Config::default().settings().unwrap(),
@@ -453,19 +453,59 @@ fn c91_existing_objects_are_taken_over_or_say_why_not() {
 }
 
 #[test]
-fn c80_a_plan_names_the_namespaces_that_join_during_a_rollout() {
+fn c80_a_plan_shows_the_earlier_revision_of_a_namespace_that_joins_during_a_rollout() {
+    let old = [map("old", &json!({}))];
     let mut namespaces = teams(2);
     namespaces.push(namespace("joins", &json!({ "team": "red" })));
-    let mut cluster = Cluster::settled(&[team(53, &[])], namespaces);
+    let mut cluster = Cluster::settled(&[team(53, &old)], namespaces);
     let revision = cluster.bindings["ns-0"].status.as_ref().unwrap().revision;
     cluster.classes.get_mut("team").unwrap().data["status"] = json!({ "revision": revision });
-    for (port, rolls, expected) in [(54, true, &["joins"][..]), (53, true, &[]), (54, false, &[])] {
-        let mut changed = team(port, &[]);
-        if rolls {
-            changed.1.data["spec"]["rollout"] = json!({ "steps": [1] });
-        }
-        let report = cluster.plan(&Edit { labelled: Some(("joins".into(), "team".into())), ..edit(changed) });
-        assert_eq!(report.catching_up, expected);
-        assert_eq!(text(&report).contains("not complete for joins"), !expected.is_empty());
-    }
+    let plan = |mut changed: (String, DynamicObject), rollout: Value| {
+        changed.1.data["spec"]["rollout"] = rollout;
+        changed.1.data["spec"].as_object_mut().unwrap().retain(|_, value| !value.is_null());
+        cluster.plan(&Edit { labelled: Some(("joins".into(), "team".into())), ..edit(changed) })
+    };
+    assert!(plan(team(53, &old), json!({ "steps": [1] })).catching_up.is_empty(), "there is no new revision");
+    assert!(plan(team(54, &[]), Value::Null).catching_up.is_empty(), "there is no rollout");
+    let report = plan(team(54, &[]), json!({ "steps": [1] }));
+    assert_eq!(report.catching_up, ["joins"]);
+    insta::assert_snapshot!(text(&report).replace(&revision.unwrap().to_string(), "OLD"), @r"
+    NamespaceClass team: 3 namespaces
+
+    2 namespaces: ns-0, ns-1
+      ConfigMap old is deleted
+      NetworkPolicy allow-dns changes
+           - ports:
+        -    - port: 53
+        +    - port: 54
+
+    1 namespace: joins
+      ConfigMap about is new
+      NetworkPolicy allow-dns is new
+
+    Unless the rollout starts there, revision OLD comes first:
+      ConfigMap about is new
+      ConfigMap old is new
+      NetworkPolicy allow-dns is new
+
+    When the rollout arrives:
+      ConfigMap old is deleted
+      NetworkPolicy allow-dns changes, as above
+
+    Removals: ConfigMap old from 3 namespaces
+
+    Note: an earlier revision is applied in joins until the rollout arrives there. To skip it, remove spec.rollout for this change
+
+    Nothing was changed.
+    ");
+}
+
+#[test]
+fn c39_c80_a_namespace_that_leaves_a_suspended_class_is_shown_as_suspended() {
+    let other = class("other", &json!({ "resources": [] }));
+    let mut cluster = Cluster::settled(&[team(53, &[]), other.clone()], teams(1));
+    cluster.classes.get_mut("team").unwrap().annotations_mut().insert("nsclass.io/suspend".into(), "true".into());
+    cluster.namespaces[0].labels_mut().insert("nsclass.io/name".into(), "other".into());
+    let report = cluster.plan(&edit(class("other", &json!({ "resources": [map("new", &json!({}))] }))));
+    assert_eq!((report.suspended, report.groups.len()), (vec!["ns-0".to_owned()], 0));
 }

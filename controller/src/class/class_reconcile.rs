@@ -1,7 +1,8 @@
-//! Reconciles classes: the finalizer and the status of each. Their objects are applied by the reconcile of namespaces.
+//! Reconciles classes: sends the writes of a [`ClassPass`], and limits how often. The reconcile of namespaces applies their
+//! objects.
 
 use std::{
-    collections::{BTreeSet, HashMap},
+    collections::HashMap,
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -11,25 +12,21 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::{
-    api::{Assessment, ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition},
+    api::{ClassStatus, NamespaceClass, NamespaceClassBinding, get_condition},
     backoff::random,
-    config::Settings,
+    class_pass::{Caches, ClassOutcome, ClassPass, Leader},
     mutex::lock,
     names,
-    plan::{
-        class_status::{ClassNow, FinalizerChange, NamespaceSummary, Protection, class_status},
-        rollout::{RolloutState, Wait},
-    },
+    plan::class_status::FinalizerChange,
     reason::{Reason, Remark},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::usage::{ClassUsage, is_class_suspended, unlabelled};
 use crate::{
-    api::api_errors, api::repairs::Repairs, namespace::observe::now, namespace::selection, state::classes,
-    state::context::Context, state::retry_state, state::worker,
+    api::api_errors, api::repairs::Repairs, namespace::observe::now, state::classes, state::context::Context,
+    state::retry_state, state::worker,
 };
 
 /// The minimum time between two writes of a class's status, and between two counts of its bindings.
@@ -92,16 +89,11 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         context.class_queue.add_at(name, next);
         return Ok(());
     }
-    let usage = ClassUsage::of(context, name, deleting);
-    let protection = Protection {
-        deleting,
-        withdrawn: deleting && classes::definition_is_going(&context.client).await?,
-        protected: classes::is_protected(&class),
-        requested: usage.requested,
-        requested_elsewhere: usage.requested_elsewhere,
-        bound: usage.bound,
-    };
-    match protection.change() {
+    let (settings, scope) = (context.settings(), context.scope.handle().load_full());
+    let caches = Caches { catalog: &context.classes, scope: &scope, settings: &settings };
+    let pass = ClassPass::begin(caches, &class, |visit| context.bindings.visit(visit));
+    let change = pass.finalizer(deleting && classes::definition_is_going(&context.client).await?);
+    match change {
         FinalizerChange::Protect => {
             if let Err(wait) = lock(&written.finalizers).entry(name.to_owned()).or_default().take(Instant::now()) {
                 tracing::warn!(
@@ -117,10 +109,12 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         FinalizerChange::Release => drop(lock(&written.finalizers).remove(name)),
         FinalizerChange::Keep => {}
     }
-    if !change_finalizer(context, &class, protection.change()).await? {
+    if !change_finalizer(context, &class, change).await? {
         return Ok(());
     }
-    write_status(context, written, &class, &usage).await?;
+    let kinds = classes::kinds_of(pass.last(), &context.kinds).await?;
+    let outcome = pass.outcome(&kinds, &leader(context, name), now());
+    write(context, written, &class, outcome).await?;
     written.record_count(name);
     Ok(())
 }
@@ -155,34 +149,33 @@ async fn change_finalizer(
     }
 }
 
-async fn write_status(
+fn leader(context: &Context, class: &str) -> Leader {
+    let mut leader = Leader::default();
+    leader.removals = context.removals.waits(class);
+    leader.selecting.clone_from(&context.selections.classes());
+    leader.label_refused.clone_from(&lock(&context.selections.refused));
+    leader
+}
+
+async fn write(
     context: &Context,
     written: &Written,
     class: &DynamicObject,
-    usage: &ClassUsage,
+    outcome: ClassOutcome,
 ) -> Result<(), kube::Error> {
     let name = class.name_any();
-    let before = ClassStatus::of(class);
-    let settings = context.settings();
-    let accepted = context.classes.verdict(class, &context.kinds, &settings).await?;
-    let rollout = roll_out(context, class, &accepted, before.as_ref(), usage, &settings).await?;
-    let class_now = ClassNow {
-        name: &name,
-        generation: class.metadata.generation.unwrap_or_default(),
-        accepted,
-        suspended: is_class_suspended(context, &name),
-        removals: context.removals.waits(&name),
-        selection: selection::state(context, &name),
-        rollout,
-        instance: &settings.config.instance,
-        elsewhere: &usage.elsewhere,
-    };
-    let namespaces = [usage.namespaces.clone(), selected(context, class, &class_now)].concat();
-    let status = class_status(before.as_ref(), &class_now, &namespaces, now());
-    // The counts of an earlier release can be equal and still lack `total` or `bound`.
-    if before.as_ref() == Some(&status) && class.data["status"]["namespaces"] == json!(status.namespaces) {
-        return Ok(());
+    if let Some(new) = outcome.record {
+        let place = &context.settings().config.operator_namespace;
+        context.classes.revisions.record(place, &name, new.revision, &new.specs, &new.used).await?;
     }
+    if let Some(until) = outcome.holds_until {
+        let left = Duration::try_from(until.duration_since(now())).unwrap_or_default();
+        context.class_queue.add_at(&name, Instant::now() + left);
+    }
+    if outcome.awaits_labels {
+        context.class_queue.add_at(&name, Instant::now() + STATUS_EVERY);
+    }
+    let Some(status) = outcome.status else { return Ok(()) };
     if let Some(next) = written.next_write(&name) {
         context.class_queue.add_at(&name, next);
         return Ok(());
@@ -190,49 +183,6 @@ async fn write_status(
     patch_status(context, class, &json!(status)).await?;
     written.record_write(&name);
     Ok(())
-}
-
-/// The namespaces that wait for the label of a class. The class is not ready before they have it.
-fn selected(context: &Context, class: &DynamicObject, state: &ClassNow<'_>) -> Vec<NamespaceSummary> {
-    let waiting = if state.accepted.status == Some(true) { unlabelled(context, class) } else { Vec::new() };
-    if !waiting.is_empty() {
-        // No event enqueues the class if one of them stops matching.
-        context.class_queue.add_at(state.name, Instant::now() + STATUS_EVERY);
-    }
-    let mut summary = NamespaceSummary::default();
-    if state.selection.as_ref().is_some_and(|selection| selection.refused.is_some()) {
-        (summary.ready, summary.reason) = (Some(false), Remark::SelectionRefused.to_string());
-    }
-    waiting.into_iter().map(|namespace| NamespaceSummary { namespace, ..summary.clone() }).collect()
-}
-
-/// Records a new revision of a class, and decides which namespaces get it.
-async fn roll_out(
-    context: &Context,
-    class: &DynamicObject,
-    accepted: &Assessment,
-    before: Option<&ClassStatus>,
-    usage: &ClassUsage,
-    settings: &Settings,
-) -> Result<(RolloutState, Wait), kube::Error> {
-    let (name, state) = (class.name_any(), before.map(RolloutState::of).unwrap_or_default());
-    let last = context.classes.composed(class, &settings.guarded);
-    if accepted.status != Some(true) || (last.rollout.is_some() && is_class_suspended(context, &name)) {
-        return Ok(state.frozen(last.revision));
-    }
-    if state.revision != Some(last.revision) {
-        let mut used: BTreeSet<Revision> = usage.namespaces.iter().filter_map(|it| it.revision).collect();
-        used.extend(state.revision.into_iter().chain(state.progress.as_ref().map(|progress| progress.previous)));
-        let specs = context.classes.specs(&name);
-        let place = &settings.config.operator_namespace;
-        context.classes.revisions.record(place, &name, last.revision, &specs, &used).await?;
-    }
-    let (state, wait) = state.next(&name, last.rollout.as_ref(), last.revision, &usage.namespaces, now());
-    if let Wait::Holding(until) = wait {
-        let left = Duration::try_from(until.duration_since(now())).unwrap_or_default();
-        context.class_queue.add_at(&name, Instant::now() + left);
-    }
-    Ok((state, wait))
 }
 
 /// Merges `status` into the status of a class. If the class was deleted or recreated, this does nothing, because the

@@ -6,7 +6,7 @@ use kube::ResourceExt;
 use nsclass_shared::{
     api::{BindingStatus, NamespaceClassBinding, get_condition},
     backoff::{jittered, random},
-    plan::{Intent, Outcome, Pass, Report, Requeue, Step},
+    plan::{Intent, Outcome, Pass, Report, Requeue},
     scope::Verdict,
 };
 use tokio::time::Instant;
@@ -81,9 +81,7 @@ async fn reconcile(context: &Context, name: &str) {
 
 /// Executes all steps of a pass. Sets `retry_after` to the longest Retry-After of the API server.
 async fn run(context: &Context, name: &str, mut pass: Pass, retry_after: &mut Duration) -> Pass {
-    let mut asked_pace = false;
     while let Some(step) = pass.next_step() {
-        asked_pace |= matches!(step, Step::AskPace { .. });
         let mut outcome = execute(context, name, &step).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.
@@ -98,15 +96,8 @@ async fn run(context: &Context, name: &str, mut pass: Pass, retry_after: &mut Du
         }
         pass.record(outcome);
     }
-    if !asked_pace {
-        if let Some(class) = context.removals.is_through(name) {
-            context.class_queue.add(&class);
-        }
-    } else if !pass.waits_for_turn() {
-        context.removals.turn_ended(name, pass.has_deleted());
-        if pass.report().requeue == Requeue::Rest {
-            context.removals.is_through(name);
-        }
+    if let Some(class) = context.removals.pass_ended(name, &pass) {
+        context.class_queue.add(&class);
     }
     pass
 }

@@ -1,14 +1,13 @@
 //! Handles changes of namespaces and of the scope.
 
-use std::{collections::HashMap, sync::Arc};
+use std::collections::HashMap;
 
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::NamespaceClassBinding,
+    class_pass::other_instance,
     config::Settings,
     names,
-    scope::WatchedNamespace,
-    scope::{Change, Snapshot, Verdict},
+    scope::{Change, WatchedNamespace},
 };
 
 use crate::state::context::{Context, class_of};
@@ -56,31 +55,12 @@ pub fn log_empty_selector(settings: &Settings) {
     }
 }
 
-/// Finds namespaces in our scope that another instance manages (scope.md S35).
-pub struct OtherInstances {
-    scope: Arc<Snapshot>,
-    settings: Arc<Settings>,
-}
-
-impl OtherInstances {
-    /// Uses the current scope and settings.
-    pub fn of(context: &Context) -> Self {
-        Self { scope: context.scope.handle().load_full(), settings: context.settings() }
-    }
-
-    /// The other instance that manages this namespace, if it is in our scope.
-    pub fn manager_of<'a>(&self, binding: &'a NamespaceClassBinding) -> Option<&'a str> {
-        let other = &binding.spec.instance;
-        let elsewhere = !other.is_empty() && *other != self.settings.config.instance;
-        (elsewhere && self.scope.verdict(&binding.spec.namespace_name) == Verdict::InScope).then_some(other)
-    }
-}
-
 /// Updates the gauge of namespaces in our scope that another instance manages (scope.md S35).
 pub fn count_other_instances(context: &Context) {
-    let (others, mut counts) = (OtherInstances::of(context), HashMap::<String, i64>::new());
+    let (scope, settings) = (context.scope.handle().load_full(), context.settings());
+    let mut counts = HashMap::<String, i64>::new();
     context.bindings.visit(|binding| {
-        if let Some(other) = others.manager_of(binding) {
+        if let Some(other) = other_instance(&scope, &settings, binding) {
             *counts.entry(other.to_owned()).or_default() += 1;
         }
     });

@@ -12,14 +12,14 @@ use nsclass_shared::{
     class::selection::Choice,
     mutex::lock,
     names::{CLASS_LABEL, FIELD_MANAGER, SELECTED_ANNOTATION},
-    plan::{class_status::Selection, is_suspended},
+    plan::is_suspended,
     scope::Snapshot,
     wanted::{Catalog, class_label, selecting},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::state::context::{Context, WatchedNamespace, class_of};
+use crate::state::context::{Context, WatchedNamespace};
 
 /// When to try again after the API server refused to change a label.
 const RETRY: Duration = Duration::from_secs(30);
@@ -87,24 +87,4 @@ fn choice(context: &Context, scope: &Snapshot, namespace: &WatchedNamespace) -> 
         Choice::Set(class) => Some(json!(class)),
         Choice::Remove => Some(Value::Null),
     }
-}
-
-/// What the selector of a class does, if it has one.
-pub fn state(context: &Context, name: &str) -> Option<Selection> {
-    context.selections.classes().get(name)?;
-    let mut selection = Selection { refused: lock(&context.selections.refused).clone(), ..Selection::default() };
-    for namespace in context.scope.handle().load_full().namespaces() {
-        let class = class_of(namespace);
-        if namespace.annotations().get(SELECTED_ANNOTATION).is_none_or(|selected| selected != class) {
-            continue;
-        }
-        let matching: Vec<String> = context.selections.matching(namespace.labels()).collect();
-        selection.chosen += usize::from(class == name);
-        if matching.iter().any(|class| class == name)
-            && let Some(other) = matching.into_iter().find(|other| other != name && (class == name || other == class))
-        {
-            selection.shared.push((namespace.name_any(), other));
-        }
-    }
-    Some(selection)
 }

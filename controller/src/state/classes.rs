@@ -16,18 +16,12 @@ use kube::{
 pub use nsclass_shared::wanted::{Target, has_finalizer as is_protected};
 use nsclass_shared::{
     api::{Assessment, NamespaceClass},
-    class::{
-        CompiledClass,
-        copy::Source,
-        finding::{Finding, sentences},
-        guarded::GuardedKeys,
-    },
+    class::{CompiledClass, copy::Source, guarded::GuardedKeys},
     config::Settings,
     identity::Gvk,
     mutex::lock,
     names,
-    reason::Remark,
-    runtime::ServedKinds,
+    runtime::{Scopes, ServedKinds},
     scope::Selector,
     wanted::{Catalog, ParsedClass},
 };
@@ -91,20 +85,7 @@ impl Classes {
         settings: &Settings,
     ) -> Result<Assessment, kube::Error> {
         let class = self.composed(object, &settings.guarded);
-        let refused = match &class.compiled {
-            Err(why) => Some(why.clone()),
-            Ok(compiled) => {
-                let kinds = kinds.learn(gvks(compiled)).await?;
-                let mut findings = compiled.validate(&settings.policy, &kinds, &settings.guarded);
-                findings.retain(Finding::is_error);
-                (!findings.is_empty()).then(|| sentences(&findings))
-            }
-        };
-        let (status, reason, message) = match refused {
-            Some(why) => (false, Remark::Invalid, why),
-            None => (true, Remark::Valid, "every item can be applied".to_owned()),
-        };
-        Ok(Assessment { status: Some(status), reason: reason.to_string(), message })
+        Ok(class.accepted(settings, &kinds_of(&class, kinds).await?))
     }
 
     /// The classes with an item that copies this object.
@@ -163,6 +144,12 @@ impl Catalog for Classes {
         read.insert(name, Read { uid, generation, class: class.clone() });
         class
     }
+}
+
+/// Looks up the kinds of a class's items.
+pub(crate) async fn kinds_of(class: &ParsedClass, kinds: &ServedKinds) -> Result<Scopes, kube::Error> {
+    let used: Vec<Gvk> = class.compiled.iter().flat_map(|compiled| gvks(compiled)).collect();
+    kinds.learn(used).await
 }
 
 /// Whether the CRD of classes is being deleted or does not exist. The API server then deletes all classes, but nobody

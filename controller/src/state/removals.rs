@@ -1,69 +1,45 @@
-//! Limits how many namespaces lose the objects of a class at the same time (class.md C47).
-//! [`nsclass_shared::plan::pace`] has the rule for one class. This keeps its state for all classes.
+//! Shares [`Paces`] between the workers, and gives it the time (class.md C47).
 
-use std::{
-    collections::HashMap,
-    sync::{Mutex, MutexGuard},
-};
+use std::sync::Mutex;
 
 use jiff::Timestamp;
 use nsclass_shared::{
     mutex::lock,
-    plan::pace::{Pace, Waits},
+    plan::{Paces, Pass, pace::Waits},
 };
 
 /// The namespaces that are losing objects, or wait for their turn.
 #[derive(Debug, Default)]
-pub struct Removals(Mutex<State>);
-
-#[derive(Debug, Default)]
-struct State {
-    /// The pace of each class.
-    paces: HashMap<String, Pace>,
-    /// The class whose objects each namespace is losing.
-    classes: HashMap<String, String>,
-}
+pub struct Removals(Mutex<Paces>);
 
 impl Removals {
-    /// Asks whether a namespace may lose the objects of a class now. `having` returns how many namespaces have objects
-    /// of the class. Returns `None` if it may, or when to ask again.
+    /// See [`Paces::ask`].
     pub fn ask(&self, namespace: &str, class: &str, having: impl FnOnce() -> usize, percent: u8) -> Option<Timestamp> {
-        let mut state = self.state();
-        state.classes.insert(namespace.to_owned(), class.to_owned());
-        state.paces.entry(class.to_owned()).or_default().ask(namespace, having, percent, Timestamp::now())
+        lock(&self.0).ask(namespace, class, having, percent, Timestamp::now())
     }
 
-    /// Must be called after a reconcile that was allowed to delete objects. If it deleted none, another namespace may
-    /// go instead.
+    /// See [`Paces::pass_ended`].
+    pub fn pass_ended(&self, namespace: &str, pass: &Pass) -> Option<String> {
+        lock(&self.0).pass_ended(namespace, pass)
+    }
+
+    /// See [`Paces::turn_ended`].
     pub fn turn_ended(&self, namespace: &str, has_deleted: bool) {
-        let mut state = self.state();
-        if let Some(class) = state.classes.get(namespace).filter(|_| !has_deleted).cloned()
-            && let Some(pace) = state.paces.get_mut(&class)
-        {
-            pace.give_back(namespace);
-        }
+        lock(&self.0).turn_ended(namespace, has_deleted);
     }
 
-    /// Must be called after a reconcile that had nothing to delete, because all objects are deleted or the change was
-    /// undone. If the namespace was waiting for its turn, returns the class.
+    /// See [`Paces::is_through`].
     pub fn is_through(&self, namespace: &str) -> Option<String> {
-        let mut state = self.state();
-        let class = state.classes.remove(namespace)?;
-        let waited = state.paces.get_mut(&class).is_some_and(|pace| pace.is_through(namespace));
-        waited.then_some(class)
+        lock(&self.0).is_through(namespace)
     }
 
-    /// The namespaces that wait for their turn to lose the objects of a class.
+    /// See [`Paces::waits`].
     pub fn waits(&self, class: &str) -> Option<Waits> {
-        self.state().paces.get(class)?.waits()
+        lock(&self.0).waits(class)
     }
 
-    /// The number of waiting namespaces of all classes.
+    /// See [`Paces::waiting`].
     pub fn waiting(&self) -> usize {
-        self.state().paces.values().filter_map(Pace::waits).map(|waits| waits.namespaces).sum()
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.0)
+        lock(&self.0).waiting()
     }
 }

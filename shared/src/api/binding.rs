@@ -121,13 +121,13 @@ pub struct BindingStatus {
     /// `applied`, hashes of the last applied manifest and of the fields we then owned; `onDelete`, if the item sets it;
     /// `from`, the class that set it instead; `class`, the previous class of an object that waits to be removed;
     /// `renewed`, if it was in an earlier namespace with this name; `recreate`, if a guarded key gave a role binding another role;
-    /// and `revoked`, if the element of a grant left its list.
+    /// `revoked`, if the element of a grant left its list; and `going`, if its removal has begun.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "inventory_schema")]
     pub inventory: Vec<InventoryEntry>,
     /// Every field that the operator set on the namespace itself or on its service account `default`, or is about to set.
     /// Each entry has `kind`, `field`, `key` and `value`. It can also have `pending`, until the value is known to be set;
-    /// `found`, if the value was there before and therefore stays; and `onDelete`, `from` and `class` as in the inventory.
+    /// `found`, if the value was there before and therefore stays; and `onDelete`, `from`, `going` and `class` as in the inventory.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable_fields")]
     #[schemars(schema_with = "fields_schema")]
     pub fields: Vec<FieldEntry>,
@@ -156,6 +156,11 @@ impl BindingStatus {
     /// Whether it records fields of the `ServiceAccount` `default`.
     pub fn has_account_fields(&self) -> bool {
         self.fields.iter().any(|entry| entry.id.kind == Host::ServiceAccount)
+    }
+
+    /// Whether a removal has begun, and is not finished.
+    pub fn is_removing(&self) -> bool {
+        self.inventory.iter().any(|entry| entry.going) || self.fields.iter().any(|entry| entry.going)
     }
 
     /// Whether it records neither objects nor fields.
@@ -279,6 +284,9 @@ pub struct InventoryEntry {
     /// True for a grant whose element was taken out of its list. It is removed without waiting.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub revoked: bool,
+    /// The removal that it belongs to has begun, so the rest does not wait for the pace.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub going: bool,
     /// The previous class of an object that waits to be removed at that class's pace.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub class: String,

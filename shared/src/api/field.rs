@@ -86,6 +86,9 @@ pub struct FieldEntry {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub from: String,
     /// As for an object of the inventory.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub going: bool,
+    /// As for an object of the inventory.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub class: String,
 }
@@ -93,6 +96,7 @@ pub struct FieldEntry {
 impl FieldEntry {
     /// The entry of a field that has this value.
     pub fn new(id: FieldId, value: String) -> Self {
-        Self { id, value, pending: false, found: false, on_delete: None, from: String::new(), class: String::new() }
+        let (from, class) = Default::default();
+        Self { id, value, pending: false, found: false, on_delete: None, from, going: false, class }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::{Intent, Observed, prune::PruneTask, tasks::Tasks};
 use crate::{
-    api::InventoryEntry,
+    api::{BindingStatus, FieldId, InventoryEntry},
     class::rank::Rank,
     identity::{GroupKind, ObjectIdentity},
 };
@@ -22,8 +22,7 @@ pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String
         _ => return None,
     };
     let inventory = observed.status().map_or(&[][..], |status| &status.inventory);
-    let removed = || tasks.prunes.iter().filter(|task| task.deletes()).map(PruneTask::entry);
-    let removed = || removed().filter(|entry| !tasks.intent.withdraws(entry));
+    let removed = || tasks.removed();
     let new = desired.iter().map(|it| &it.identity).filter(|object| !inventory.iter().any(|entry| entry.is(object)));
     let had = count(inventory.iter().filter(|entry| entry.was_created()).map(InventoryEntry::group_kind));
     let (goes, comes) = (count(removed().map(InventoryEntry::group_kind)), count(new.map(ObjectIdentity::group_kind)));
@@ -45,6 +44,40 @@ pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String
     let loses_most = 2 * lost > had || 2 * (lost + lost_fields) > had + tasks.fields.entries.len() - new_fields;
     let class = observed.binding.as_ref().map(|binding| binding.losing_class()).filter(|class| !class.is_empty());
     (opens || waits || loses_most).then(|| class.unwrap_or(requested).to_owned())
+}
+
+impl Tasks {
+    /// The objects that the pass deletes, except for withdrawn grants.
+    fn removed(&self) -> impl Iterator<Item = &InventoryEntry> {
+        let deleted = self.prunes.iter().filter(|task| task.deletes()).map(PruneTask::entry);
+        deleted.filter(|entry| !self.intent.withdraws(entry))
+    }
+
+    /// Whether the binding says of everything that the pass removes that its removal has begun. What is left of an interrupted
+    /// removal can look larger than the whole did, and the namespace would wait although it has lost something.
+    pub(super) fn has_begun(&self, status: Option<&BindingStatus>) -> bool {
+        let Some(BindingStatus { inventory, fields, .. }) = status else { return false };
+        let objects = self.removed().map(|gone| inventory.iter().any(|it| it.going && it.is(&gone.identity())));
+        let fields = self.fields.removed().map(|gone| fields.iter().any(|it| it.going && it.id == gone.id));
+        objects.chain(fields).reduce(|all, one| all && one).unwrap_or_default()
+    }
+
+    /// Records whether the removal has begun. Nothing else is marked.
+    pub(super) fn set_going(&mut self, going: bool) {
+        let objects: Vec<ObjectIdentity> = self.removed().map(InventoryEntry::identity).collect();
+        let fields: Vec<FieldId> = self.fields.removed().map(|entry| entry.id.clone()).collect();
+        for entry in &mut self.inventory {
+            entry.going = going && objects.iter().any(|object| entry.is(object));
+        }
+        for entry in &mut self.fields.entries {
+            entry.going = going && fields.contains(&entry.id);
+        }
+    }
+
+    /// Whether the pass removes several things, so that it can be interrupted between them.
+    pub(super) fn removes_several(&self) -> bool {
+        self.removed().count() + self.fields.removed().count() > 1
+    }
 }
 
 fn count(kinds: impl Iterator<Item = GroupKind>) -> BTreeMap<GroupKind, usize> {

@@ -16,10 +16,11 @@ use super::{
     look::{self, Found},
     protected,
     prune::PruneTask,
+    summary::NamespaceSummary,
     tasks::{Stage, Stale, Tasks, tasks},
 };
 use crate::{
-    api::{Host, InventoryEntry, NamespaceClassBinding},
+    api::{BindingStatus, Host, InventoryEntry, NamespaceClassBinding},
     class::rank::Rank,
     identity::ObjectIdentity,
     reason::Reason,
@@ -54,6 +55,10 @@ pub struct Pass {
     requeue: Option<Requeue>,
     /// When the namespace can be emptied.
     turn: Option<Timestamp>,
+    /// Whether the pace let the namespace be emptied now.
+    had_turn: bool,
+    /// Whether it continues a removal that an earlier pass began.
+    continues: bool,
     has_deleted: bool,
     /// Whether objects of ours existed without a binding.
     lost: bool,
@@ -88,6 +93,8 @@ impl Pass {
             refused: BTreeMap::new(),
             requeue: None,
             turn: None,
+            had_turn: false,
+            continues: false,
             has_deleted: false,
             lost: false,
         };
@@ -108,11 +115,13 @@ impl Pass {
             let step = match self.stage {
                 Stage::Look | Stage::Quotas => self.reads.last().cloned().map(Step::Read),
                 Stage::Unmark => self.unmark(),
+                Stage::Pace if self.continues => None,
                 Stage::Pace => {
                     emptied_class(&self.situation.observed, &self.tasks).map(|class| Step::AskPace { class })
                 }
                 Stage::Reserve => self.reservation().map(|b| Step::WriteBinding(b.into())),
                 Stage::Hold => self.add_finalizer(),
+                Stage::Announce => self.announcement().map(|b| Step::WriteBinding(b.into())),
                 Stage::Fields => self.tasks.fields.step(&self.situation.observed.name),
                 Stage::Guard | Stage::Apply => self.applying().and_then(ApplyTask::step),
                 Stage::Prune => self.tasks.prunes.front().and_then(PruneTask::step),
@@ -139,7 +148,7 @@ impl Pass {
         }
         match self.stage {
             Stage::Pace => self.record_turn(&outcome),
-            Stage::Reserve | Stage::Settle => self.record_binding(outcome),
+            Stage::Reserve | Stage::Announce | Stage::Settle => self.record_binding(outcome),
             Stage::Look => self.found.extend(self.reads.pop().map(|object| (object.identity, look::found(outcome)))),
             Stage::Quotas => self.record_quota(outcome),
             Stage::Fields => self.tasks.fields.record(outcome),
@@ -188,6 +197,12 @@ impl Pass {
         self.turn.is_some()
     }
 
+    /// Whether it deleted something, or the binding says that the next pass may.
+    pub(super) fn removal_has_begun(&self) -> bool {
+        let status = self.stored.as_ref().and_then(|binding| binding.status.as_ref());
+        self.has_deleted || status.is_some_and(BindingStatus::is_removing)
+    }
+
     /// Whether the API server accepted a deletion, even if finalizers still keep the object.
     pub fn has_deleted(&self) -> bool {
         self.has_deleted
@@ -196,7 +211,10 @@ impl Pass {
     fn record_turn(&mut self, outcome: &Outcome) {
         match outcome {
             Outcome::Wait(turn) => self.wait(*turn),
-            _ => self.stage = self.tasks.first,
+            _ => {
+                self.had_turn = true;
+                self.advance();
+            }
         }
     }
 
@@ -237,6 +255,15 @@ impl Pass {
         }
     }
 
+    /// The binding that says that a paced removal has begun. It is not written again for a removal that the API server keeps
+    /// refusing.
+    fn announcement(&self) -> Option<NamespaceClassBinding> {
+        let stored = self.stored.as_ref().filter(|_| self.had_turn && self.tasks.removes_several())?;
+        let refused = [Reason::DeleteFailed, Reason::Forbidden, Reason::KindUnreachable];
+        let is_needless = self.tasks.has_begun(stored.status.as_ref()) || NamespaceSummary::of(stored).says(&refused);
+        (!is_needless).then(|| binding_status::announced(stored, &self.tasks))
+    }
+
     fn write_result(&self) -> Option<Step> {
         let goes = matches!(self.tasks.intent, Intent::Collect | Intent::Leave(..))
             && self.tasks.inventory.is_empty()
@@ -270,10 +297,14 @@ impl Pass {
         self.stage = match self.stage {
             Stage::Look => {
                 self.tasks = tasks(&self.situation, self.tasks.intent.clone(), &self.found, Stale::Prune);
+                self.continues = self.tasks.has_begun(self.situation.observed.status());
                 Stage::Unmark
             }
             Stage::Unmark => Stage::Pace,
-            Stage::Pace => self.tasks.first,
+            Stage::Pace => {
+                self.tasks.set_going(true);
+                self.tasks.first
+            }
             Stage::Reserve => Stage::Hold,
             Stage::Hold => Stage::Guard,
             Stage::Guard | Stage::Apply if self.applying().is_some() => {
@@ -284,8 +315,10 @@ impl Pass {
             }
             Stage::Guard => {
                 self.keep_restrictions();
-                Stage::Fields
+                self.tasks.set_going(true);
+                Stage::Announce
             }
+            Stage::Announce => Stage::Fields,
             Stage::Fields => {
                 self.lacks_guardrails |= self.tasks.fields.lacks_metadata;
                 self.has_deleted |= self.tasks.fields.has_removed();
@@ -297,6 +330,10 @@ impl Pass {
                 if let Some(task) = self.tasks.prunes.pop_front() {
                     self.end_prune(&task);
                     return;
+                }
+                if !self.has_deleted && !self.continues {
+                    // Otherwise all namespaces could go at once when the API server accepts deletions again.
+                    self.tasks.set_going(false);
                 }
                 self.reads = self.new_quotas();
                 Stage::Quotas
@@ -313,7 +350,7 @@ impl Pass {
         match outcome {
             Outcome::BindingWritten(binding) | Outcome::BindingDeferred(binding) => {
                 self.stored = Some(binding);
-                self.stage = if self.stage == Stage::Reserve { Stage::Hold } else { Stage::Over };
+                self.advance();
             }
             Outcome::Refused(refusal) => {
                 // Without the write ahead, nothing else can be done.

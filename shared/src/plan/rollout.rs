@@ -62,6 +62,12 @@ impl RolloutState {
         }
     }
 
+    /// The revision of a namespace until this state is about the last edit of the class: its own, or else the one before the
+    /// rollout. The edit replaces a rollout that is under way, so no further namespace gets that.
+    pub(crate) fn before_edit(&self, has: Option<Revision>) -> Option<Revision> {
+        has.or(self.progress.as_ref().map(|progress| progress.previous)).or(self.revision)
+    }
+
     /// The next state, after the class changed to this revision or namespaces became ready. `namespaces` are those that
     /// request the class.
     pub fn next(

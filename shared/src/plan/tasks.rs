@@ -31,6 +31,8 @@ pub(super) enum Stage {
     Hold,
     /// Apply the guardrails.
     Guard,
+    /// Record that a paced removal begins, unless that was written ahead.
+    Announce,
     /// Set and remove fields of the namespace and of its account.
     Fields,
     /// Apply the other objects.
@@ -79,6 +81,7 @@ pub(super) fn tasks(situation: &Situation, intent: Intent, found: &Found, stale:
         failures: look::report_unrecorded(situation, &intent, found),
         ..Tasks::none(intent)
     };
+    plan.set_going(false);
     plan.update_records(situation);
     match plan.intent.clone() {
         Intent::Nothing | Intent::OtherInstance(_) | Intent::AwaitProtection => plan.first = Stage::Over,
@@ -155,7 +158,10 @@ impl Tasks {
                     entry.on_delete = Some(OnDelete::Delete);
                 }
             } else if situation.spared.iter().any(|object| entry.is(object)) {
-                entry.on_delete = Some(OnDelete::Orphan);
+                // Without a class, the record would look like the annotation of an item.
+                if entry.on_delete.replace(OnDelete::Orphan).is_none() {
+                    situation.observed.bound_class().unwrap_or_default().clone_into(&mut entry.from);
+                }
             }
         }
         let spared = situation.spared_fields.intersection(&self.fields.stale).collect::<Vec<_>>();

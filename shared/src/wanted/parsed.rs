@@ -5,11 +5,14 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
-use crate::api::{Revision, Rollout};
-use crate::class::finding::sentences;
+use crate::api::{Assessment, Revision, Rollout};
+use crate::class::finding::{Finding, sentences};
 use crate::class::guarded::GuardedKeys;
 use crate::class::{CompiledClass, ReadClass, compose};
+use crate::config::Settings;
+use crate::kinds::Kinds;
 use crate::plan::ClassFacts;
+use crate::reason::Remark;
 
 /// A parsed class. If it was stored before the current schema, it may be unreadable.
 #[derive(Clone, Debug)]
@@ -60,6 +63,22 @@ impl ParsedClass {
         let find = |name: &str| find(name)?.compiled.map_err(|why| format!("is invalid: {why}"));
         let facts = self.facts.map(|facts| ClassFacts { revision: Some(revision), ..facts });
         Self { facts, compiled: self.compiled.map(|own| compose(&own, guarded, &find)), revision, ..self }
+    }
+
+    /// The condition `Accepted`, of a class with those that it includes.
+    pub fn accepted(&self, settings: &Settings, kinds: &dyn Kinds) -> Assessment {
+        let (status, reason, message) = match self.errors(settings, kinds) {
+            Ok(errors) if errors.is_empty() => (true, Remark::Valid, "every item can be applied".to_owned()),
+            Ok(errors) => (false, Remark::Invalid, sentences(&errors)),
+            Err(why) => (false, Remark::Invalid, why),
+        };
+        Assessment { status: Some(status), reason: reason.to_string(), message }
+    }
+
+    /// Why the class is not accepted: the errors in it, or why it cannot be read.
+    pub(super) fn errors(&self, settings: &Settings, kinds: &dyn Kinds) -> Result<Vec<Finding>, String> {
+        let findings = self.compiled.clone()?.validate(&settings.policy, kinds, &settings.guarded);
+        Ok(findings.into_iter().filter(Finding::is_error).collect())
     }
 
     /// Its settings and items, or the errors that stop the whole class.

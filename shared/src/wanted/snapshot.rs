@@ -43,12 +43,9 @@ impl ClassSnapshot {
         let all: Vec<_> =
             snapshot.0.values().map(|it| composed(&snapshot, &it.object, &settings.guarded, missing)).collect();
         for (class, composed) in snapshot.0.values_mut().zip(all) {
-            class.errors = match &composed.compiled {
-                Ok(compiled) => {
-                    let findings = compiled.validate(&settings.policy, kinds, &settings.guarded);
-                    findings.into_iter().filter(Finding::is_error).map(|error| error.to_string()).collect()
-                }
-                Err(why) => vec![why.clone()],
+            class.errors = match composed.errors(settings, kinds) {
+                Ok(errors) => errors.iter().map(Finding::to_string).collect(),
+                Err(why) => vec![why],
             };
             class.composed = composed;
         }

@@ -82,8 +82,11 @@ impl Version {
         let due = || {
             let canary = last.compiled.as_ref().ok().and_then(|class| class.canary());
             let state = ClassStatus::of(&object).as_ref().map(RolloutState::of).unwrap_or_default();
-            // A class that was created again has no revision until its rollout is restored.
-            state.wanted(name, target.name, canary.is_some_and(|it| it.matches(target.labels)), has).or(has)
+            if state.revision == Some(last.revision) {
+                state.wanted(name, target.name, canary.is_some_and(|it| it.matches(target.labels)), has)
+            } else {
+                state.before_edit(has)
+            }
         };
         let earlier = |revision| {
             let why = "was deleted; to apply the class as it is, remove spec.rollout";
@@ -118,6 +121,11 @@ impl Version {
             Self::Whole(_, class) | Self::Guardrails(_, class, _) => Some(class),
             Self::Unusable(_) => None,
         }
+    }
+
+    /// The revision, if all of it is applied.
+    pub fn revision(&self) -> Option<Revision> {
+        if let Self::Whole(facts, _) = self { facts.revision } else { None }
     }
 
     /// Whether the class is being deleted.

@@ -10,8 +10,6 @@
 mod answers;
 mod lease_laws;
 mod lease_world;
-mod model;
 mod modules;
-mod plan_laws;
 mod promises;
 mod versions;

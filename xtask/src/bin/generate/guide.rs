@@ -66,8 +66,8 @@ fn reasons() -> String {
         "Why a namespace is not as its class wants it: the condition `Ready` of its binding (`kubectl get nscb`).\n\n\
          {}\n\
          All other conditions, of classes (`kubectl get nsc`) and bindings.\n\n{}\n\
-         Conditions of the write-back kinds: `GitProvider` (provider), `GitTarget` (target), `WatchRule` and `ClusterWatchRule` (rule). The one of\n\
-         `Reconciling` and `Stalled` that is True has the reason of `Ready`.\n\n{}",
+         Conditions of the write-back kinds: `GitProvider` (provider), `GitTarget` (target), `WatchRule` and `ClusterWatchRule` (rule). If\n\
+         `Reconciling` or `Stalled` is True, it has the same reason as `Ready`.\n\n{}",
         table(["reason", "what it means", "what to do"], ready),
         table(columns, others),
         table(columns, writeback_reasons())

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::{Event, World};
+use crate::one_namespace::{Event, World};
 use nsclass_shared::{
     api::OnDelete,
     plan::{Outcome, Pass, Requeue, Step},
@@ -18,12 +18,12 @@ use proptest::{
 #[test]
 fn c41_a_grant_with_a_finalizer_is_emptied_once() {
     let mut world = World::default();
-    let grant = crate::model::GRANT;
+    let grant = crate::one_namespace::GRANT;
     for event in [Event::Edit(1, [grant].into(), 0), Event::Label(Some(1)), Event::AddFinalizer(grant)] {
         world.apply(&event);
         world.settle();
     }
-    world.apply(&Event::Edit(1, [crate::model::RESTRICTION].into(), 0));
+    world.apply(&Event::Edit(1, [crate::one_namespace::RESTRICTION].into(), 0));
     let steps = (0..5).flat_map(|_| world.steps_of_one_pass_here());
     assert_eq!(steps.filter(|step| matches!(step, Step::Revoke { .. })).count(), 1);
     assert!(world.content_of(grant).is_some(), "its finalizer keeps it");
@@ -36,7 +36,7 @@ proptest! {
     /// After every step, the model checks that all objects of ours are in the inventory.
     #[test]
     fn fault01_an_interrupted_pass_has_the_same_result_when_repeated(
-        events in vec(crate::model::event(), 1..12),
+        events in vec(crate::one_namespace::event(), 1..12),
         cuts in vec((0_usize..14, any::<bool>()), 0..12),
     ) {
         let mut calm = World::default();
@@ -56,7 +56,7 @@ proptest! {
     /// The same is true if another event interrupts a pass.
     #[test]
     fn fault01_events_during_a_pass_do_not_change_the_result(
-        history in vec((crate::model::event(), 0_usize..14, any::<bool>()), 1..14),
+        history in vec((crate::one_namespace::event(), 0_usize..14, any::<bool>()), 1..14),
     ) {
         let mut world = World::default();
         for (event, after, lose_answer) in &history {
@@ -75,7 +75,7 @@ proptest! {
 
     /// A namespace that waits keeps its objects. Afterwards, it has the same result as one that did not wait.
     #[test]
-    fn c47_a_waiting_namespace_keeps_its_objects_until_its_turn(events in vec(crate::model::event(), 1..12)) {
+    fn c47_a_waiting_namespace_keeps_its_objects_until_its_turn(events in vec(crate::one_namespace::event(), 1..12)) {
         let (mut calm, mut waits) = (World::default(), World::default());
         waits.removals_wait = true;
         for event in &events {
@@ -124,7 +124,7 @@ proptest! {
     fn c67_a_namespace_is_marked_once_its_guardrails_exist(
         items in btree_set(0_usize..6, 1..6), failing in btree_set(0_usize..6, 0..4),
     ) {
-        let guardrail = crate::model::RESTRICTION;
+        let guardrail = crate::one_namespace::RESTRICTION;
         let mut world = World::default();
         let mut protected_after = |events: Vec<Event>| {
             for event in &events {
@@ -158,7 +158,7 @@ proptest! {
         };
         let (sound, failed) = (run(BTreeSet::new()), run(failing.clone()));
         for item in (0..6).filter(|item| !failing.contains(item)) {
-            let is_kept_restriction = item == crate::model::RESTRICTION && !after.contains(&item);
+            let is_kept_restriction = item == crate::one_namespace::RESTRICTION && !after.contains(&item);
             if !is_kept_restriction {
                 prop_assert_eq!(sound.content_of(item), failed.content_of(item), "item {}", item);
             }
@@ -169,7 +169,7 @@ proptest! {
     }
 
     #[test]
-    fn c31_in_the_desired_state_there_are_no_steps(events in vec(crate::model::event(), 1..12)) {
+    fn c31_in_the_desired_state_there_are_no_steps(events in vec(crate::one_namespace::event(), 1..12)) {
         let mut world = World::default();
         for event in &events {
             world.apply(event);
@@ -181,7 +181,7 @@ proptest! {
     /// One pass that checks our objects undoes all changes by others, and then there is nothing more to do.
     #[test]
     fn c34_one_pass_repairs_all_changes_by_others(
-        items in btree_set(0_usize..6, 1..5), drifts in vec(crate::model::drift(), 1..8),
+        items in btree_set(0_usize..6, 1..5), drifts in vec(crate::one_namespace::drift(), 1..8),
     ) {
         let mut world = World::default();
         world.apply(&Event::Edit(0, items, 0));
@@ -199,7 +199,7 @@ proptest! {
     /// Objects are repaired even if the class is invalid, or if the namespace requests a class that does not exist.
     #[test]
     fn c50_objects_are_repaired_while_nothing_new_can_be_applied(
-        items in btree_set(0_usize..6, 1..5), drifts in vec(crate::model::drift(), 1..8), absent: bool,
+        items in btree_set(0_usize..6, 1..5), drifts in vec(crate::one_namespace::drift(), 1..8), absent: bool,
     ) {
         let mut world = World::default();
         world.apply(&Event::Edit(0, items, 0));

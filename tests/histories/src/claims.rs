@@ -13,17 +13,16 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value, json};
 
-use super::World;
-use super::model::{CLASS, Item, Model, OUTSIDE, SIZE, gives};
-use super::server::merge;
-use crate::plan::classes::Classes;
+use crate::World;
+use crate::model::{CLASS, Item, Model, OUTSIDE, SIZE, gives};
+use crate::server::merge;
 
 const BUDGET: &str = "nsclass.io/budget";
 const SUSPEND: &str = "nsclass.io/suspend";
 const TTL: SignedDuration = SignedDuration::from_mins(20);
 
 #[derive(Clone, Debug)]
-pub(super) enum Event {
+pub(crate) enum Event {
     /// Creates a claim with a class, and with a ttl or not. If it exists, it is renewed.
     Claim(String, &'static str, bool),
     Drop(String),
@@ -37,7 +36,7 @@ pub(super) enum Event {
     Later,
 }
 
-pub(super) fn events() -> impl Strategy<Value = Vec<Event>> {
+pub(crate) fn events() -> impl Strategy<Value = Vec<Event>> {
     let name = "blue--[a-e]";
     let set = |field: &'static str, key: &'static str, values: &'static [Option<&'static str>]| {
         select(values).prop_map(move |value| Event::Home(json!({ "metadata": { field: { key: value } } })))
@@ -57,7 +56,7 @@ pub(super) fn events() -> impl Strategy<Value = Vec<Event>> {
     prop::collection::vec(event, 0..6)
 }
 
-pub(super) struct Team {
+pub(crate) struct Team {
     home: Home,
     /// For each namespace that was claimed with a ttl, the time of its creation.
     starts: BTreeMap<String, Timestamp>,
@@ -71,7 +70,7 @@ fn patch(namespace: &mut WatchedNamespace, patch: &Value) {
 }
 
 impl Team {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let labels = json!({ "claims.nsclass.io/one": "2", "claims.nsclass.io/two": "2" });
         let metadata = json!({ "name": "blue", "labels": labels, "annotations": { BUDGET: "pods=6" } });
         let namespace = serde_json::from_value(json!({ "metadata": metadata })).ok();
@@ -83,12 +82,11 @@ impl Team {
     }
 
     /// With `cut`, the leader is killed after so many writes, before it writes a status.
-    pub(super) fn play(&mut self, events: &[Event], world: &World, cut: Option<usize>) {
+    pub(crate) fn play(&mut self, events: &[Event], world: &World, cut: Option<usize>) {
         for event in events {
             self.happen(event.clone());
         }
-        let classes = Classes::new(&world.operator.classes, &world.operator.environment);
-        let rules = Rules { now: self.now, ..classes.rules() };
+        let rules = Rules { catalog: &world.operator.classes, settings: &world.operator.settings, now: self.now };
         for _ in 0..4 {
             let decision = self.home.decide(rules);
             for (name, write) in decision.writes.iter().take(cut.unwrap_or(usize::MAX)) {
@@ -170,7 +168,7 @@ impl Team {
         assert!(self.home.members.values().filter(|it| it.labels()[CLASS] == class).count() <= limit);
         let Some(budget) = home["annotations"][BUDGET].as_str() else { return };
         let pods = |(name, namespace): (&String, &WatchedNamespace)| {
-            let quota = &gives(&model.classes, name, &json!(namespace.labels())).unwrap()[Item::Quota.name()];
+            let quota = &gives(&model.classes, name, &json!(namespace.labels())).unwrap()[&Item::Quota];
             quota.split('-').nth(1).unwrap().parse::<u32>().unwrap() + if quota.ends_with("big") { 3 } else { 1 }
         };
         assert!(

@@ -1,0 +1,160 @@
+//! Which namespaces use a class, and in which state they are.
+
+use std::collections::BTreeMap;
+
+use kube::ResourceExt;
+use kube::core::DynamicObject;
+
+use super::{Caches, Leader};
+use crate::api::NamespaceClassBinding;
+use crate::class::selection::Selecting;
+use crate::config::Settings;
+use crate::names::{CLASS_LABEL, SELECTED_ANNOTATION};
+use crate::plan::class_status::{NamespaceSummary, Selection};
+use crate::plan::is_suspended;
+use crate::reason::Reason;
+use crate::scope::{Snapshot, Verdict};
+use crate::wanted::{class_of, suspension};
+
+/// The namespaces that use a class, and what their bindings report.
+#[derive(Default)]
+pub(super) struct Usage {
+    /// The namespaces that request the class, whether they have its objects or not.
+    pub(super) namespaces: Vec<NamespaceSummary>,
+    /// Namespaces in our scope that another instance manages, with the name of that instance.
+    pub(super) elsewhere: Vec<(String, String)>,
+    /// A managed namespace requests it.
+    pub(super) requested: bool,
+    /// A namespace that is not managed requests it.
+    pub(super) requested_elsewhere: bool,
+    /// A namespace has objects of the class. If the class is being deleted, only namespaces count that have not
+    /// recorded yet when their objects will be deleted.
+    pub(super) bound: bool,
+}
+
+impl Usage {
+    pub(super) fn of(
+        caches: Caches<'_>,
+        object: &DynamicObject,
+        bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
+    ) -> Self {
+        let Caches { catalog, scope, settings } = caches;
+        let (class, deleting) = (&*object.name_any(), object.metadata.deletion_timestamp.is_some());
+        let (mut usage, mut asking) = (Self::default(), BTreeMap::new());
+        for namespace in scope.namespaces().filter(|namespace| class_of(namespace) == Some(class)) {
+            let name = namespace.name_any();
+            if settings.is_reserved(&name) {
+                continue;
+            }
+            if scope.verdict(&name) == Verdict::InScope {
+                // A namespace that is being deleted gets no new binding.
+                if namespace.metadata.deletion_timestamp.is_none() {
+                    asking.insert(name.clone(), NamespaceSummary { namespace: name, ..NamespaceSummary::default() });
+                }
+                usage.requested = true;
+            } else {
+                usage.requested_elsewhere = true;
+            }
+        }
+        bindings(&mut |binding| {
+            let name = &binding.spec.namespace_name;
+            let asked_for = binding.status.as_ref().map_or("", |status| status.requested_class.as_str());
+            let asks = asked_for == class || (asked_for.is_empty() && binding.spec.class_name == class);
+            // If a binding names no instance, the namespace is not managed.
+            if asks && !binding.spec.instance.is_empty() {
+                let mut summary = NamespaceSummary::of(binding);
+                if !deleting && is_outdated(caches, class, binding, &summary) {
+                    summary.ready = None;
+                }
+                asking.insert(name.clone(), summary);
+            }
+            if binding.spec.class_name == class {
+                usage.bound |= !deleting || is_awaited(caches, object, binding);
+                let other = other_instance(scope, settings, binding);
+                usage.elsewhere.extend(other.map(|other| (name.clone(), other.to_owned())));
+            }
+        });
+        // Nobody should wait for a namespace that is being deleted, because that can take any time.
+        asking.retain(|_, summary| !summary.says(&[Reason::NamespaceTerminating]));
+        if let Some(canary) = catalog.parsed(object).compiled.ok().as_ref().and_then(|class| class.canary()) {
+            for summary in asking.values_mut() {
+                summary.is_canary = scope.namespace(&summary.namespace).is_some_and(|it| canary.matches(it.labels()));
+            }
+        }
+        usage.namespaces = asking.into_values().collect();
+        usage
+    }
+}
+
+/// The other instance that manages this namespace, if it is in our scope (scope.md S35).
+pub fn other_instance<'b>(
+    scope: &Snapshot,
+    settings: &Settings,
+    binding: &'b NamespaceClassBinding,
+) -> Option<&'b str> {
+    let other = &binding.spec.instance;
+    let elsewhere = !other.is_empty() && *other != settings.config.instance;
+    (elsewhere && scope.verdict(&binding.spec.namespace_name) == Verdict::InScope).then_some(other)
+}
+
+/// Whether the finalizer of a deleted class waits for this binding to record when its objects will be deleted. It does
+/// not wait for namespaces that are suspended, not managed or being deleted.
+fn is_awaited(caches: Caches<'_>, class: &DynamicObject, binding: &NamespaceClassBinding) -> bool {
+    let Some(status) = &binding.status else { return false };
+    let is_recorded = status.objects_go.as_ref().is_some_and(|gone| gone.class_deleted);
+    let acts = caches.scope.namespace(&binding.spec.namespace_name).is_some_and(|namespace| {
+        namespace.metadata.deletion_timestamp.is_none()
+            && !is_suspended(namespace.annotations())
+            && !caches.settings.is_reserved(&binding.spec.namespace_name)
+    });
+    acts && !is_suspended(class.annotations())
+        && !binding.spec.instance.is_empty()
+        && !status.is_empty()
+        && !is_recorded
+}
+
+/// Whether a binding reports a state that is over, so that it is not a failure of the class. Each class that is created or
+/// resumed finds such bindings.
+fn is_outdated(caches: Caches<'_>, class: &str, binding: &NamespaceClassBinding, summary: &NamespaceSummary) -> bool {
+    let namespace = caches.scope.namespace(&summary.namespace).filter(|namespace| class_of(namespace) == Some(class));
+    let Some(namespace) = namespace else { return false };
+    if summary.says(&[Reason::Suspended]) {
+        return suspension(caches.catalog, namespace, Some(binding)).is_none();
+    }
+    summary.says(&[Reason::ClassNotFound, Reason::OptingOut])
+}
+
+/// The managed namespaces that a class selects and that have no class label yet.
+pub(super) fn unlabelled(Caches { catalog, scope, settings }: Caches<'_>, class: &DynamicObject) -> Vec<String> {
+    let compiled = catalog.parsed(class).compiled.ok();
+    let Some(selector) = compiled.as_ref().and_then(|class| class.selector()) else { return Vec::new() };
+    let selected = scope.namespaces().filter(|namespace| {
+        let labels = namespace.labels();
+        namespace.metadata.deletion_timestamp.is_none()
+            && !is_suspended(namespace.annotations())
+            && !labels.contains_key(CLASS_LABEL)
+            && selector.matches(labels)
+    });
+    let names = selected.map(|namespace| namespace.name_any());
+    names.filter(|name| scope.verdict(name) == Verdict::InScope && !settings.is_reserved(name)).collect()
+}
+
+/// What the selector of a class does, if it has one.
+pub(super) fn selection(scope: &Snapshot, name: &str, leader: &Leader) -> Option<Selection> {
+    let own = leader.selecting.get(name)?;
+    let mut selection = Selection { refused: leader.label_refused.clone(), ..Selection::default() };
+    for namespace in scope.namespaces() {
+        let selected = namespace.annotations().get(SELECTED_ANNOTATION);
+        let Some(class) = class_of(namespace).filter(|class| selected.is_some_and(|it| it == class)) else { continue };
+        selection.chosen += usize::from(class == name);
+        let mut others = leader.selecting.values().filter(|other| other.name != name);
+        let shares =
+            |other: &&Selecting| (class == name || other.name == class) && other.selector.matches(namespace.labels());
+        if let Some(other) = others.find(shares).filter(|_| own.selector.matches(namespace.labels())) {
+            selection.shared.push((namespace.name_any(), other.name.clone()));
+        }
+    }
+    // Replicas have their namespaces in different orders.
+    selection.shared.sort();
+    Some(selection)
+}

@@ -1,0 +1,113 @@
+//! What people do, and what happens to the operator meanwhile.
+
+use proptest::prelude::*;
+use proptest::sample::{select, subsequence};
+
+use crate::claims;
+use crate::model::{CLASS, CLASSES, ITEMS, Item, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, USERS};
+
+/// A list of namespaces is a script that changes them at once.
+#[derive(Clone, Debug)]
+pub enum Event {
+    Write(&'static str, Spec),
+    Orphan(&'static str),
+    /// The class gets a `maxFailing` that nothing exceeds.
+    GoOn(&'static str),
+    Delete(&'static str),
+    Suspend(&'static str, bool),
+    Label(Vec<&'static str>, &'static str, Option<&'static str>),
+    /// People create an object or a label of their own, where a class may want one.
+    Occupy(Vec<&'static str>, Item),
+    /// People delete what the operator does not manage.
+    Tidy(Vec<&'static str>),
+    /// Namespaces that do not exist are created, with a class.
+    Create(Vec<&'static str>, &'static str),
+    Remove(Vec<&'static str>),
+    /// The namespace is deleted and created again: from a backup or empty, with its binding or without.
+    Recreate {
+        namespace: &'static str,
+        from_backup: bool,
+        with_binding: bool,
+    },
+    NewLeader,
+    /// So many minutes pass.
+    Later(i64),
+}
+
+/// How the operator meets an event.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Timing {
+    /// Whether classes are reconciled before namespaces.
+    pub classes_first: bool,
+    /// The first reconcile of each namespace is interrupted after so many requests.
+    pub cut: Option<usize>,
+    /// Whether another replica leads after that.
+    pub killed: bool,
+}
+
+#[derive(Clone, Debug)]
+pub struct History {
+    /// The specs of [`CLASSES`] at the beginning, when all namespaces have the class `one`.
+    pub first: [Spec; 3],
+    pub(crate) events: Vec<(Event, Timing, Vec<claims::Event>)>,
+}
+
+pub fn spec() -> impl Strategy<Value = Spec> {
+    let flags = [0.7, 0.3, 0.15, 0.3].map(prop::bool::weighted);
+    let rollout = prop_oneof![5 => Just(Rollout::AtOnce), 4 => Just(Rollout::Halts), 1 => Just(Rollout::GoesOn)];
+    (subsequence(ITEMS.to_vec(), 1..=ITEMS.len()), 0..3_u8, flags, rollout).prop_map(
+        |(items, value, [includes, adopts, orphans, selects], rollout)| Spec {
+            items,
+            value,
+            includes,
+            adopts,
+            orphans,
+            selects,
+            rollout,
+        },
+    )
+}
+
+fn event() -> impl Strategy<Value = Event> {
+    let class = || select(CLASSES.to_vec());
+    let namespaces = |most| subsequence(NAMESPACES.to_vec(), 1..=most);
+    let all = NAMESPACES.len();
+    let label = |key: &'static str, values: &'static [Option<&'static str>]| {
+        (namespaces(all), select(values)).prop_map(move |(namespaces, value)| Event::Label(namespaces, key, value))
+    };
+    let occupied = select(vec![Item::Quota, Item::Policy, Item::Map, Item::Grant, Item::Level]);
+    prop_oneof![
+        8 => (select(vec!["base", "one", "one", "two"]), spec()).prop_map(|(class, spec)| Event::Write(class, spec)),
+        2 => class().prop_map(Event::Orphan),
+        1 => class().prop_map(Event::GoOn),
+        2 => class().prop_map(Event::Delete),
+        2 => (class(), any::<bool>()).prop_map(|(class, on)| Event::Suspend(class, on)),
+        5 => label(CLASS, &[None, Some("one"), Some("two")]),
+        2 => label(SIZE, &[None, Some("big")]),
+        2 => label(ROLE, &[None, Some("view"), Some("edit")]),
+        3 => label(USERS, &[None, Some("A"), Some("B, A"), Some(r#"["B"]"#)]),
+        1 => label(OUTSIDE, &[None, Some("yes")]),
+        3 => (namespaces(all), occupied).prop_map(|(namespaces, thing)| Event::Occupy(namespaces, thing)),
+        1 => namespaces(all).prop_map(Event::Tidy),
+        2 => (namespaces(all), select(vec!["one", "one", "two"])).prop_map(|(all, class)| Event::Create(all, class)),
+        2 => namespaces(2).prop_map(Event::Remove),
+        3 => (select(NAMESPACES.to_vec()), any::<[bool; 2]>()).prop_map(|(namespace, [from_backup, with_binding])| {
+            Event::Recreate { namespace, from_backup, with_binding }
+        }),
+        1 => Just(Event::NewLeader),
+        4 => select(vec![1, 4, 15, 15]).prop_map(Event::Later),
+    ]
+}
+
+pub fn timing() -> impl Strategy<Value = Timing> {
+    (any::<[bool; 2]>(), prop::option::weighted(0.3, 0..14_usize)).prop_map(|([classes_first, killed], cut)| Timing {
+        classes_first,
+        cut,
+        killed: killed && cut.is_some(),
+    })
+}
+
+pub fn history() -> impl Strategy<Value = History> {
+    let events = prop::collection::vec((event(), timing(), claims::events()), 0..16);
+    ([spec(), spec(), spec()], events).prop_map(|(first, events)| History { first, events })
+}

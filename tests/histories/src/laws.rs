@@ -1,0 +1,143 @@
+//! The promises of `docs/promises/class.md`, as checks of what a user can see.
+//!
+//! Each law and each exception names its promise. Loosen one only if a promise allows that. The server checks single requests.
+
+mod contents;
+mod removals;
+mod rollouts;
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
+use nsclass_shared::plan::{Intent, Pass};
+
+use crate::World;
+use crate::model::{Item, Model, NAMESPACES};
+use crate::operator::Operator;
+use crate::view::View;
+
+/// What the laws remember.
+#[derive(Default)]
+pub(crate) struct Laws {
+    pasts: BTreeMap<&'static str, Past>,
+    leader: usize,
+    /// When large removals began, for each leader and class.
+    large_removals: BTreeMap<(usize, String), Vec<Timestamp>>,
+}
+
+/// What has happened to a namespace.
+#[derive(Default)]
+struct Past {
+    /// After the last event or complete reconcile.
+    view: View,
+    /// After each complete reconcile.
+    trace: Vec<View>,
+    /// After the last reconcile that applied a class, as long as the namespace has that binding.
+    applied: Option<View>,
+    /// Whether the last reconcile applied a class.
+    follows_class: bool,
+    /// Since when it has no class any more.
+    leaves_since: Option<Timestamp>,
+    /// The revision with which it began to fail.
+    fails_since: Option<Revision>,
+    /// The leader that recorded the beginning of a removal, and was interrupted.
+    removal_begun_by: Option<usize>,
+    origins: BTreeMap<Item, removals::Origin>,
+}
+
+/// A complete reconcile of a namespace, with the interrupted one before it.
+struct Reconcile<'a> {
+    world: &'a World,
+    model: &'a Model,
+    name: &'static str,
+    before: &'a View,
+    after: &'a View,
+    /// Whether it applied a class.
+    applies: bool,
+}
+
+impl Reconcile<'_> {
+    #[track_caller]
+    fn law(&self, holds: bool, law: &str) {
+        let Self { name, before, after, .. } = self;
+        assert!(holds, "{law}: {name}\nwas {before:?}\nand is {after:?}");
+    }
+
+    fn lost(&self) -> impl Iterator<Item = Item> {
+        self.before.things.keys().copied().filter(|thing| !self.after.things.contains_key(thing))
+    }
+}
+
+impl Laws {
+    pub(crate) fn note_event(&mut self, operator: &Operator) {
+        for (name, server) in &operator.servers {
+            self.pasts.entry(name).or_default().view = View::of(server);
+        }
+    }
+
+    pub(crate) fn change_leader(&mut self) {
+        self.leader += 1;
+    }
+
+    pub(crate) fn take_trace(&mut self, namespace: &str) -> Vec<View> {
+        std::mem::take(&mut self.pasts.get_mut(namespace).unwrap().trace)
+    }
+
+    pub(crate) fn check_reconcile(&mut self, world: &World, name: &'static str, pass: &Pass) {
+        let (past, server) = (self.pasts.get_mut(name).unwrap(), &world.operator.servers[name]);
+        if !pass.has_ended() {
+            past.removal_begun_by = server.status().is_some_and(BindingStatus::is_removing).then_some(self.leader);
+            return;
+        }
+        let (before, after, model) = (std::mem::take(&mut past.view), View::of(server), &world.model);
+        if before.bound.is_empty() {
+            (past.applied, past.origins, past.fails_since) = Default::default();
+        }
+        let applies = matches!(pass.intent(), Intent::Converge(_));
+        let reconcile = Reconcile { world, model, name, before: &before, after: &after, applies };
+        if model.is_suspended(before.class()) || !before.is_in_scope() {
+            let is_same = (&before.things, &before.labels) == (&after.things, &after.labels);
+            reconcile.law(is_same, "nothing changes while suspended or out of scope (C08, C39)");
+        }
+        if model.is_suspended(&before.bound) {
+            reconcile.law(before.things == after.things, "the objects of a suspended class stay as they are (C39)");
+        }
+        removals::check(&reconcile, past);
+        contents::check(&reconcile, past);
+        rollouts::check(&reconcile, past);
+        let leader = past.removal_begun_by.take().unwrap_or(self.leader);
+        if removals::is_large(&reconcile) {
+            let times = self.large_removals.entry((leader, before.losing.clone())).or_default();
+            times.push(world.operator.now);
+            removals::check_pace(&reconcile, times);
+        }
+        past.follows_class = applies;
+        past.applied = applies.then(|| after.clone()).or(past.applied.take());
+        past.trace.push(after.clone());
+        past.view = after;
+    }
+
+    pub(crate) fn check_class(&self, world: &World, class: &str, before: Option<&ClassStatus>) {
+        rollouts::check_class(world, class, before, &self.pasts);
+    }
+
+    /// When the operator has done all that it can do now.
+    pub(crate) fn check_settled(&self, world: &World) {
+        for name in NAMESPACES {
+            contents::check_settled(&self.at_rest(world, name));
+        }
+    }
+
+    /// When no delay, pace or pause is left.
+    pub(crate) fn check_rest(&self, world: &World) {
+        for name in NAMESPACES {
+            contents::check_rest(&self.at_rest(world, name));
+        }
+    }
+
+    fn at_rest<'a>(&'a self, world: &'a World, name: &'static str) -> Reconcile<'a> {
+        let Past { view, follows_class, .. } = &self.pasts[name];
+        Reconcile { world, model: &world.model, name, before: view, after: view, applies: *follows_class }
+    }
+}

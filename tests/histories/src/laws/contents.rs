@@ -1,0 +1,121 @@
+//! What a namespace must have.
+
+use nsclass_shared::api::get_condition;
+
+use super::{Past, Reconcile};
+use crate::model::{Classes, Definition, GUARDRAILS, Item, ROLE, SIZE, Things, defines, gives, parts};
+
+pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
+    let Reconcile { model, name, before, after, .. } = reconcile;
+    let classes = model.revision(after.class(), after.revision).filter(|_| reconcile.applies);
+    if parts(&model.classes, after.class()).is_none() {
+        let is_old_or_guardrail = |thing| before.things.contains_key(thing) || GUARDRAILS.contains(thing);
+        reconcile.law(after.things.keys().all(is_old_or_guardrail), "a broken class gives only guardrails (C61)");
+    }
+    let Some(defined) = classes.and_then(|classes| defines(classes, name, &after.labels)) else { return };
+    for thing in before.things.keys().filter(|thing| before.has_unmanaged(**thing)) {
+        let adopts = defined.get(thing).is_some_and(|it| it.spec.adopts);
+        // Marks show that a restored object is ours (C44).
+        let object = &reconcile.world.operator.servers[name].objects.get(&thing.identity(name));
+        let is_ours = !thing.is_field() && object.is_some_and(|it| it.is_marked()) && before.things[thing] != "theirs";
+        let is_same = after.things.get(thing) == before.things.get(thing);
+        reconcile.law(is_same || adopts || is_ours, "what others made is not taken over (C33, C56)");
+    }
+    check_whole(reconcile);
+
+    // A key that changes together with the class is part of the switch (C04).
+    let Some(last) = past.applied.as_ref().filter(|last| last.class() == after.class()) else { return };
+    for thing in defined.keys().filter(|thing| thing.is_withdrawn(&after.labels) && !thing.is_withdrawn(&last.labels)) {
+        let had = model.revision(last.class(), last.revision).and_then(|it| gives(it, name, &last.labels));
+        let was_given = had.is_some_and(|had| had.contains_key(thing)) && before.managed.contains_key(thing);
+        reconcile
+            .law(!was_given || !after.things.contains_key(thing), "a grant goes with its key or element (C50, C69)");
+    }
+    // If the class was edited too, its setting `immutable` decides (C50).
+    let had_role = before.managed.contains_key(&Item::Grant) && before.role() == last.labels[ROLE].as_str();
+    if had_role && last.revision == after.revision && defined.contains_key(&Item::Grant) {
+        reconcile.law(after.role() == after.labels[ROLE].as_str(), "a grant follows its guarded key at once (C50)");
+    }
+}
+
+/// A ready namespace has one revision: all of it, and nothing of another that does not wait for its turn (C47, C70).
+fn check_whole(reconcile: &Reconcile<'_>) {
+    let Reconcile { model, name, after, .. } = reconcile;
+    if after.says("Ready", "True") {
+        let wanted = model.revision(after.class(), after.revision).and_then(|it| gives(it, name, &after.labels));
+        let mut has = after.managed.clone();
+        if let Some(wanted) = wanted.as_ref().filter(|_| after.says("RemovalsWaiting", "True")) {
+            has.retain(|thing, _| wanted.contains_key(thing));
+        }
+        reconcile.law(wanted == Some(has), "a ready namespace has one whole revision (C70)");
+    }
+}
+
+pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
+    let Reconcile { world, model, name, after, .. } = reconcile;
+    if !after.is_in_scope() {
+        return;
+    }
+    check_whole(reconcile);
+    let Some(status) = world.status(after.class()).filter(|_| model.classes.contains_key(after.class())) else {
+        return;
+    };
+    if get_condition(&status.conditions, "Ready").is_some_and(|ready| ready.status == "True") {
+        let has_last = after.says("Ready", "True") && after.revision == world.last_revision(after.class());
+        reconcile.law(has_last, "a ready class is in all its namespaces (C75)");
+    }
+    let is_new = after.revision.is_none() && ["", after.class()].contains(&&*after.bound);
+    let is_held = [after.class(), &after.losing].iter().any(|class| model.is_suspended(class));
+    if is_new && !is_held && parts(&model.classes, after.class()).is_none() {
+        // During a rollout, a new namespace gets the revision before it (C70).
+        let accepted = status.rollout.map(|progress| progress.previous).or(status.revision);
+        let Some(classes) = model.revision(after.class(), accepted) else { return };
+        let wanted = gives(classes, name, &after.labels).unwrap().into_iter();
+        let mut guardrails =
+            wanted.filter(|(thing, _)| GUARDRAILS.contains(thing) && !is_blocked(reconcile, classes, *thing));
+        let has_all = guardrails.all(|(thing, content)| after.managed.get(&thing) == Some(&content));
+        reconcile.law(has_all, "a broken class gives a new namespace its guardrails (C61)");
+    }
+}
+
+/// Whether only a person can make room for a thing.
+fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Classes, thing: Item) -> bool {
+    let Some(Definition { spec, .. }) = defines(classes, name, &after.labels).unwrap().remove(&thing) else {
+        return false;
+    };
+    let has_source = world.operator.sources().keys().any(|source| source.namespace == spec.source());
+    // Others made it (C33, C56), its source does not exist (C64), or it has another role (C50).
+    (after.has_unmanaged(thing) && !spec.adopts)
+        || (thing == Item::Login && !has_source)
+        || (thing == Item::Grant && after.role().is_some_and(|role| after.labels[ROLE] != role))
+}
+
+/// In the end, every namespace has what its class says, and nothing else.
+pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
+    let Reconcile { world, model, name, after, .. } = reconcile;
+    if after.class().is_empty() {
+        let selects = |class: &&str| parts(&model.classes, class).is_some_and(|parts| parts[0].1.selects);
+        let is_selected = after.labels[SIZE] == "big" && ["one", "two"].iter().any(selects);
+        reconcile.law(!is_selected, "a selected namespace gets a class (C66)");
+        // Without a binding, a restored label stays locked (C45).
+        let is_unrecorded = after.bound.is_empty() && after.managed.keys().eq([&Item::Level]);
+        return reconcile
+            .law(after.managed.is_empty() || is_unrecorded, "a namespace without a class has nothing (C01)");
+    }
+    if parts(&model.classes, after.class()).is_none() {
+        return;
+    }
+    let has_last = after.revision == world.last_revision(after.class());
+    reconcile.law(has_last || world.is_halted(after.class()), "only a halted rollout keeps an edit back (C05, C72)");
+    let classes = model.revision(after.class(), after.revision).unwrap();
+    let (mut wanted, mut has): (Things, _) = (gives(classes, name, &after.labels).unwrap(), after.managed.clone());
+    let blocked: Vec<Item> = wanted.keys().copied().filter(|thing| is_blocked(reconcile, classes, *thing)).collect();
+    reconcile.law(blocked.is_empty() || after.says("Ready", "False"), "what cannot be applied is reported (C37)");
+    // Old guardrails stay until the new ones are there (C36).
+    if blocked.iter().any(|thing| GUARDRAILS.contains(thing) && !thing.is_field()) {
+        has.retain(|thing, _| wanted.contains_key(thing) || !GUARDRAILS.contains(thing));
+    }
+    wanted.retain(|thing, _| !blocked.contains(thing));
+    has.retain(|thing, _| !blocked.contains(thing));
+    reconcile.law(has == wanted, &format!("it has what its class says (C05), which is {wanted:?}"));
+}

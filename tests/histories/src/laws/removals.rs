@@ -1,0 +1,104 @@
+//! What a namespace may lose, and when.
+
+use std::collections::BTreeMap;
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::{Past, Reconcile};
+use crate::model::{GUARDRAILS, Item, defines, gives, parts};
+
+/// The class that defined a thing.
+pub(super) struct Origin {
+    class: &'static str,
+    /// Whether it said `Orphan` then.
+    orphaned: bool,
+    /// Whether an edit of that class, or a condition, has taken the thing away since.
+    is_taken_away: bool,
+}
+
+impl Reconcile<'_> {
+    /// What it lost, but for withdrawn grants. These go at once, whatever their class says (C47, C50, C69).
+    fn removed(&self) -> impl Iterator<Item = Item> {
+        self.lost().filter(|thing| !thing.is_withdrawn(&self.after.labels))
+    }
+}
+
+pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
+    let Reconcile { world, model, before, after, .. } = reconcile;
+    reconcile.law(reconcile.lost().all(|it| before.managed.contains_key(&it)), "it deletes only what it manages (C40)");
+    let has_lost = reconcile.removed().next().is_some();
+    reconcile.law(!has_lost || !after.says("RemovalsWaiting", "True"), "a namespace that waits has lost nothing (C47)");
+
+    let lacks_class = parts(&model.classes, after.class()).is_none();
+    let leaves = after.class().is_empty() || (lacks_class && !model.classes.contains_key(&*before.bound));
+    past.leaves_since = leaves.then(|| past.leaves_since.unwrap_or(world.operator.now));
+    let is_due = past.leaves_since.is_some_and(|since| since + SignedDuration::from_mins(1) <= world.operator.now);
+    let keeps_all = reconcile.lost().next().is_none();
+    reconcile.law(keeps_all || !leaves || is_due, "leaving a class is delayed (C01, C03)");
+    reconcile.law(keeps_all || leaves || !lacks_class, "a missing or broken class takes nothing away (C02, C61)");
+
+    for thing in reconcile.removed() {
+        reconcile.law(!must_stay(reconcile, thing, past.origins.get(&thing)), "orphans and sources stay (C51)");
+    }
+    note_origins(reconcile, &mut past.origins);
+}
+
+fn must_stay(Reconcile { model, name, after, .. }: &Reconcile<'_>, thing: Item, origin: Option<&Origin>) -> bool {
+    let is_source =
+        thing == Item::Login && model.classes.values().any(|it| it.items.contains(&thing) && it.source() == *name);
+    let is_orphaned = origin.is_some_and(|origin| {
+        let orphans = model.classes.get(origin.class).is_some_and(|spec| spec.orphans);
+        // `Orphan` does not keep what an edit takes out of the class itself, unless it was set later (C51).
+        if origin.is_taken_away {
+            orphans && !origin.orphaned
+        } else {
+            (orphans || origin.orphaned) && origin.class != after.class()
+        }
+    });
+    thing == Item::Data || is_source || is_orphaned
+}
+
+fn note_origins(reconcile: &Reconcile<'_>, origins: &mut BTreeMap<Item, Origin>) {
+    let Reconcile { model, name, after, .. } = reconcile;
+    origins.retain(|thing, _| after.managed.contains_key(thing));
+    let Some(classes) = model.revision(after.class(), after.revision).filter(|_| reconcile.applies) else { return };
+    let defined = defines(classes, name, &after.labels).unwrap();
+    for (thing, content) in &after.managed {
+        match defined.get(thing).filter(|it| it.content.is_some()) {
+            Some(it) if it.content.as_ref() == Some(content) => {
+                origins.insert(*thing, Origin { class: it.class, orphaned: it.spec.orphans, is_taken_away: false });
+            }
+            // An object that two classes have changes hands, also if it cannot be updated yet (C04).
+            Some(_) => drop(origins.remove(thing)),
+            None => {
+                let origin = origins.get_mut(thing).filter(|it| it.class == after.class() && !it.is_taken_away);
+                if let Some(origin) = origin {
+                    (origin.is_taken_away, origin.orphaned) = (true, classes[origin.class].orphans);
+                }
+            }
+        }
+    }
+}
+
+/// Whether the namespace lost a guardrail, or more than half of what it had. A new thing makes up for an old one of its kind.
+pub(super) fn is_large(reconcile: &Reconcile<'_>) -> bool {
+    let Reconcile { model, name, before, after, .. } = reconcile;
+    let kind = |thing: Item| if thing.is_field() { "field" } else { thing.kind() };
+    let wanted = model.revision(after.class(), after.revision).and_then(|it| gives(it, name, &after.labels));
+    let new = wanted.unwrap_or_default().into_iter().filter(|(thing, content)| {
+        !before.managed.contains_key(thing) || (thing.is_field() && before.managed[thing] != *content)
+    });
+    let mut new: Vec<&str> = new.map(|(thing, _)| kind(thing)).collect();
+    let is_replaced = |thing: &Item| new.iter().position(|it| *it == kind(*thing)).map(|at| new.remove(at)).is_some();
+    let replaced = reconcile.removed().filter(is_replaced).count();
+    reconcile.removed().any(|it| GUARDRAILS.contains(&it))
+        || 2 * (reconcile.removed().count() - replaced) > before.managed.len()
+}
+
+/// Three at once, then three in ten minutes, which is the least that a pace allows.
+pub(super) fn check_pace(reconcile: &Reconcile<'_>, times: &[Timestamp]) {
+    for (earlier, at) in (0..).zip(times.iter().rev()) {
+        let allowed = 3 + reconcile.world.operator.now.duration_since(*at).as_secs() / 200;
+        reconcile.law(earlier < allowed, &format!("large removals are paced (C47), but there were some at {times:?}"));
+    }
+}

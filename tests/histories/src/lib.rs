@@ -1,0 +1,49 @@
+//! Histories of all features of classes together. The controller's own decisions run against a cluster in memory, and are
+//! compared with a model that shares no code with them.
+//!
+//! ```text
+//! events ──▶ World ──▶ operator: ClassPass, Wanted, Pass, Paces ──requests──▶ server
+//!              ├─────▶ model: what the manual says
+//!              └─────▶ laws: the promises, after every reconcile
+//! ```
+//! A new feature adds its items to [`model`] and its events to [`events`]. Each run has a fresh seed: see [`play_random`].
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    missing_docs,
+    reason = "helpers of tests fail as tests do"
+)]
+
+mod claims;
+pub mod events;
+mod laws;
+pub mod model;
+pub mod operator;
+pub mod server;
+pub mod view;
+mod world;
+
+use std::env;
+use std::fmt::Debug;
+
+use proptest::strategy::Strategy;
+use proptest::test_runner::{Config, RngSeed, TestRunner};
+
+pub use world::World;
+
+/// Plays random histories. `HISTORIES` sets how many, instead of `count`. `HISTORY_SEED` repeats a run that failed.
+pub fn play_random<T: Debug>(count: u32, histories: &impl Strategy<Value = T>, play: impl Fn(T)) {
+    let cases = env::var("HISTORIES").map_or(count, |count| count.parse().unwrap());
+    let seed = env::var("HISTORY_SEED").map_or_else(|_| fastrand::u64(..), |seed| seed.parse().unwrap());
+    let (rng_seed, max_shrink_time) = (RngSeed::Fixed(seed), 8_000);
+    let config = Config { cases, rng_seed, max_shrink_time, failure_persistence: None, ..Config::default() };
+    let result = TestRunner::new(config).run(histories, |history| {
+        play(history);
+        Ok(())
+    });
+    if let Err(proptest::test_runner::TestError::Fail(why, history)) = &result {
+        panic!("{why}\n\nwith HISTORY_SEED={seed}, in this history:\n{history:?}");
+    }
+    result.unwrap();
+}

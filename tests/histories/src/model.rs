@@ -1,0 +1,269 @@
+//! What the manual says that a namespace gets. This file uses no decision of the product.
+
+use std::collections::BTreeMap;
+
+use nsclass_shared::api::Revision;
+use nsclass_shared::identity::{GroupKind, ObjectIdentity};
+use serde_json::{Value, json};
+
+/// The other two can include `base`.
+pub const CLASSES: [&str; 3] = ["base", "one", "two"];
+pub const NAMESPACES: [&str; 5] = ["n0", "n1", "n2", "n3", "n4"];
+pub const CLASS: &str = "nsclass.io/name";
+pub const SIZE: &str = "var.nsclass.io/size";
+pub const ROLE: &str = "var.nsclass.io/role";
+/// A list of users.
+pub const USERS: &str = "var.nsclass.io/users";
+/// Takes a namespace out of the scope.
+pub const OUTSIDE: &str = "outside";
+pub const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
+const RBAC: &str = "rbac.authorization.k8s.io";
+
+/// What a class can give to a namespace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Item {
+    /// The same object as `Quota`, with `when`.
+    BigQuota,
+    Quota,
+    Policy,
+    Map,
+    /// With the annotation `on-delete: Orphan`.
+    Data,
+    /// A copy.
+    Login,
+    Grant,
+    /// A label of the namespace.
+    Level,
+    /// The item for the account `default`, and the label that it sets there.
+    Account,
+    /// The entry that this item adds to a list of the account.
+    PullSecret,
+    /// An item with a list, and its object for the element `A`.
+    UserA,
+    /// The object of that item for the element `B`.
+    UserB,
+    /// For the names that match a pattern.
+    Early,
+}
+
+use Item::{Account, BigQuota, Data, Early, Grant, Level, Login, Map, Policy, PullSecret, Quota, UserA, UserB};
+/// What a class can list.
+pub const ITEMS: [Item; 11] = [BigQuota, Quota, Policy, Map, Data, Login, Grant, Level, Account, UserA, Early];
+/// What a namespace can have.
+pub const THINGS: [Item; 12] =
+    [Quota, Policy, Map, Data, Login, Grant, Level, Account, PullSecret, UserA, UserB, Early];
+pub const GUARDRAILS: [Item; 3] = [Quota, Policy, Level];
+
+/// Objects and fields with their content.
+pub type Things = BTreeMap<Item, String>;
+pub type Classes = BTreeMap<&'static str, Spec>;
+
+impl Item {
+    /// Group, kind and name of its object.
+    fn object(self) -> [&'static str; 3] {
+        match self {
+            BigQuota | Quota => ["", "ResourceQuota", "compute"],
+            Policy => ["networking.k8s.io", "NetworkPolicy", "deny"],
+            Map => ["", "ConfigMap", "about"],
+            Data => ["", "ConfigMap", "data"],
+            Login => ["", "Secret", "login"],
+            Grant => [RBAC, "RoleBinding", "team"],
+            Level => ["", "Namespace", ""],
+            Account | PullSecret => ["", "ServiceAccount", "default"],
+            UserA => [RBAC, "RoleBinding", "user-a"],
+            UserB => [RBAC, "RoleBinding", "user-b"],
+            Early => ["", "ConfigMap", "early"],
+        }
+    }
+
+    pub fn kind(self) -> &'static str {
+        self.object()[1]
+    }
+
+    pub fn identity(self, namespace: &str) -> ObjectIdentity {
+        let [group, kind, name] = self.object();
+        if self == Level {
+            return ObjectIdentity::of_namespace(namespace);
+        }
+        ObjectIdentity::new(&GroupKind { group: group.into(), kind: kind.into() }, Some(namespace), name)
+    }
+
+    /// Whether it is a field of an object that is not ours.
+    pub fn is_field(self) -> bool {
+        matches!(self, Level | Account | PullSecret)
+    }
+
+    /// The things that the item gives.
+    fn things(self) -> Vec<Self> {
+        match self {
+            BigQuota => vec![Quota],
+            Account => vec![Account, PullSecret],
+            UserA => vec![UserA, UserB],
+            item => vec![item],
+        }
+    }
+
+    /// Whether it is a grant whose guarded key, or whose element of a list, the namespace lacks.
+    pub fn is_withdrawn(self, labels: &Value) -> bool {
+        let lacks = |element| !labels[USERS].as_str().unwrap_or_default().contains(element);
+        (self == Grant && labels[ROLE].is_null()) || (self == UserA && lacks('A')) || (self == UserB && lacks('B'))
+    }
+}
+
+/// How the edits of a class reach its namespaces.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Rollout {
+    #[default]
+    AtOnce,
+    /// In steps, with the default of `maxFailing`.
+    Halts,
+    /// In steps, whatever fails.
+    GoesOn,
+}
+
+/// A class. The default is that of the product.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools, reason = "one for each feature")]
+pub struct Spec {
+    pub items: Vec<Item>,
+    pub value: u8,
+    pub includes: bool,
+    pub adopts: bool,
+    pub orphans: bool,
+    pub selects: bool,
+    pub rollout: Rollout,
+}
+
+impl Spec {
+    /// The namespace that it copies from. `n0` can have a copy itself.
+    pub fn source(&self) -> &'static str {
+        if self.value == 2 { "n0" } else { "vault" }
+    }
+
+    pub fn rolls(&self) -> bool {
+        self.rollout != Rollout::AtOnce
+    }
+
+    fn content(&self, class: &str, item: Item) -> String {
+        format!("{class}-{}{}", self.value, if item == BigQuota { "-big" } else { "" })
+    }
+
+    pub fn manifest(&self, class: &str) -> Value {
+        let mut spec =
+            json!({ "resources": self.items.iter().filter_map(|it| self.item(class, *it)).collect::<Value>() });
+        let mut set = |is_set: bool, field: &str, value: Value| {
+            if is_set {
+                spec[field] = value;
+            }
+        };
+        set(self.adopts, "adoption", json!("Adopt"));
+        set(self.orphans, "onDelete", json!("Orphan"));
+        let labels = json!({ "labels": { ENFORCE: self.content(class, Level) } });
+        set(self.items.contains(&Level), "namespaceMetadata", labels);
+        set(self.includes && class != "base", "includes", json!(["base"]));
+        set(self.selects && class != "base", "namespaceSelector", json!({ "matchLabels": { SIZE: "big" } }));
+        set(self.rolls(), "rollout", json!({ "steps": [1, 3], "pause": "5m" }));
+        if self.rollout == Rollout::GoesOn {
+            spec["rollout"]["maxFailing"] = json!(NAMESPACES.len());
+        }
+        spec
+    }
+
+    fn item(&self, class: &str, item: Item) -> Option<Value> {
+        let [group, kind, name] = item.object();
+        let metadata = json!({ "name": name, "labels": { "content": self.content(class, item) } });
+        let version = format!("{group}/v1");
+        let mut object = json!({ "apiVersion": version.trim_start_matches('/'), "kind": kind, "metadata": metadata });
+        if kind == "ResourceQuota" {
+            object["spec"] = json!({ "hard": { "pods": self.value + if item == BigQuota { 3 } else { 1 } } });
+        }
+        let annotations = match item {
+            BigQuota => json!({ "nsclass.io/when": format!("{SIZE}=big") }),
+            Data => json!({ "nsclass.io/on-delete": "Orphan" }),
+            Login if self.value == 1 => json!({ "nsclass.io/from": "vault/login", "nsclass.io/keys": "user=name" }),
+            Login => json!({ "nsclass.io/from": format!("{}/{name}", self.source()) }),
+            UserA => json!({ "nsclass.io/for-each": USERS }),
+            Early => {
+                json!({ "nsclass.io/when": "kubernetes.io/metadata.name=n?,kubernetes.io/metadata.name notin (*3,*4)" })
+            }
+            Level | PullSecret | UserB => return None,
+            Quota | Policy | Map | Grant | Account => json!({}),
+        };
+        object["metadata"]["annotations"] = annotations;
+        match item {
+            UserA => object["metadata"]["name"] = json!("user-{{ .Item | lower }}"),
+            Account => object["imagePullSecrets"] = json!([{ "name": "login" }]),
+            Grant => {
+                let role = format!("{{{{ .Namespace.Labels.{ROLE} }}}}");
+                object["roleRef"] = json!({ "kind": "ClusterRole", "name": role });
+            }
+            _ => {}
+        }
+        Some(object)
+    }
+}
+
+/// What people have written.
+#[derive(Clone, Default)]
+pub struct Model {
+    pub classes: Classes,
+    /// The classes as they were when a class had this revision.
+    pub(crate) revisions: BTreeMap<(&'static str, Revision), Classes>,
+    pub(crate) suspended: BTreeMap<&'static str, bool>,
+}
+
+impl Model {
+    pub fn is_suspended(&self, class: &str) -> bool {
+        let is = |class| self.suspended.get(class) == Some(&true);
+        is(class) || (is("base") && self.classes.get(class).is_some_and(|spec| spec.includes))
+    }
+
+    /// The classes of a revision.
+    pub(crate) fn revision(&self, class: &str, revision: Option<Revision>) -> Option<&Classes> {
+        self.revisions.get(&(*CLASSES.iter().find(|it| **it == class)?, revision?))
+    }
+}
+
+/// A class and the one that it includes. Nothing if one of them is missing.
+pub fn parts<'c>(classes: &'c Classes, class: &str) -> Option<Vec<(&'static str, &'c Spec)>> {
+    let own = classes.get_key_value(class)?;
+    let included = if own.1.includes && class != "base" { Some(classes.get_key_value("base")?) } else { None };
+    Some([own].into_iter().chain(included).map(|(name, spec)| (*name, spec)).collect())
+}
+
+/// The item that counts for a thing.
+#[derive(Clone, Debug)]
+pub struct Definition<'c> {
+    pub class: &'static str,
+    pub spec: &'c Spec,
+    /// Nothing if the item gives this namespace no such thing.
+    pub content: Option<String>,
+}
+
+/// What its class says about a namespace with these labels. Nothing if it has no class, or the class or its include is missing.
+pub fn defines<'c>(classes: &'c Classes, namespace: &str, labels: &Value) -> Option<BTreeMap<Item, Definition<'c>>> {
+    let mut first = BTreeMap::new();
+    for (class, spec) in parts(classes, labels[CLASS].as_str()?)? {
+        for &item in spec.items.iter().filter(|item| **item != BigQuota || labels[SIZE] == "big") {
+            for thing in item.things() {
+                let content = spec.content(class, item);
+                let content = match thing {
+                    _ if thing.is_withdrawn(labels) => None,
+                    Login if spec.source() == namespace => None,
+                    Early if namespace > "n2" => None,
+                    Grant => Some(format!("{content}-{}", labels[ROLE].as_str()?)),
+                    PullSecret => Some("login".to_owned()),
+                    _ => Some(content),
+                };
+                first.entry(thing).or_insert(Definition { class, spec, content });
+            }
+        }
+    }
+    Some(first)
+}
+
+/// What such a namespace gets.
+pub fn gives(classes: &Classes, namespace: &str, labels: &Value) -> Option<Things> {
+    let all = defines(classes, namespace, labels)?.into_iter();
+    Some(all.filter_map(|(thing, definition)| Some((thing, definition.content?))).collect())
+}

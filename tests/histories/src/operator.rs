@@ -1,0 +1,245 @@
+//! What the controller does around its decisions: it reads its caches, and sends the requests.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::ResourceExt;
+use kube::api::{ApiResource, DynamicObject};
+use nsclass_shared::api::{Host, NamespaceClass, Revision};
+use nsclass_shared::class::copy::{Content, Source, Sources};
+use nsclass_shared::class::selection::{Choice, Selecting};
+use nsclass_shared::class_pass::{Caches, ClassPass, Leader};
+use nsclass_shared::config::{Config, Settings};
+use nsclass_shared::identity::Gvk;
+use nsclass_shared::kinds::Scope;
+use nsclass_shared::names::{CLASS_LABEL, FINALIZER, RENDERED_ANNOTATION, SELECTED_ANNOTATION};
+use nsclass_shared::plan::class_status::FinalizerChange;
+use nsclass_shared::plan::{ObjectRef, Outcome, Paces, Pass, Search, Situation, Step, Suspect, damage};
+use nsclass_shared::scope::{Index, Snapshot, Verdict, WatchedNamespace};
+use nsclass_shared::wanted::{Catalog, Lookups, ParsedClass, Subject, Wanted, class_label, parse_revision, selecting};
+use serde_json::{Value, json};
+
+use crate::model::{Item, NAMESPACES, OUTSIDE};
+use crate::server::Server;
+
+/// The stored classes.
+#[derive(Clone, Default)]
+pub struct Classes {
+    pub objects: BTreeMap<String, Arc<DynamicObject>>,
+    parsed: BTreeMap<String, ParsedClass>,
+    /// Grows with each change.
+    version: u32,
+}
+
+/// The versions of what the reconcile of a namespace reads.
+pub(crate) type Input = (u32, u32, bool, Timestamp);
+
+/// The cluster, and the memory of the leader.
+#[derive(Clone)]
+pub struct Operator {
+    pub settings: Arc<Settings>,
+    pub now: Timestamp,
+    pub classes: Classes,
+    pub revisions: BTreeMap<String, BTreeMap<Revision, ParsedClass>>,
+    pub servers: BTreeMap<&'static str, Server>,
+    paces: Paces,
+    /// The namespaces whose binding was lost.
+    to_search: BTreeSet<&'static str>,
+}
+
+/// The kinds that the API server serves.
+pub fn kinds(_: &Gvk) -> Scope {
+    Scope::Namespaced
+}
+
+/// The configuration of the operator.
+pub fn settings() -> Settings {
+    let managed = json!({ "matchExpressions": [{ "key": OUTSIDE, "operator": "DoesNotExist" }] });
+    Config::parse(&json!({ "scope": { "namespaceSelector": managed } }).to_string()).unwrap().settings().unwrap()
+}
+
+impl Catalog for Classes {
+    fn get(&self, name: &str) -> Option<Arc<DynamicObject>> {
+        self.objects.get(name).cloned()
+    }
+
+    fn all(&self) -> Vec<Arc<DynamicObject>> {
+        self.objects.values().cloned().collect()
+    }
+
+    fn parsed(&self, class: &DynamicObject) -> ParsedClass {
+        self.parsed[&class.name_any()].clone()
+    }
+}
+
+impl Classes {
+    pub(crate) fn write(&mut self, name: &str, spec: Value, now: Timestamp) {
+        let new = || DynamicObject::new(name, &ApiResource::erase::<NamespaceClass>(&())).into();
+        let class = Arc::make_mut(self.objects.entry(name.to_owned()).or_insert_with(new));
+        class.metadata.creation_timestamp.get_or_insert(Time(now));
+        let generation = class.metadata.generation.insert(class.metadata.generation.unwrap_or_default() + 1);
+        self.parsed.insert(name.to_owned(), ParsedClass::of(name, *generation, &spec));
+        class.data["spec"] = spec;
+        self.version += 1;
+    }
+
+    /// Changes a class, if it exists. A deleted one goes with its last finalizer.
+    pub(crate) fn change(&mut self, name: &str, change: impl FnOnce(&mut DynamicObject)) {
+        self.version += 1;
+        self.objects.get_mut(name).map(Arc::make_mut).map(change);
+        self.objects.retain(|_, it| it.metadata.deletion_timestamp.is_none() || !it.finalizers().is_empty());
+    }
+}
+
+impl Operator {
+    pub(crate) fn new() -> Self {
+        Self {
+            settings: settings().into(),
+            now: "2027-01-01T00:00:00Z".parse().unwrap(),
+            classes: Classes::default(),
+            revisions: BTreeMap::new(),
+            servers: NAMESPACES.map(|name| (name, Server::new(name))).into(),
+            paces: Paces::default(),
+            to_search: BTreeSet::new(),
+        }
+    }
+
+    /// Another replica leads. It knows only what the API server has.
+    pub(crate) fn change_leader(&mut self) {
+        (self.paces, self.to_search) = Default::default();
+    }
+
+    fn has_source(&self) -> bool {
+        self.servers["n0"].objects.contains_key(&Item::Login.identity("n0"))
+    }
+
+    /// The objects that classes can copy.
+    pub fn sources(&self) -> Sources {
+        let login = json!({ "data": { "user": "YQ==", "password": "Yg==" } });
+        let source = |namespace: &str| {
+            let source = Source { kind: "Secret".into(), namespace: namespace.into(), name: "login".into() };
+            (source, Ok(Content::of(namespace, "1", &login).into()))
+        };
+        ["vault"].into_iter().chain(self.has_source().then_some("n0")).map(source).collect()
+    }
+
+    fn selecting(&self) -> BTreeMap<String, Selecting> {
+        let all = self.classes.objects.values().filter_map(|class| selecting(&self.classes, &self.settings, class));
+        all.map(|class| (class.name.clone(), class)).collect()
+    }
+
+    fn verdict(&self, namespace: Option<&WatchedNamespace>) -> Verdict {
+        namespace.map_or(Verdict::Unknown, |it| self.settings.scope.judge(&it.name_any(), it.labels()))
+    }
+
+    /// Grows with each change in the cluster.
+    pub(crate) fn version(&self) -> u32 {
+        self.classes.version + self.servers.values().map(|server| server.version).sum::<u32>()
+    }
+
+    pub(crate) fn input_of(&self, namespace: &str) -> Input {
+        (self.servers[namespace].version, self.classes.version, self.has_source(), self.now)
+    }
+
+    /// The namespaces as the watch has them.
+    pub(crate) fn scope(&self) -> Arc<Snapshot> {
+        let mut index = Index::new(self.settings.scope.clone());
+        self.servers.values().filter_map(Server::namespace).for_each(|namespace| index.relist_holds(namespace));
+        index.relist_done();
+        index.publish(self.now);
+        index.snapshot()
+    }
+
+    pub(crate) fn reconcile_class(&mut self, name: &str, scope: &Snapshot) {
+        let Some(class) = self.classes.get(name) else { return };
+        let caches = Caches { catalog: &self.classes, scope, settings: &self.settings };
+        let bindings = self.servers.values().filter_map(Server::known_binding);
+        let pass = ClassPass::begin(caches, &class, |visit| bindings.for_each(|binding| visit(binding)));
+        let mut leader = Leader::default();
+        (leader.removals, leader.selecting) = (self.paces.waits(name), self.selecting());
+        let (finalizer, outcome) = (pass.finalizer(false), pass.outcome(&kinds, &leader, self.now));
+        match finalizer {
+            FinalizerChange::Protect => self.classes.change(name, |it| it.finalizers_mut().push(FINALIZER.into())),
+            FinalizerChange::Release => self.classes.change(name, |it| it.finalizers_mut().clear()),
+            FinalizerChange::Keep => {}
+        }
+        if let Some(new) = outcome.record {
+            let parts = parse_revision(&new.specs.into_iter().collect());
+            let stored = ParsedClass::of_revision(name, new.revision, &parts, &self.settings.guarded).unwrap();
+            self.revisions.entry(name.to_owned()).or_default().insert(new.revision, stored);
+        }
+        if let Some(status) = outcome.status {
+            self.classes.change(name, |class| class.data["status"] = json!(status));
+        }
+    }
+
+    /// Reconciles a namespace. After so many `requests`, no further one gets through.
+    pub(crate) fn reconcile_namespace(&mut self, name: &'static str, mut requests: usize) -> Pass {
+        self.assign(name);
+        let mut pass = Pass::begin(self.observe(name));
+        while let Some(step) = pass.next_step() {
+            pass.record(match &step {
+                _ if requests == 0 => Outcome::Stale,
+                Step::AskPace { class } => {
+                    let bindings = self.servers.values().filter_map(Server::known_binding);
+                    let having = || bindings.filter(|binding| binding.has_objects_of(class)).count();
+                    let percent = self.settings.config.removals.pace_percent;
+                    self.paces.ask(name, class, having, percent, self.now).map_or(Outcome::Done, Outcome::Wait)
+                }
+                step => self.servers.get_mut(name).unwrap().answer(step),
+            });
+            requests = requests.saturating_sub(1);
+        }
+        self.paces.pass_ended(name, &pass);
+        self.to_search.extend(pass.report().lost.then_some(name));
+        pass
+    }
+
+    /// Sets or removes the class label, if the selectors say so.
+    fn assign(&mut self, name: &str) {
+        let Some(namespace) = self.servers[name].namespace() else { return };
+        let (selecting, verdict) = (self.selecting(), self.verdict(Some(&namespace)));
+        let label = match class_label(&self.classes, &self.settings, &namespace, verdict, selecting.values()) {
+            Choice::Keep => return,
+            Choice::Set(class) => json!(class),
+            Choice::Remove => Value::Null,
+        };
+        let metadata = json!({ "labels": { CLASS_LABEL: label }, "annotations": { SELECTED_ANNOTATION: label } });
+        self.servers.get_mut(name).unwrap().patch(&Host::Namespace.identity(name), &json!({ "metadata": metadata }));
+    }
+
+    fn observe(&mut self, name: &'static str) -> Situation {
+        let is_search_due = self.to_search.remove(name);
+        let server = &self.servers[name];
+        let (namespace, binding) = (server.namespace(), server.known_binding());
+        // What the watches report: objects with our marks that are not as the inventory says.
+        let marked = || server.objects.iter().filter(|(_, object)| object.is_marked());
+        let changed = marked().filter(|(identity, object)| {
+            let hash = server.entry(identity).and_then(|entry| entry.rendered_hash());
+            hash.is_some_and(|hash| object.json["metadata"]["annotations"][RENDERED_ANNOTATION] != hash)
+        });
+        let suspects: BTreeMap<_, _> =
+            changed.map(|(identity, _)| (identity.clone(), Suspect { seen: true, waits: false })).collect();
+        let reference = |identity: &_| ObjectRef { identity: Clone::clone(identity), version: "v1".into() };
+
+        let (scope, has_suspects) = (self.verdict(namespace.as_ref()), !suspects.is_empty());
+        let subject = Subject { name, namespace: namespace.as_ref(), scope, binding, has_suspects };
+        let history = |class: &str, revision: Revision| {
+            Ok::<_, Infallible>(self.revisions.get(class).and_then(|all| all.get(&revision)).cloned())
+        };
+        let Ok(wanted) = Wanted::of(&self.classes, &history, &self.settings, subject);
+        let (sources, annotations) = (&self.sources(), &BTreeMap::new());
+        let lookups = Lookups { kinds: &kinds, sources, annotations, definition_is_going: false };
+        let mut situation = wanted.situation(&lookups, self.now);
+        situation.observed.suspects = suspects;
+        situation.unrecorded = marked().map(|it| it.0).filter(|it| server.entry(it).is_none()).map(reference).collect();
+        if is_search_due || binding.is_some_and(|binding| damage(binding).is_some()) {
+            let found = marked().map(|(identity, object)| (reference(identity), object.live(identity)));
+            situation.observed.search = Some(Search::Found(found.collect()));
+        }
+        situation
+    }
+}

@@ -1,0 +1,77 @@
+//! A namespace and a class as a user sees them.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use nsclass_shared::api::{Host, Revision, get_condition};
+use serde_json::Value;
+
+use crate::model::{CLASS, ENFORCE, Item, OUTSIDE, THINGS, Things};
+use crate::server::Server;
+
+#[derive(Clone, Debug, Default)]
+pub struct View {
+    /// Null if the namespace does not exist.
+    pub labels: Value,
+    pub things: Things,
+    /// Those that the operator manages.
+    pub managed: Things,
+    /// The class in the binding, and its revision.
+    pub bound: String,
+    pub revision: Option<Revision>,
+    /// The class whose objects it loses next.
+    pub losing: String,
+    conditions: Vec<Condition>,
+}
+
+impl View {
+    pub fn of(server: &Server) -> Self {
+        let labels = server.host(Host::Namespace).map(|it| it.json["metadata"]["labels"].clone()).unwrap_or_default();
+        let mut view = Self { labels, ..Self::default() };
+        if let Some((binding, status)) = server.binding.as_ref().zip(server.status()) {
+            (view.bound, view.losing) = (binding.spec.class_name.clone(), binding.losing_class().to_owned());
+            (view.revision, view.conditions) = (status.revision, status.conditions.clone());
+        }
+        let is_recorded = |key: &str| server.status().is_some_and(|it| it.fields.iter().any(|it| it.id.key == key));
+        for thing in THINGS {
+            let identity = thing.identity(server.name);
+            let Some(object) = server.objects.get(&identity) else { continue };
+            let (json, metadata) = (&object.json, &object.json["metadata"]);
+            let (content, is_managed) = match thing {
+                Item::Level => {
+                    (&metadata["labels"][ENFORCE], metadata["annotations"]["nsclass.io/locked-keys"] == ENFORCE)
+                }
+                Item::Account => (&metadata["labels"]["content"], is_recorded("content")),
+                Item::PullSecret => (&json["imagePullSecrets"][1]["name"], is_recorded("login")),
+                _ => (&metadata["labels"]["content"], object.is_marked() && server.entry(&identity).is_some()),
+            };
+            let Some(content) = content.as_str() else { continue };
+            let content =
+                json["roleRef"]["name"].as_str().map_or(content.to_owned(), |role| format!("{content}-{role}"));
+            view.managed.extend(is_managed.then(|| (thing, content.clone())));
+            view.things.insert(thing, content);
+        }
+        view
+    }
+
+    /// The class in its label.
+    pub fn class(&self) -> &str {
+        self.labels[CLASS].as_str().unwrap_or_default()
+    }
+
+    pub fn is_in_scope(&self) -> bool {
+        !self.labels.is_null() && self.labels[OUTSIDE].is_null()
+    }
+
+    pub fn says(&self, kind: &str, status: &str) -> bool {
+        get_condition(&self.conditions, kind).is_some_and(|condition| condition.status == status)
+    }
+
+    /// Whether it has the thing, and the operator does not manage it.
+    pub fn has_unmanaged(&self, thing: Item) -> bool {
+        self.things.contains_key(&thing) && !self.managed.contains_key(&thing)
+    }
+
+    /// The role that its grant gives.
+    pub fn role(&self) -> Option<&str> {
+        self.things.get(&Item::Grant)?.rsplit('-').next()
+    }
+}

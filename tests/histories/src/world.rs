@@ -1,0 +1,258 @@
+//! Lets events happen and the operator work, and calls the laws.
+
+use std::collections::BTreeMap;
+
+use jiff::SignedDuration;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::ResourceExt;
+use nsclass_shared::api::{ClassStatus, Host, Revision, get_condition};
+use nsclass_shared::plan::Requeue;
+use nsclass_shared::wanted::Catalog;
+use serde_json::{Value, json};
+
+use crate::claims::Team;
+use crate::events::{Event, History, Timing};
+use crate::laws::Laws;
+use crate::model::{CLASS, CLASSES, ENFORCE, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, Spec, THINGS, USERS};
+use crate::operator::{Input, Operator};
+use crate::server::Server;
+use crate::view::View;
+
+pub struct World {
+    pub operator: Operator,
+    pub model: Model,
+    laws: Laws,
+    /// Whether each namespace waits for a time.
+    waits: BTreeMap<&'static str, bool>,
+    /// What the last reconcile of each namespace began with. With the same, it would do the same: nothing.
+    inputs: BTreeMap<&'static str, Input>,
+}
+
+impl World {
+    /// All namespaces have the class `one`.
+    pub fn new(first: [Spec; 3]) -> Self {
+        let (operator, model, laws) = (Operator::new(), Model::default(), Laws::default());
+        let mut world = Self { operator, model, laws, waits: BTreeMap::new(), inputs: BTreeMap::new() };
+        for (class, spec) in CLASSES.into_iter().zip(first) {
+            world.happen(&Event::Write(class, spec));
+        }
+        world.play(&Event::Create(NAMESPACES.to_vec(), "one"), Timing::default());
+        world
+    }
+
+    /// Plays a history, and lets time pass until the operator rests. Nothing is suspended or out of scope then.
+    pub fn after(history: History) -> Self {
+        let (mut world, mut team) = (Self::new(history.first), Team::new());
+        for (event, timing, of_team) in &history.events {
+            world.play(event, *timing);
+            team.play(of_team, &world, timing.cut);
+        }
+        for class in CLASSES {
+            world.happen(&Event::Suspend(class, false));
+        }
+        world.play(&Event::Label(NAMESPACES.to_vec(), OUTSIDE, None), Timing::default());
+        world.rest();
+        world
+    }
+
+    pub fn view(&self, namespace: &str) -> View {
+        View::of(&self.operator.servers[namespace])
+    }
+
+    pub fn status(&self, class: &str) -> Option<ClassStatus> {
+        ClassStatus::of(self.operator.classes.objects.get(class)?)
+    }
+
+    pub fn is_halted(&self, class: &str) -> bool {
+        let status = self.status(class).unwrap_or_default();
+        get_condition(&status.conditions, "RolledOut").is_some_and(|it| it.reason == "RolloutHalted")
+    }
+
+    /// The name that the product gives the class as it is now.
+    pub fn last_revision(&self, class: &str) -> Option<Revision> {
+        let classes = &self.operator.classes;
+        Some(classes.composed(&*classes.get(class)?, &self.operator.settings.guarded).revision)
+    }
+
+    /// Each state that the namespace had after a reconcile since the last call.
+    pub fn take_trace(&mut self, namespace: &str) -> Vec<View> {
+        self.laws.take_trace(namespace)
+    }
+
+    /// Lets the event happen, and the operator work until nothing changes.
+    pub fn play(&mut self, event: &Event, timing: Timing) {
+        self.happen(event);
+        if timing.classes_first {
+            self.reconcile_classes();
+        }
+        if let Some(requests) = timing.cut {
+            for name in NAMESPACES {
+                self.reconcile_namespace(name, requests);
+            }
+        }
+        if timing.killed {
+            self.change_leader();
+        }
+        for _ in 0..20 {
+            let before = self.operator.version();
+            for name in NAMESPACES {
+                self.reconcile_namespace(name, usize::MAX);
+            }
+            self.reconcile_classes();
+            if before == self.operator.version() {
+                return self.laws.check_settled(self);
+            }
+        }
+        panic!("the operator writes although nothing changes");
+    }
+
+    /// Lets time pass until no delay, pace or pause is left. Halted rollouts stay so.
+    pub fn rest(&mut self) {
+        for _ in 0..20 {
+            let pauses = |class| {
+                let progress = self.status(class).and_then(|status| status.rollout);
+                progress.is_some_and(|it| it.ready_since.is_some()) && !self.is_halted(class)
+            };
+            if !self.waits.values().any(|waits| *waits) && !CLASSES.into_iter().any(pauses) {
+                return self.laws.check_rest(self);
+            }
+            self.play(&Event::Later(15), Timing::default());
+        }
+        panic!("the operator does not come to rest");
+    }
+
+    /// Lets the rollouts of these classes go on, whatever fails, and the operator come to rest.
+    pub fn finish(&mut self, classes: impl IntoIterator<Item = &'static str>) {
+        for class in classes {
+            self.happen(&Event::GoOn(class));
+        }
+        self.play(&Event::Later(0), Timing::default());
+        self.rest();
+    }
+
+    fn reconcile_namespace(&mut self, name: &'static str, requests: usize) {
+        let input = self.operator.input_of(name);
+        if self.inputs.insert(name, input) == Some(input) {
+            return;
+        }
+        let pass = self.operator.reconcile_namespace(name, requests);
+        if !pass.has_ended() || pass.report().lost {
+            self.inputs.remove(name);
+        }
+        self.waits.insert(name, pass.waits_for_turn() || matches!(pass.report().requeue, Requeue::At(_)));
+        let mut laws = std::mem::take(&mut self.laws);
+        laws.check_reconcile(self, name, &pass);
+        self.laws = laws;
+    }
+
+    fn reconcile_classes(&mut self) {
+        let scope = self.operator.scope();
+        for class in CLASSES {
+            let before = self.status(class);
+            self.operator.reconcile_class(class, &scope);
+            self.laws.check_class(self, class, before.as_ref());
+        }
+    }
+
+    fn change_leader(&mut self) {
+        self.operator.change_leader();
+        self.laws.change_leader();
+        self.inputs.clear();
+    }
+
+    fn happen(&mut self, event: &Event) {
+        let now = self.operator.now;
+        match event {
+            Event::Write(class, spec) => self.write(class, |_| Some(spec.clone())),
+            Event::Orphan(class) => self.write(class, |spec| Some(Spec { orphans: true, ..spec? })),
+            Event::GoOn(class) => self.write(class, |spec| {
+                spec.filter(|spec| spec.rollout == Rollout::Halts).map(|spec| Spec { rollout: Rollout::GoesOn, ..spec })
+            }),
+            Event::Delete(class) => {
+                self.operator.classes.change(class, |class| class.metadata.deletion_timestamp = Some(Time(now)));
+                self.model.classes.remove(class);
+                self.model.suspended.remove(class);
+            }
+            Event::Suspend(class, on) if self.model.classes.contains_key(class) => {
+                let suspend = [("nsclass.io/suspend".to_owned(), on.to_string())];
+                self.operator.classes.change(class, |class| class.annotations_mut().extend(suspend));
+                self.model.suspended.insert(class, *on);
+            }
+            Event::Suspend(..) => {}
+            Event::Label(namespaces, key, value) => self.each(namespaces, |server| label(server, key, *value)),
+            Event::Occupy(namespaces, thing) => self.each(namespaces, |server| occupy(server, *thing)),
+            Event::Tidy(namespaces) => self.each(namespaces, tidy),
+            Event::Create(namespaces, class) => {
+                self.each(namespaces, |it| it.create_namespace(&json!({ CLASS: class, ROLE: "view", USERS: "A,B" })));
+            }
+            Event::Remove(namespaces) => self.each(namespaces, |it| it.delete(&Host::Namespace.identity(it.name))),
+            Event::Recreate { namespace, from_backup, with_binding } => {
+                self.each(&[namespace], |server| recreate(server, *from_backup, *with_binding));
+            }
+            Event::NewLeader => self.change_leader(),
+            Event::Later(minutes) => self.operator.now += SignedDuration::from_mins(*minutes),
+        }
+        self.laws.note_event(&self.operator);
+    }
+
+    /// A class that is still being deleted cannot be created again.
+    fn write(&mut self, class: &'static str, edit: impl FnOnce(Option<Spec>) -> Option<Spec>) {
+        let old = self.model.classes.get(class).cloned();
+        let is_going = old.is_none() && self.operator.classes.objects.contains_key(class);
+        let Some(spec) = edit(old).filter(|_| !is_going) else { return };
+        self.operator.classes.write(class, spec.manifest(class), self.operator.now);
+        self.model.classes.insert(class, spec);
+        for class in CLASSES.into_iter().filter(|class| crate::model::parts(&self.model.classes, class).is_some()) {
+            let revision = self.last_revision(class).unwrap();
+            self.model.revisions.insert((class, revision), self.model.classes.clone());
+        }
+    }
+
+    fn each(&mut self, namespaces: &[&str], change: impl Fn(&mut Server)) {
+        for name in namespaces {
+            change(self.operator.servers.get_mut(*name).unwrap());
+        }
+    }
+}
+
+fn label(server: &mut Server, key: &str, value: Option<&str>) {
+    server.patch(&Host::Namespace.identity(server.name), &json!({ "metadata": { "labels": { key: value } } }));
+}
+
+fn occupy(server: &mut Server, thing: Item) {
+    let mut object = json!({ "metadata": { "labels": { "content": "theirs" } } });
+    if thing == Item::Grant {
+        object["roleRef"] = json!({ "kind": "ClusterRole", "name": "view" });
+    }
+    if thing != Item::Level {
+        server.create(thing.identity(server.name), object);
+    } else if !View::of(server).things.contains_key(&thing) {
+        label(server, ENFORCE, Some("theirs"));
+    }
+}
+
+fn tidy(server: &mut Server) {
+    let view = View::of(server);
+    for thing in THINGS.into_iter().filter(|thing| view.has_unmanaged(*thing)) {
+        let identity = thing.identity(server.name);
+        match thing {
+            Item::Level => label(server, ENFORCE, None),
+            Item::Account => server.patch(&identity, &json!({ "metadata": { "labels": null } })),
+            Item::PullSecret => {}
+            _ => server.delete(&identity),
+        }
+    }
+}
+
+fn recreate(server: &mut Server, from_backup: bool, with_binding: bool) {
+    let mut labels: Value = View::of(server).labels;
+    let Some(keys) = labels.as_object_mut() else { return };
+    if from_backup {
+        server.restore();
+    } else {
+        keys.remove(ENFORCE);
+        server.delete(&Host::Namespace.identity(server.name));
+        server.create_namespace(&labels);
+    }
+    server.binding = server.binding.take().filter(|_| with_binding);
+}
