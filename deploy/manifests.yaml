@@ -2529,6 +2529,23 @@ rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
 
 ---
+# Source: nsclass/templates/webhook/rbac.yaml
+# An item of a stored revision is never refused, so that the revision can be restored.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: nsclass-webhook
+  namespace: nsclass-system
+  labels:
+    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+rules:
+- { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
+
+---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -2561,6 +2578,23 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
 - { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
+
+---
+# Source: nsclass/templates/webhook/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: nsclass-webhook
+  namespace: nsclass-system
+  labels:
+    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
+subjects:
+- { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-webhook }
 
 ---
 # Source: nsclass/templates/metrics/services.yaml

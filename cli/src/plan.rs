@@ -14,6 +14,7 @@ pub(crate) mod cluster;
 mod effect;
 pub(crate) mod existing;
 mod files;
+mod items;
 mod print;
 mod report;
 mod schema;
@@ -140,6 +141,7 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     }
     let any = |has: fn(&effect::Effect) -> bool| report.groups.iter().any(|group| has(&group.effect));
     let found = command.fail_on.iter().find_map(|what| match what {
+        FailOn::Blocked if !report.blocked_items.is_empty() => Some("blocked items"),
         FailOn::Blocked => any(effect::Effect::is_blocked).then_some("blocked namespaces"),
         FailOn::Removals => (!report.removals().is_empty() || any(|it| it.paced.is_some())).then_some("removals"),
     });
@@ -177,6 +179,8 @@ async fn plan(command: &Plan) -> Result<Report> {
     let existing =
         if command.adopt { adopt::find(&server, &cluster, &edit, &environment).await? } else { ExistingObjects::new() };
     let (mut report, next) = compare(&cluster, &edit, &environment, &existing).map_err(|error| files.locate(error))?;
+    report.blocked_items =
+        items::check(&server.client, &*environment.kinds, &cluster.classes, &edit.changed, &mut report.notes).await;
     if command.adopt {
         report.adoption = Some(report.adoption());
     }
@@ -184,7 +188,7 @@ async fn plan(command: &Plan) -> Result<Report> {
         report.notes.push(format!("to take the objects over, set adoption: Adopt on {}", refusing.join(", ")));
     }
     if let Some(check) = command.check {
-        report.notes.extend(files.dry_run(&server.client).await?);
+        report.notes.extend(files.dry_run(&server.client, &report.blocked_items).await?);
         check::ask(&mut report, check, &server, &cluster, &edit, &next).await;
     }
     report.notes.append(&mut reader.notes);

@@ -16,6 +16,7 @@ use nsclass_shared::api::NamespaceClass;
 use nsclass_shared::class::ReadClass;
 use nsclass_shared::class::finding::{Finding, Reason};
 use nsclass_shared::class::render::Rendered;
+use nsclass_shared::class::schema::{Schemas, add_mistakes, as_warnings};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
@@ -99,6 +100,7 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
     let Ok(version) = Version::of::<Infallible>(&catalog, &|_, _| Ok(None), &settings, &class_name, target);
     let rendered = version.rendered(target, &lookups, &settings);
     add_missing(&mut findings, &rendered, &settings);
+    add_mistakes(&mut findings, mistakes(&class, &kinds));
     for finding in &findings {
         say(out, finding, kinds.is_ready());
     }
@@ -129,6 +131,17 @@ fn add_missing(findings: &mut Vec<Finding>, rendered: &Rendered, settings: &Sett
             findings.push(finding);
         }
     }
+}
+
+/// Only warnings, because the cluster can be newer than the types of this program.
+fn mistakes(class: &ReadClass<'_>, kinds: &KindTable) -> Vec<Finding> {
+    let schemas = Schemas::compiled_in();
+    let mistakes = class.compiled.items().iter().flat_map(|item| schemas.check(item, scope(kinds, item.gvk())));
+    let qualified = |mistake: Finding| Finding {
+        remedy: format!("{}, unless your Kubernetes is newer than 1.33 and accepts it", mistake.remedy),
+        ..mistake
+    };
+    as_warnings(mistakes.map(qualified).collect())
 }
 
 fn say(out: &Output, finding: &Finding, knows_all: bool) {

@@ -24,6 +24,7 @@ mod read;
 mod recreate;
 pub mod render;
 pub mod rights;
+pub mod schema;
 pub mod selection;
 mod settings;
 mod shared_name;

@@ -91,7 +91,8 @@ impl Reason {
                 "correct or remove the item; the message says whether the operator's configuration can allow it"
             }
             Self::KindNotFound => {
-                "install the CRD of that kind, or remove the item; it is applied as soon as the kind is served"
+                "if the kind is served in another version, change the item's apiVersion; otherwise install the CRD of that \
+                 kind, or remove the item"
             }
             Self::KindUnreachable => {
                 "repair the server behind the APIService of that kind, or delete the APIService; nothing is removed \

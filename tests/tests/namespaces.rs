@@ -4,6 +4,7 @@ mod classes;
 mod deleting;
 mod drift;
 mod kyverno;
+mod mistakes;
 mod plan;
 mod recovery;
 mod removals;

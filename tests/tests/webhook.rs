@@ -3,6 +3,7 @@
 mod classes;
 mod deletion;
 mod includes;
+mod items;
 mod process;
 mod raw;
 mod replicas;

@@ -2,6 +2,9 @@
 
 mod deletion;
 mod includes;
+mod items;
+mod revisions;
+mod schemas;
 mod state;
 mod stored;
 
@@ -12,11 +15,13 @@ use futures::{
     FutureExt,
     future::{BoxFuture, try_join},
 };
+pub(crate) use items::ItemChecks;
 use nsclass_shared::{
     class::{
         ReadClass,
         finding::Finding,
         rights::{State, all_of, needed},
+        schema::add_mistakes,
     },
     config::Settings,
     kinds::Kinds,
@@ -43,18 +48,24 @@ pub struct Classes<K> {
     kinds: K,
     authors: Option<Arc<Authors>>,
     stored: Option<StoredClasses>,
+    items: Option<ItemChecks>,
 }
 
 impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     /// `settings` are the current ones at each review, and `kinds` are those that the API server serves. Without
     /// `authors`, permissions are not checked.
     pub fn new(settings: Arc<ArcSwap<Settings>>, kinds: K, authors: Option<Arc<Authors>>) -> Self {
-        Self { settings, kinds, authors, stored: None }
+        Self { settings, kinds, authors, stored: None, items: None }
     }
 
     /// Also checks each change against the other classes.
     pub(crate) fn among(self, stored: StoredClasses) -> Self {
         Self { stored: Some(stored), ..self }
+    }
+
+    /// Also checks items against the schemas of their kinds.
+    pub(crate) fn checking(self, items: ItemChecks) -> Self {
+        Self { items: Some(items), ..self }
     }
 
     async fn decide(&self, request: &Request<'_>) -> Result<Answer, Failure> {
@@ -84,7 +95,7 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         let mut findings = Vec::new();
         if is_edited {
             match &new.class {
-                Ok(class) => findings = self.validate(class),
+                Ok(class) => findings = self.validate(old.as_ref(), class),
                 // It is refused without checking permissions.
                 Err(unreadable) => return Ok(Answer::of_findings(vec![state::unreadable(unreadable)])),
             }
@@ -114,9 +125,14 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         Ok(Answer::of_findings(findings))
     }
 
-    fn validate(&self, class: &ReadClass<'_>) -> Vec<Finding> {
+    fn validate(&self, old: Option<&State<'_>>, class: &ReadClass<'_>) -> Vec<Finding> {
         let settings = self.settings.load();
-        class.validate(&settings.policy, &self.kinds, &settings.guarded)
+        let mut findings = class.validate(&settings.policy, &self.kinds, &settings.guarded);
+        if let Some(items) = &self.items {
+            let old = old.and_then(|old| old.class.as_ref().ok()).map(|old| &old.compiled);
+            add_mistakes(&mut findings, items.check(old, &class.compiled, &self.kinds));
+        }
+        findings
     }
 
     /// The permissions that the change requires and its author does not have.

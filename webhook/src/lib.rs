@@ -5,6 +5,8 @@
 //! accept ─▶ handshake ─▶ header ─▶ body ─▶ place ─▶ decode ─▶ scope ─▶ validator ─▶ answer      each with a deadline
 //! namespace watch ─▶ snapshot ────────────────────────────────┘            ▲
 //! discovery ─▶ kinds ──────────────────────────────────────────────────────┤
+//! OpenAPI ─▶ schemas ──────────────────────────────────────────────────────┤
+//! revision watch ─▶ hashes of items ───────────────────────────────────────┤
 //! class watch ─▶ includes ─────────────────────────────────────────────────┤
 //! SubjectAccessReviews about the author of a class ◀───────────────────────┘
 //! ```

@@ -6,7 +6,11 @@ use jiff::Timestamp;
 use nsclass_shared::runtime::{Readiness, ReloadMetrics, ScopeHandle, ServedKinds, ServingPair};
 use tokio_util::sync::CancellationToken;
 
-use crate::{classes::StoredClasses, self_check::SelfCheck, tls::Tls};
+use crate::{
+    classes::{ItemChecks, StoredClasses},
+    self_check::SelfCheck,
+    tls::Tls,
+};
 
 /// The state that `/readyz` reports.
 pub struct Ready {
@@ -16,6 +20,8 @@ pub struct Ready {
     pub kinds: ServedKinds,
     /// The stored classes.
     pub classes: StoredClasses,
+    /// What items are checked against. It only has to be tried, because classes can be judged without it.
+    pub items: ItemChecks,
     /// The serving certificate.
     pub pair: Arc<ServingPair>,
     /// Whether the admission port responds.
@@ -36,6 +42,8 @@ impl Readiness for Ready {
             ("namespaces", unless(!self.scope.load().is_seeded(), "the list of namespaces is not complete yet")),
             ("kinds", unless(!self.kinds.is_complete(), "API discovery is not complete yet")),
             ("classes", unless(!self.classes.is_listed(), "the list of classes is not complete yet")),
+            ("schemas", unless(!self.items.schemas.was_tried(), "the OpenAPI schemas are not read yet")),
+            ("revisions", unless(!self.items.revisions.was_tried(), "the list of revisions is not complete yet")),
             ("serving certificate", self.pair.is_valid(Timestamp::now())),
             ("admission port", self.self_check.is_reachable()),
             ("client certificate", self.tls.is_verified()),
@@ -50,6 +58,7 @@ impl Readiness for Ready {
                 .why_refused
                 .map(|why| format!("the serving certificate on disk is invalid and not in use: {why}")),
         );
+        notes.extend(self.items.notes());
         notes
     }
 }

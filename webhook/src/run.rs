@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     args::Args,
     author::Authors,
-    classes::{self, Classes, StoredClasses},
+    classes::{self, Classes, ItemChecks, StoredClasses},
     http::App,
     metrics::Metrics,
     ready::Ready,
@@ -64,10 +64,11 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         let kinds = kinds.clone();
         move |gvk: &Gvk| kinds.resource(gvk).map(|(resource, _)| resource.plural)
     }));
-    let stored = StoredClasses::default();
+    let (stored, items) = (StoredClasses::default(), ItemChecks::default());
     let of_classes = webhook.author_checks.then(|| authors.clone());
+    let of_classes = Classes::new(settings.clone(), kinds.clone(), of_classes).among(stored.clone());
     let validators = Validators::new(Arc::new(LiveScope::new(scope.clone(), client.clone())), metrics.clone())
-        .register(classes::PATH, Classes::new(settings.clone(), kinds.clone(), of_classes).among(stored.clone()))
+        .register(classes::PATH, of_classes.checking(items.clone()))
         .register(writeback::PROVIDERS, writeback::providers(settings.clone()))
         .register(writeback::TARGETS, writeback::targets(settings.clone()))
         .register(writeback::RULES, writeback::Rules::<WatchRuleSpec>::new(authors.clone(), kinds.clone()))
@@ -78,6 +79,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         scope: scope.clone(),
         kinds: kinds.clone(),
         classes: stored.clone(),
+        items: items.clone(),
         pair: pair.clone(),
         self_check: self_check.clone(),
         tls: tls.clone(),
@@ -92,6 +94,9 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     );
     tasks.spawn("serving pair", pair.clone().follow(webhook.certificate_directory, shutdown.clone()));
     tasks.spawn("watch classes", stored.follow(client.clone(), shutdown.clone()));
+    tasks.spawn("schemas", items.schemas.follow(client.clone(), shutdown.clone()));
+    let home = config.operator_namespace.clone();
+    tasks.spawn("watch revisions", items.revisions.follow(client.clone(), home, shutdown.clone()));
     tasks.spawn("watch namespaces", scope_task.run(client, shutdown.clone()));
     tasks.spawn("kinds", {
         let failures = metrics.discovery_failures.clone();

@@ -109,7 +109,7 @@ impl Seen {
             let identity = found.object.identity.clone();
             objects.push(Explained {
                 class: from(&identity, found.class()),
-                faults: found.states(&name, &changes),
+                faults: found.states(&name, &changes).into_iter().chain(found.unserved_version(&failures)).collect(),
                 others: found.others(),
                 is_leaving: found.is_leaving(&changes),
                 identity,

@@ -12,7 +12,8 @@ use nsclass_shared::class::path::{FieldPath, Step};
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
-use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Ownership};
+use nsclass_shared::plan::{Failure, Held, LiveObject, ObjectRef, Ownership};
+use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
@@ -146,6 +147,16 @@ impl Found {
             }
         }
         states
+    }
+
+    /// The remedy if its kind is served, but not in the version of its item.
+    pub(super) fn unserved_version(&self, failures: &[Failure]) -> Option<String> {
+        // Such an item has no object, so only the message of its failure names it.
+        let named = format!("{}: ", self.object.identity.readable());
+        failures
+            .iter()
+            .find(|failure| failure.reason == Reason::KindNotFound && failure.message.starts_with(&named))?;
+        Some(format!("its kind is served as {}; change the item's apiVersion", self.resource.as_ref()?.api_version))
     }
 
     /// Whether it waits to be removed, or would be removed now.

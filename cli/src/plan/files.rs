@@ -11,6 +11,7 @@ use nsclass_shared::api::{NamespaceClass, crds};
 use nsclass_shared::names::GROUP;
 use serde_json::{Value, json};
 
+use super::items::BlockedItem;
 use super::schema;
 use crate::input::{self, Document, Recursion};
 use crate::output::print_warning;
@@ -67,11 +68,12 @@ impl ClassFiles {
         lines.map_or(error, |lines| anyhow!(lines.join("\nerror: ")))
     }
 
-    /// Applies each class in a dry run. Returns a note for those that the user cannot try.
-    pub(super) async fn dry_run(&self, client: &Client) -> Result<Vec<String>> {
+    /// Applies each class in a dry run. Returns a note for those that the user cannot try. Classes with `blocked` items are
+    /// left out, because a refusal by the webhook would hide the rest of the plan.
+    pub(super) async fn dry_run(&self, client: &Client, blocked: &[BlockedItem]) -> Result<Vec<String>> {
         let api = Api::<DynamicObject>::all_with(client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
         let (params, mut notes) = (PatchParams::apply("nsclass-plan").force().dry_run(), Vec::new());
-        for (name, document) in &self.0 {
+        for (name, document) in self.0.iter().filter(|(name, _)| blocked.iter().all(|item| item.class != **name)) {
             let mut class = document.value.clone();
             class["metadata"] = json!({ "name": name });
             match api.patch(name, &params, &Patch::Apply(class)).await {

@@ -35,6 +35,12 @@ pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String 
             }
         }
     }
+    for items in report.blocked_items.chunk_by(|a, b| a.class == b.class) {
+        let title = format!("NamespaceClass {}: items that cannot be applied", text(&items[0].class));
+        lines.push(format!("{heading}{}", out.paint(Style::Strong, &title)));
+        let problems: Vec<String> = items.iter().map(|item| item.message.clone()).collect();
+        lines.extend(ChangeList { markdown, text, out, shown: HashSet::new() }.of(&[], &problems));
+    }
     let removals =
         report.removals().into_iter().map(|(object, count)| format!("{} from {}", text(object), namespaces(count)));
     let removals = removals.collect::<Vec<_>>().join(", ");

@@ -7,6 +7,7 @@ use nsclass_shared::text::first_few;
 use serde::Serialize;
 
 use super::effect::{Action, Effect, Pending};
+use super::items::BlockedItem;
 
 /// The result of a plan.
 #[derive(Debug, Default, Serialize)]
@@ -14,6 +15,9 @@ use super::effect::{Action, Effect, Pending};
 pub(crate) struct Report {
     /// By class, the largest group first.
     pub(crate) groups: Vec<Group>,
+    /// New and changed items that can never be applied, by class.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) blocked_items: Vec<BlockedItem>,
     /// The objects that exist already and are taken over, if they were looked for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) adoption: Option<Adoption>,

@@ -176,3 +176,17 @@ fn c56_the_labels_for_the_namespace_itself_are_printed_first() {
         level: high
     ");
 }
+
+#[test]
+fn a19_a_wrong_field_or_kind_gets_a_warning_without_a_cluster() {
+    let class = CLASS.replace("    data:", "    date:").replace("kind: ClusterRole", "kind: Clusterrole");
+    let (code, objects, errors) = render(Path::new("."), &["-f", "-"], &format!("{class}---\n{NAMESPACE}"));
+    assert!(code == 0 && objects.contains("date:"), "{objects}{errors}");
+    let lines: Vec<&str> = errors.lines().collect();
+    assert_eq!(lines.len(), 2, "{errors}");
+    assert!(
+        lines[0]
+            .starts_with("warning: spec.resources[0].date (v1/ConfigMap about): unknown field (did you mean data?)")
+    );
+    assert!(lines[1].starts_with("warning: spec.resources[1].kind") && lines[1].contains("did you mean ClusterRole?"));
+}

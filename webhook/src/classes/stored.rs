@@ -27,7 +27,7 @@ use super::{
 use crate::written::Written;
 
 /// Classes on one page of a list. Each can have a megabyte, and most of the pod's memory is for reviews.
-const PAGE: u32 = 5;
+pub(super) const PAGE: u32 = 5;
 
 /// The stored classes, or nothing before their first complete list. Clones share them.
 #[derive(Clone, Default)]

@@ -24,3 +24,21 @@ metadata:
   name: {{ $cluster }}-webhook
   labels: {{- include "nsclass.labels" . | nindent 4 }}
 {{ include "nsclass.bound" (list . $account "ClusterRole" (printf "%s-webhook" $cluster)) }}
+---
+# An item of a stored revision is never refused, so that the revision can be restored.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $account }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "nsclass.labels" . | nindent 4 }}
+rules:
+- { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $account }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "nsclass.labels" . | nindent 4 }}
+{{ include "nsclass.bound" (list . $account "Role" $account) }}

@@ -1,0 +1,107 @@
+//! Checks the items of a class against the schemas of their kinds (admission.md A19).
+//!
+//! An error means that the item can never be applied. What can become right later, such as a custom kind whose definition
+//! is updated next, is a warning. The caller decides whether an error refuses anything.
+
+mod compiled;
+mod document;
+mod fields;
+mod kind;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub use document::Document;
+
+use crate::class::CompiledItem;
+use crate::class::finding::{Finding, Reason, Severity};
+use crate::identity::Gvk;
+use crate::kinds::Scope;
+
+/// The groups of Kubernetes itself that end in `.k8s.io`. Others with that ending, such as the Gateway API, are custom.
+const BUILT_IN_GROUPS: [&str; 17] = [
+    "admissionregistration",
+    "apiextensions",
+    "apiregistration",
+    "authentication",
+    "authorization",
+    "certificates",
+    "coordination",
+    "discovery",
+    "events",
+    "flowcontrol.apiserver",
+    "internal.apiserver",
+    "networking",
+    "node",
+    "rbac.authorization",
+    "resource",
+    "scheduling",
+    "storage",
+];
+
+/// Whether a group belongs to Kubernetes itself. The group of a CRD always has a dot.
+pub fn is_built_in(group: &str) -> bool {
+    !group.contains('.') || group.strip_suffix(".k8s.io").is_some_and(|name| BUILT_IN_GROUPS.contains(&name))
+}
+
+/// The schemas of some kinds.
+#[derive(Debug, Clone, Default)]
+pub struct Schemas(BTreeMap<Gvk, Arc<Document>>);
+
+impl FromIterator<Arc<Document>> for Schemas {
+    fn from_iter<I: IntoIterator<Item = Arc<Document>>>(documents: I) -> Self {
+        let mut kinds = BTreeMap::new();
+        for document in documents {
+            kinds.extend(document.kinds().map(|gvk| (gvk.clone(), document.clone())));
+        }
+        Self(kinds)
+    }
+}
+
+impl Schemas {
+    /// The schemas of the kinds that classes usually have, as of the oldest supported version of Kubernetes.
+    pub fn compiled_in() -> Self {
+        Self::from_iter([Arc::new(compiled::document())])
+    }
+
+    /// Whether this kind has a schema here.
+    pub fn has(&self, gvk: &Gvk) -> bool {
+        self.0.contains_key(gvk)
+    }
+
+    /// The mistakes in an item whose kind has this scope. There are none if the schema of a served kind is missing.
+    pub fn check(&self, item: &CompiledItem<'_>, scope: Scope) -> Vec<Finding> {
+        match (self.0.get(item.gvk()), scope) {
+            (None, Scope::NotServed) => kind::check(item, &self.0.keys()).into_iter().collect(),
+            (None, _) | (_, Scope::NotServed) => Vec::new(),
+            (Some(document), _) if is_built_in(&item.gvk().group) => fields::check(item, document),
+            (Some(document), _) => as_warnings(fields::check(item, document)),
+        }
+    }
+}
+
+/// The same findings, all as warnings.
+pub fn as_warnings(mut findings: Vec<Finding>) -> Vec<Finding> {
+    for finding in &mut findings {
+        finding.severity = Severity::Warning;
+    }
+    findings
+}
+
+/// Adds mistakes to the findings of [`validate`](crate::class::ReadClass::validate). A mistake in a kind replaces the
+/// general warning that the kind is not served.
+pub fn add_mistakes(findings: &mut Vec<Finding>, mistakes: Vec<Finding>) {
+    let is_explained = |finding: &Finding| mistakes.iter().any(|mistake| mistake.item == finding.item);
+    findings.retain(|finding| finding.reason != Reason::KindNotFound || !is_explained(finding));
+    findings.extend(mistakes);
+}
+
+/// How many letters of `word` are wrong if `right` was meant, in any letter case. Nothing if they are too different.
+fn distance(word: &str, right: &str) -> Option<usize> {
+    let most = right.len().div_ceil(3);
+    let distance = || strsim::osa_distance(&word.to_ascii_lowercase(), &right.to_ascii_lowercase());
+    (word.len().abs_diff(right.len()) <= most).then(distance).filter(|distance| *distance <= most)
+}
+
+#[cfg(test)]
+mod tests;

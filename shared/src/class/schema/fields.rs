@@ -1,0 +1,115 @@
+//! Finds unknown fields and wrong types, which make every server-side apply of an item fail.
+
+use super::distance;
+use super::document::{Document, Shape};
+use crate::class::finding::{Finding, Reason};
+use crate::class::path::{FieldPath, Step};
+use crate::class::{CompiledItem, leaves, metadata};
+use crate::json::Json;
+
+/// The most mistakes of one item. The search for the nearest word is too slow for thousands.
+const MOST: usize = 10;
+
+/// These have their own rules.
+const CHECKED_ELSEWHERE: [&str; 3] = ["apiVersion", "kind", "metadata"];
+
+/// The first mistakes in the fields of an item, as errors.
+pub(super) fn check(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding> {
+    let shape = document.kinds.get(item.gvk()).and_then(|name| document.shapes.get(name));
+    let (Some(Shape::Map { fields, others }), Json::Map(manifest)) = (shape, item.manifest()) else {
+        return Vec::new();
+    };
+    let is_template = metadata::is_template(item.manifest());
+    let mut walk = Walk { document, is_template, path: Vec::new(), mistakes: Vec::new() };
+    for (key, value) in manifest.iter().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
+        walk.entry(key, value, fields, others.as_deref());
+    }
+    let error =
+        |Mistake { path, message, remedy }| item.item_ref().error(Reason::InvalidManifest, &path, message, remedy);
+    walk.mistakes.into_iter().map(error).collect()
+}
+
+struct Mistake {
+    path: FieldPath,
+    /// It has the nearest word, because a warning of the API server has no room for the remedy.
+    message: String,
+    remedy: &'static str,
+}
+
+struct Walk<'a> {
+    document: &'a Document,
+    is_template: bool,
+    /// Borrowed, because few paths are reported.
+    path: Vec<At<'a>>,
+    mistakes: Vec<Mistake>,
+}
+
+enum At<'a> {
+    Key(&'a str),
+    Index(usize),
+}
+
+impl<'a> Walk<'a> {
+    fn entry(&mut self, key: &'a str, value: &'a Json<'_>, fields: &[(String, Shape)], others: Option<&Shape>) {
+        self.path.push(At::Key(key));
+        match fields.iter().find(|(name, _)| name == key).map(|(_, shape)| shape).or(others) {
+            Some(shape) => self.value(value, shape),
+            None => self.report("correct or remove the field", || {
+                let near = fields.iter().filter_map(|(name, _)| Some((distance(key, name)?, name)));
+                let hint = near.min().map(|(_, name)| format!(" (did you mean {name}?)"));
+                format!("unknown field{}", hint.unwrap_or_default())
+            }),
+        }
+        self.path.pop();
+    }
+
+    fn value(&mut self, value: &'a Json<'_>, shape: &Shape) {
+        let document = self.document;
+        let shape = if let Shape::Named(name) = shape { document.shapes.get(name) } else { Some(shape) };
+        let wanted = match (shape.unwrap_or(&Shape::Any), value) {
+            (Shape::Any | Shape::Named(_), _)
+            | (_, Json::Null)
+            | (Shape::Text | Shape::TextOrNumber, Json::Text(_))
+            | (Shape::Number | Shape::TextOrNumber, Json::Number(_))
+            | (Shape::Bool, Json::Bool(_)) => return,
+            (_, Json::Text(text)) if self.is_template && leaves::has_open(text) => return,
+            (Shape::Map { fields, others }, Json::Map(map)) => {
+                return map.iter().for_each(|(key, inner)| self.entry(key, inner, fields, others.as_deref()));
+            }
+            (Shape::List(element), Json::List(list)) => {
+                for (index, inner) in list.iter().enumerate() {
+                    self.path.push(At::Index(index));
+                    self.value(inner, element);
+                    self.path.pop();
+                }
+                return;
+            }
+            (Shape::Text, _) => "a string",
+            (Shape::Number, _) => "a number",
+            (Shape::TextOrNumber, _) => "a string or a number",
+            (Shape::Bool, _) => "a boolean",
+            (Shape::List(_), _) => "a list",
+            (Shape::Map { .. }, _) => "a map",
+        };
+        let found = match value {
+            Json::Text(_) => "a string",
+            Json::Number(_) => "a number",
+            Json::List(_) => "a list",
+            Json::Map(_) => "a map",
+            Json::Bool(_) | Json::Null => "a boolean",
+        };
+        let needs_quotes = matches!((shape, value), (Some(Shape::Text), Json::Number(_) | Json::Bool(_)));
+        let remedy = if needs_quotes { "put the value in double quotes" } else { "correct the value" };
+        self.report(remedy, || format!("must be {wanted}, not {found}"));
+    }
+
+    fn report(&mut self, remedy: &'static str, message: impl FnOnce() -> String) {
+        if self.mistakes.len() < MOST {
+            let path = self.path.iter().fold(FieldPath::default(), |path, at| match at {
+                At::Key(key) => path.key(key),
+                At::Index(index) => path.then(Step::Index(*index)),
+            });
+            self.mistakes.push(Mistake { path, message: message(), remedy });
+        }
+    }
+}

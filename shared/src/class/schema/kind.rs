@@ -1,0 +1,43 @@
+//! Finds the kind that was meant by one that is not served.
+
+use std::cmp::Reverse;
+
+use kube::core::Version;
+
+use super::{distance, is_built_in};
+use crate::class::CompiledItem;
+use crate::class::finding::{Finding, Reason};
+use crate::class::path::FieldPath;
+use crate::identity::Gvk;
+
+/// An error if the item has a built-in kind in the wrong letter case or in another built-in group. Another version, or a
+/// kind with a similar name, can be served later, so these are warnings.
+pub(super) fn check<'k>(item: &CompiledItem<'_>, served: &(impl Iterator<Item = &'k Gvk> + Clone)) -> Option<Finding> {
+    let written = item.gvk();
+    let is_moved = |right: &Gvk| {
+        right.kind.eq_ignore_ascii_case(&written.kind) && is_built_in(&written.group) && is_built_in(&right.group)
+    };
+    let candidates = served.clone().filter(|right| right.group == written.group || is_moved(right));
+    let (distance, right) = candidates
+        .filter_map(|right| Some((distance(&written.kind, &right.kind)?, right)))
+        .min_by_key(|(distance, right)| {
+            let priority = Reverse(Version::parse(&right.version).priority());
+            (*distance, right.group != written.group, right.version != written.version, priority)
+        })?;
+    let (field, meant) = if right.kind == written.kind {
+        ("apiVersion", right.api_version())
+    } else if right.api_version() == written.api_version() {
+        ("kind", right.kind.clone())
+    } else {
+        ("kind", format!("{} in {}", right.kind, right.api_version()))
+    };
+    let path = FieldPath::of([field]);
+    let message = format!("this kind is not served (did you mean {meant}?)");
+    let remedy = format!("change the item's {field}");
+    let is_other_version = right.group == written.group && right.kind == written.kind;
+    Some(if distance == 0 && !is_other_version && is_built_in(&written.group) {
+        item.item_ref().error(Reason::InvalidManifest, &path, message, remedy)
+    } else {
+        item.item_ref().warning(Reason::InvalidManifest, &path, message, remedy)
+    })
+}
