@@ -8,16 +8,14 @@ mod node;
 mod options;
 mod pki;
 mod ports;
+mod shared;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
 use kube::Api;
-use nsclass_shared::mutex::lock;
-use tokio::sync::OnceCell;
 
 pub use clients::Identity;
 pub use node::NodeNetwork;
@@ -28,12 +26,14 @@ use crate::assets;
 use crate::audit::{Audit, AuditLog};
 use crate::process::{Process, ScratchDir};
 use components::Components;
+use shared::Fixtures;
 
 /// A running control plane.
 ///
-/// Fields are dropped in this order: the programs, then what they wrote.
+/// Fields are dropped in this order: what runs on it, the programs, then what they wrote.
 #[derive(Debug)]
 pub struct ControlPlane {
+    fixtures: Fixtures,
     controller_manager: Option<Process>,
     /// `None` while it is stopped.
     api_server: Option<Process>,
@@ -61,24 +61,12 @@ impl ControlPlane {
         let api_server = components.start_api_server().await?;
         let audit_log = Arc::new(Mutex::new(AuditLog::new(api_server::audit_log(dir.path()))));
         let api_server = Some(api_server);
-        let mut plane = Self { controller_manager: None, api_server, etcd, components, audit_log, dir };
+        let fixtures = Fixtures::default();
+        let mut plane = Self { fixtures, controller_manager: None, api_server, etcd, components, audit_log, dir };
         let controller_manager = plane.components.start_controller_manager()?;
         plane.wait_for_controllers(&controller_manager).await?;
         plane.controller_manager = Some(controller_manager);
         Ok(plane)
-    }
-
-    /// The control plane that all tests of a suite share; the first caller starts it. It ends with the process.
-    ///
-    /// # Errors
-    /// As [`ControlPlane::start`]; every caller gets the first one's error.
-    pub async fn shared(suite: &'static str) -> Result<&'static Self> {
-        type Shared = OnceCell<Result<ControlPlane, Arc<anyhow::Error>>>;
-        static SHARED: Mutex<BTreeMap<&str, &Shared>> = Mutex::new(BTreeMap::new());
-        // Leaked on purpose: tests borrow it until the process ends.
-        let shared = *lock(&SHARED).entry(suite).or_insert_with(|| Box::leak(Box::default()));
-        let shared = shared.get_or_init(|| async { Self::start(Options::default()).await.map_err(Arc::new) }).await;
-        shared.as_ref().map_err(|error| anyhow!("{error:#}"))
     }
 
     /// Where the API server listens: `https://127.0.0.1:PORT`.
@@ -103,12 +91,11 @@ impl ControlPlane {
 
     /// The ids of the running processes.
     pub fn pids(&self) -> Vec<u32> {
-        let etcd = Some(&self.etcd);
-        [self.controller_manager.as_ref(), self.api_server.as_ref(), etcd]
-            .into_iter()
-            .flatten()
-            .map(Process::pid)
-            .collect()
+        self.processes().map(Process::pid).collect()
+    }
+
+    fn processes(&self) -> impl Iterator<Item = &Process> {
+        [self.controller_manager.as_ref(), self.api_server.as_ref(), Some(&self.etcd)].into_iter().flatten()
     }
 
     /// The controller-manager is ready when the namespace `default` has the objects that every namespace gets.

@@ -7,13 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::{env, fs};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::Api;
 use kube::api::DeleteParams;
 use nsclass_shared::api::crds;
 use nsclass_shared::names::controller_lease;
-use tokio::sync::OnceCell;
 
 use crate::http::http_get;
 use crate::install::ensure_namespace;
@@ -48,19 +47,16 @@ pub struct OperatorOptions {
 }
 
 impl Operator {
-    /// The controller that all tests of the suite `namespaces` share, on that suite's control plane. It ends with the process. Its periodic
-    /// pass is disabled for a day, so that it sends only requests that a test caused.
+    /// The controller that all tests of the suite `namespaces` share, on that suite's control plane. Its periodic pass is
+    /// disabled for a day, so that it sends only requests that a test caused.
     ///
     /// # Errors
     /// As [`Self::start`]; every caller gets the first one's error.
-    pub async fn shared() -> Result<(&'static ControlPlane, &'static Self)> {
-        static SHARED: OnceCell<Result<Operator, Arc<anyhow::Error>>> = OnceCell::const_new();
+    pub async fn shared() -> Result<(&'static ControlPlane, Arc<Self>)> {
         let cp = ControlPlane::shared("namespaces").await?;
         let args = ["--periodic-pass-seconds", "86400"].map(str::to_owned).to_vec();
         let options = OperatorOptions { args, ..OperatorOptions::default() };
-        let start = async || Self::start(cp, options).await.map_err(Arc::new);
-        let shared = SHARED.get_or_init(start).await.as_ref();
-        Ok((cp, shared.map_err(|error| anyhow!("{error:#}"))?))
+        Ok((cp, cp.once("operator", async || Self::start(cp, options).await).await?))
     }
 
     /// Installs the CRDs, creates the operator's namespace and starts a controller; returns when it is ready, as leader or standby.

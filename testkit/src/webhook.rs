@@ -12,9 +12,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, ensure};
 use nsclass_shared::api::crds;
-use tokio::sync::OnceCell;
 
 use crate::process::ScratchDir;
 use crate::{ControlPlane, Identity, Program, eventually, http_get, series_value};
@@ -39,20 +38,14 @@ pub struct Webhook {
 }
 
 impl Webhook {
-    /// The webhook that all tests of the suite `webhook` share, with the files of its certificate. It ends with the process.
+    /// The webhook that all tests of the suite `webhook` share, with the files of its certificate.
     ///
     /// # Errors
     /// As [`Self::start`]; every caller gets the first one's error.
-    pub async fn shared() -> Result<(&'static ControlPlane, &'static Self, &'static ServingFiles)> {
-        static SHARED: OnceCell<Result<(Webhook, ServingFiles), Arc<anyhow::Error>>> = OnceCell::const_new();
+    pub async fn shared() -> Result<(&'static ControlPlane, Arc<Self>, Arc<ServingFiles>)> {
         let cp = ControlPlane::shared("webhook").await?;
-        let start = async || {
-            let files = ServingFiles::new()?;
-            let webhook = Self::start(cp, &files, "").await?;
-            anyhow::Ok((webhook, files))
-        };
-        let shared = SHARED.get_or_init(async || start().await.map_err(Arc::new)).await.as_ref();
-        let (webhook, files) = shared.map_err(|error| anyhow!("{error:#}"))?;
+        let files = cp.once("certificate", async || ServingFiles::new()).await?;
+        let webhook = cp.once("webhook", async || Self::start(cp, &files, "").await).await?;
         Ok((cp, webhook, files))
     }
 

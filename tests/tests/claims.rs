@@ -7,7 +7,7 @@ mod together;
 
 use std::sync::Arc;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
@@ -15,20 +15,17 @@ use nsclass_shared::api::NamespaceClaim;
 use nsclass_testkit::claims::{claim, home, install};
 use nsclass_testkit::{ControlPlane, Identity, Operator, Program, eventually};
 use serde_json::{Value, json};
-use tokio::sync::OnceCell;
 
 const CONFIG: &str = "
 claims: { enabled: true }
 scope: { namespaceSelector: { matchExpressions: [{ key: outside, operator: DoesNotExist }] } }";
 const DRY: PostParams = PostParams { dry_run: true, field_manager: None };
 
-async fn shared() -> Result<(&'static ControlPlane, &'static Operator)> {
-    static SHARED: OnceCell<Result<Operator, Arc<anyhow::Error>>> = OnceCell::const_new();
+async fn shared() -> Result<(&'static ControlPlane, Arc<Operator>)> {
     let cp = ControlPlane::shared("claims").await?;
     let config = format!("{CONFIG}\ncontroller: {{ markProtected: true }}");
     let start = async || Operator::start_with(cp.kubeconfig("controller", &install(cp).await?)?, &config, &[]).await;
-    let operator = SHARED.get_or_init(async || start().await.map_err(Arc::new)).await;
-    Ok((cp, operator.as_ref().map_err(|error| anyhow!("{error:#}"))?))
+    Ok((cp, cp.once("operator", start).await?))
 }
 
 /// A home. Methods take names without its prefix.

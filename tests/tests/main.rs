@@ -1,6 +1,6 @@
 //! All suites that need a real API server, in one program: the tests mostly wait, so they run at the same time.
 //!
-//! A suite has a control plane of its own, which starts with its first test: see `ControlPlane::shared`.
+//! A suite has a control plane of its own, which starts with its first test and stops after its last: see `ControlPlane::shared`.
 
 mod api;
 mod certificates;

@@ -13,13 +13,17 @@ use super::components::Components;
 use crate::process::Process;
 
 /// Every request, with user and object but without bodies. `RequestReceived` is included: requests that were received and are not complete
-/// show a reader that the log is not up to date (see `audit`). Health probes are omitted.
+/// show a reader that the log is not up to date (see `audit`). Health probes are omitted, and
+/// what the control plane reads for itself.
 pub(super) const AUDIT_POLICY: &str = "\
 apiVersion: audit.k8s.io/v1
 kind: Policy
 rules:
 - level: None
   nonResourceURLs: ['/healthz*', '/livez*', '/readyz*']
+- level: None
+  verbs: [get, list, watch]
+  users: [system:apiserver, system:kube-controller-manager, system:serviceaccount:kube-system:namespace-controller]
 - level: Metadata
 ";
 

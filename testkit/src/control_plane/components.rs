@@ -9,12 +9,14 @@ use anyhow::Result;
 use serde_json::json;
 use tokio::net::TcpStream;
 
-use super::node::NodeNetwork;
 use super::options::Options;
 use super::pki::Pki;
 use super::ports::Port;
 use super::{api_server, kubeconfig};
 use crate::process::{Launch, Process};
+
+/// All controllers but those for nodes and their volumes. These have no work without a node, but poll ten times a second.
+const WITHOUT_NODES: &str = "*,-attachdetach,-nodelifecycle";
 
 /// Everything needed to start the programs, and to restart them.
 #[derive(Debug)]
@@ -63,6 +65,8 @@ impl Components {
                 "--listen-peer-urls=http://127.0.0.1:0".to_owned(),
                 // No fsync: if the machine crashes, only test data is lost.
                 "--unsafe-no-fsync".to_owned(),
+                // For the same reason, it need not write ten times a second.
+                "--backend-batch-interval=2s".to_owned(),
                 "--log-level=warn".to_owned(),
             ],
         )?;
@@ -85,7 +89,10 @@ impl Components {
             "--kube-api-qps=1000".to_owned(),
             "--kube-api-burst=2000".to_owned(),
         ];
-        flags.extend(self.options.node.iter().flat_map(NodeNetwork::controller_manager_flags));
+        flags.extend(match &self.options.node {
+            Some(node) => node.controller_manager_flags(),
+            None => vec![format!("--controllers={WITHOUT_NODES}")],
+        });
         flags.extend(self.options.controller_manager_flags.iter().cloned());
         self.launch("kube-controller-manager", flags)
     }
@@ -93,11 +100,13 @@ impl Components {
     /// Starts one of the programs with its log in this control plane's directory.
     pub(super) fn launch(&self, program: &str, flags: Vec<String>) -> Result<Process> {
         let log = self.dir.join(format!("{program}.log"));
+        // In tests, Go collects garbage less often. That takes more memory and less time. Benchmarks keep the default.
+        let garbage = cfg!(debug_assertions).then(|| ("GOGC".into(), Some("250".into())));
         Process::start(Launch {
             name: program.to_owned(),
             program: self.programs.join(program),
             args: flags.into_iter().map(OsString::from).collect(),
-            envs: Vec::new(),
+            envs: garbage.into_iter().collect(),
             dir: Some(self.dir.clone()),
             stdout: log.clone(),
             stderr: log,

@@ -18,13 +18,11 @@ use kube::{Client, Resource, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
 use nsclass_testkit::ControlPlane;
 use serde_json::{Value, json};
-use tokio::sync::OnceCell;
 
 /// A client of the shared server, with the CRDs installed.
 async fn client() -> Result<Client> {
-    static SERVED: OnceCell<()> = OnceCell::const_new();
     let plane = ControlPlane::shared("api").await?;
-    SERVED.get_or_try_init(async || plane.install_crds(&crds()).await).await?;
+    plane.once("CRDs", async || plane.install_crds(&crds()).await).await?;
     Ok(plane.admin())
 }
 

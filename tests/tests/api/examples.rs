@@ -15,24 +15,22 @@ use nsclass_shared::api::{NamespaceClass, crds};
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::ControlPlane;
 use serde_json::Value;
-use tokio::sync::OnceCell;
 
 use files::{CLASSES, class, documents, identities};
 
 /// A client of the shared server, with the CRDs installed and the example namespaces created. They keep their own names, so they are
 /// created once for all tests.
 async fn client() -> Result<Client> {
-    static SERVED: OnceCell<()> = OnceCell::const_new();
     let plane = ControlPlane::shared("api").await?;
-    SERVED
-        .get_or_try_init(async || {
+    plane
+        .once("examples", async || {
             plane.install_crds(&crds()).await?;
             let namespaces: Api<Namespace> = Api::all(plane.admin());
             for namespace in documents::<Namespace>("namespaces.yaml")? {
                 let made = namespaces.create(&PostParams::default(), &namespace).await;
                 made.with_context(|| format!("namespace {} is refused", namespace.name_any()))?;
             }
-            Ok::<_, anyhow::Error>(())
+            Ok(())
         })
         .await?;
     Ok(plane.admin())

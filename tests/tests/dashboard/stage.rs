@@ -4,7 +4,7 @@ use std::fs;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::Api;
 use kube::api::{Patch, PatchParams, PostParams};
@@ -13,7 +13,6 @@ use nsclass_testkit::{
     Browser, ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, OperatorOptions, Program, eventually, http_get,
 };
 use serde_json::{Value, json};
-use tokio::sync::OnceCell;
 
 /// Namespaces of the class `team-standard`.
 const TEAMS: [&str; 14] = [
@@ -85,10 +84,9 @@ impl Dashboard {
 }
 
 impl Stage {
-    pub(super) async fn shared() -> Result<&'static Self> {
-        static SHARED: OnceCell<Result<Stage, Arc<anyhow::Error>>> = OnceCell::const_new();
-        let shared = SHARED.get_or_init(async || Self::start().await.map_err(Arc::new)).await.as_ref();
-        shared.map_err(|error| anyhow!("{error:#}"))
+    pub(super) async fn shared() -> Result<Arc<Self>> {
+        let cp = ControlPlane::shared("dashboard").await?;
+        cp.once("stage", async || Self::start(cp).await).await
     }
 
     /// A browser with this page.
@@ -98,8 +96,7 @@ impl Stage {
         Ok(browser)
     }
 
-    async fn start() -> Result<Self> {
-        let cp = ControlPlane::shared("dashboard").await?;
+    async fn start(cp: &'static ControlPlane) -> Result<Self> {
         let operator = Operator::start(cp, OperatorOptions::default()).await?;
         let config = json!({
             "metadata": { "name": "nsclass", "labels": { "app.kubernetes.io/name": "nsclass" } }, "data": { "nsclass.yaml": "{}" },

@@ -94,3 +94,28 @@ async fn a_dropped_control_plane_leaves_nothing() -> Result<()> {
     ensure!(left.is_empty() && !dir.exists(), "left: {left:?}, {}", dir.display());
     Ok(())
 }
+
+#[tokio::test]
+async fn a_shared_control_plane_stops_after_its_last_test_and_starts_again_for_a_later_one() -> Result<()> {
+    // A test with its own thread. It returns the processes of the control plane.
+    let test = async || {
+        let thread = std::thread::spawn(|| {
+            tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
+                let cp = ControlPlane::shared("short-lived").await?;
+                cp.once("processes", async || Ok(cp.pids())).await
+            })
+        });
+        tokio::task::spawn_blocking(|| thread.join().unwrap()).await?
+    };
+    let first = test().await?;
+    ensure!(test().await? == first && ps::still_running(&first)?.len() == 3, "it was not kept for the next test");
+    eventually("it is stopped", async || {
+        let left = ps::still_running(&first)?;
+        ensure!(left.is_empty(), "{left:?}");
+        Ok(())
+    })
+    .await?;
+    let later = test().await?;
+    ensure!(ps::still_running(&later)?.len() == 3, "{later:?} after {first:?}");
+    Ok(())
+}

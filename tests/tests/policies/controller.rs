@@ -1,21 +1,17 @@
 //! The controller with the policies installed, as a `ServiceAccount` with exactly the permissions of the chart; shared by all tests.
 
-use std::sync::Arc;
-
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use nsclass_shared::class::rights::RBAC_GROUP;
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::rights::{for_kinds, manifests};
 use nsclass_testkit::{OPERATOR_NAMESPACE, Operator, OperatorOptions};
-use tokio::sync::OnceCell;
 
 use crate::policies::stage::Stage;
 
-/// A world that the controller reconciles. The controller ends with the process.
+/// A world that the controller reconciles.
 pub(crate) async fn open(prefix: &str) -> Result<Stage> {
-    static RUNNING: OnceCell<Result<Operator, Arc<anyhow::Error>>> = OnceCell::const_new();
     let stage = Stage::open(prefix).await?;
     let start = async || {
         // Of the operator's own verbs it has `manage` but not `use`: it never sets the label. It also has permissions for the kinds of
@@ -33,7 +29,6 @@ pub(crate) async fn open(prefix: &str) -> Result<Stage> {
         let config = "controller: { markProtected: true }".into();
         Operator::start(stage.cp, OperatorOptions { config, identity, ..OperatorOptions::default() }).await
     };
-    let running = RUNNING.get_or_init(async || start().await.map_err(Arc::new)).await;
-    running.as_ref().map_err(|error| anyhow!("{error:#}"))?.program().ensure_running()?;
+    stage.cp.once("operator", start).await?.program().ensure_running()?;
     Ok(stage)
 }

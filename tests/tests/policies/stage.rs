@@ -7,7 +7,6 @@ use kube::Client;
 use nsclass_shared::api::crds;
 use nsclass_testkit::{ControlPlane, World};
 use serde_json::{Value, json};
-use tokio::sync::OnceCell;
 
 use crate::policies::ask::Ask;
 
@@ -31,14 +30,12 @@ impl Deref for Stage {
 
 impl Stage {
     pub(crate) async fn open(prefix: &str) -> Result<Self> {
-        static IN_FORCE: OnceCell<()> = OnceCell::const_new();
         let cp = ControlPlane::shared("policies").await?;
-        IN_FORCE
-            .get_or_try_init(async || {
-                cp.install_crds(&crds()).await?;
-                cp.install_policies_for_scope(&[SCOPE_LABEL]).await
-            })
-            .await?;
+        cp.once("policies", async || {
+            cp.install_crds(&crds()).await?;
+            cp.install_policies_for_scope(&[SCOPE_LABEL]).await
+        })
+        .await?;
         Ok(Self { cp, admin: cp.admin(), world: World::new(cp, prefix) })
     }
 

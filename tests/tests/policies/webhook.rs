@@ -1,13 +1,10 @@
 //! The webhook with the policies installed: the process with exactly its permissions, and its configuration with a URL.
 
-use std::sync::Arc;
-
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use k8s_openapi::ByteString;
 use nsclass_testkit::ControlPlane;
 use nsclass_testkit::webhook::{ServingFiles, Webhook, template_at};
 use serde_json::json;
-use tokio::sync::OnceCell;
 
 use crate::policies::stage::Stage;
 
@@ -31,12 +28,10 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass
 subjects: [{ kind: ServiceAccount, namespace: nsclass-system, name: nsclass-webhook }]
 ";
 
-/// A world whose classes are validated. The webhook ends with the process.
+/// A world whose classes are validated.
 pub(crate) async fn open(prefix: &str) -> Result<Stage> {
-    static RUNNING: OnceCell<Result<(Webhook, ServingFiles), Arc<anyhow::Error>>> = OnceCell::const_new();
     let stage = Stage::open(prefix).await?;
-    let running = RUNNING.get_or_init(async || start(stage.cp).await.map_err(Arc::new)).await;
-    running.as_ref().map_err(|error| anyhow!("{error:#}"))?.0.program().ensure_running()?;
+    stage.cp.once("webhook", async || start(stage.cp).await).await?.0.program().ensure_running()?;
     Ok(stage)
 }
 

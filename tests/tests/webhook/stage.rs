@@ -1,6 +1,7 @@
 //! The fixture: a control plane and a webhook for all tests, and a world and a webhook configuration for each.
 
 use std::ops::Deref;
+use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
 use kube::Api;
@@ -14,8 +15,8 @@ use serde_json::{Value, json};
 /// A test's world on the shared control plane.
 pub(crate) struct Stage {
     pub(crate) cp: &'static ControlPlane,
-    pub(crate) webhook: &'static Webhook,
-    files: &'static ServingFiles,
+    pub(crate) webhook: Arc<Webhook>,
+    files: Arc<ServingFiles>,
     prefix: String,
     world: World,
 }

@@ -1,6 +1,7 @@
 //! The configuration file: at startup, on reload, and its effects (class.md C07, bad input 13).
 
 use std::fs;
+use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{ListParams, Patch, PatchParams};
@@ -16,13 +17,13 @@ static CONFIGURATION: Mutex<()> = Mutex::const_new(());
 
 /// The right to change the shared controller's configuration; only one test at a time has it.
 pub(crate) struct Configured<'a> {
-    operator: &'static Operator,
+    operator: Arc<Operator>,
     _turn: MutexGuard<'a, ()>,
 }
 
 impl Configured<'_> {
     pub(crate) async fn begin(stage: &Stage) -> Result<Self> {
-        Ok(Self { operator: stage.operator, _turn: CONFIGURATION.lock().await })
+        Ok(Self { operator: Arc::clone(&stage.operator), _turn: CONFIGURATION.lock().await })
     }
 
     pub(crate) fn set(&self, config: &str) -> Result<()> {

@@ -1,6 +1,7 @@
 //! The fixture: a control plane and a controller for all tests, and a world for each.
 
 use std::ops::Deref;
+use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -15,7 +16,7 @@ use serde_json::{Value, json};
 /// A test's world on the shared control plane.
 pub(crate) struct Stage {
     pub(crate) cp: &'static ControlPlane,
-    pub(crate) operator: &'static Operator,
+    pub(crate) operator: Arc<Operator>,
     world: World,
 }
 

@@ -1,28 +1,22 @@
 //! A controller with another configuration: a periodic pass every ten seconds, and no finalizer on namespaces.
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, ensure};
 use kube::api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::names::FIELD_MANAGER;
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::json;
-use tokio::sync::OnceCell;
 
 use crate::namespaces::deleting::{cluster_role, config_map, config_maps, ensure_held, role_of};
 
 const CONFIG: &str = "controller: { periodicPassSeconds: 10, namespaceFinalizer: Never }\n";
 
-/// The control plane of this file's tests; it ends with the process.
+/// The control plane of this file's tests.
 async fn started() -> Result<&'static ControlPlane> {
-    static STARTED: OnceCell<Result<(ControlPlane, Operator), String>> = OnceCell::const_new();
-    let start = async || {
-        let cp = ControlPlane::start(Options::default()).await?;
-        let options = OperatorOptions { config: CONFIG.into(), ..OperatorOptions::default() };
-        let operator = Operator::start(&cp, options).await?;
-        anyhow::Ok((cp, operator))
-    };
-    let started = STARTED.get_or_init(|| async { start().await.map_err(|error| format!("{error:#}")) }).await;
-    started.as_ref().map(|(cp, _)| cp).map_err(|error| anyhow!("{error}"))
+    let cp = ControlPlane::shared("periodic").await?;
+    let options = OperatorOptions { config: CONFIG.into(), ..OperatorOptions::default() };
+    cp.once("operator", async || Operator::start(cp, options).await).await?;
+    Ok(cp)
 }
 
 /// A user who may write an object may also write its managedFields.
