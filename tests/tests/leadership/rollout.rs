@@ -17,7 +17,7 @@ const NAMESPACES: usize = 8;
 #[tokio::test]
 async fn c70_a_leader_that_is_killed_in_each_phase_of_a_rollout_changes_no_step() -> Result<()> {
     let cp = ControlPlane::start(Options::default()).await?;
-    let (mut leader, mut next) = Replica::pair(&cp, ["replica-0", "replica-1"], QUICK).await?;
+    let mut leader = Replica::start(&cp, "replica-0", QUICK).await?;
     let world = World::new(&cp, "c70");
     let spec = |value: &str| {
         let mut spec = class(value);
@@ -51,18 +51,23 @@ async fn c70_a_leader_that_is_killed_in_each_phase_of_a_rollout_changes_no_step(
     // The canary; then one of the other seven; then half of them.
     let mut before = BTreeSet::new();
     for (step, count) in [(0, 1), (1, 2), (2, 5)] {
-        let reached = eventually(format!("{count} namespaces have the edit"), async || {
-            let reached = with_edit().await?;
-            ensure!(reached.len() == count, "{reached:?}");
-            ensure!(status().await?.rollout.is_some_and(|rollout| rollout.step == step), "another step");
+        let kill_in_this_step = async {
+            let reached = eventually(format!("{count} namespaces have the edit"), async || {
+                let reached = with_edit().await?;
+                ensure!(reached.len() == count, "{reached:?}");
+                ensure!(status().await?.rollout.is_some_and(|rollout| rollout.step == step), "another step");
+                Ok(reached)
+            })
+            .await?;
+            leader.program().kill()?;
             Ok(reached)
-        })
-        .await?;
+        };
+        // At the same time, because on a busy machine a start takes longer than a step.
+        let user = format!("replica-{}", step + 1);
+        let (reached, next) = tokio::try_join!(kill_in_this_step, Replica::start(&cp, &user, QUICK))?;
         ensure!(reached.is_superset(&before), "{before:?} became {reached:?}");
-        leader.program().kill()?;
         next.until_it_leads().await?;
-        let new = Replica::start(&cp, &format!("replica-{}", step + 2), QUICK).await?;
-        leader = std::mem::replace(&mut next, new);
+        leader = next;
         before = reached;
     }
     eventually("all have the edit", async || {

@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_testkit::audit::Requests;
-use nsclass_testkit::{Operator, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::recovery::{class, objects};
@@ -36,8 +36,11 @@ fn deletions(requests: &Requests, world: &World) -> Requests {
 
 #[tokio::test]
 async fn c45_a_damaged_inventory_is_rebuilt_from_the_marks_of_live_objects() -> Result<()> {
-    let (cp, _operator) = Operator::shared().await?;
-    let world = World::new(cp, "c45-damaged");
+    // Not the shared one: while the binding is damaged, other tests could not list bindings.
+    let cp = ControlPlane::start(Options::default()).await?;
+    let config = "controller: { periodicPassSeconds: 86400 }".to_owned();
+    let _operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
+    let world = World::new(&cp, "c45-damaged");
     world.class("std", class(&["a", "b"])).await?;
     world.namespace("pay").of_class("std").create().await?;
     world.ready("pay", "std").await?;
