@@ -13,13 +13,14 @@ mod machine;
 mod module;
 
 use std::path::{Path, PathBuf};
+use std::thread;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 
 pub(crate) use cache::cache_dir;
 pub(crate) use conda::find_gitea;
-pub(crate) use debian::install;
-pub use debian::{AGE, BROWSER, Installed, NSS_WRAPPER, PROMETHEUS, Package, SSHD, find_debian, find_installed};
+pub(crate) use debian::{BROWSER, find_installed, find_nss_wrapper, install};
+pub use debian::{CURL, PROMETHEUS, PS, Package, SSH, SSHD, find_debian};
 use machine::{Machine, Source};
 
 /// Where Go modules are listed, relative to this crate.
@@ -63,7 +64,7 @@ pub static CONTROL_PLANE: Set = Set {
         },
         Tool { program: "etcd", package: "go.etcd.io/etcd/server/v3", module: "go.etcd.io/etcd/server/v3" },
     ],
-    first_build: "about five minutes on two cores",
+    first_build: "about ten minutes on two cores",
     in_assets: true,
     ldflags: module::component_base_version,
 };
@@ -81,7 +82,7 @@ pub static NODE: Set = Set {
         },
         Tool { program: "kubectl", package: "k8s.io/kubernetes/cmd/kubectl", module: "k8s.io/kubernetes" },
     ],
-    first_build: "half a minute once the control plane is built",
+    first_build: "a minute once the control plane is built",
     in_assets: false,
     ldflags: module::component_base_version,
 };
@@ -103,7 +104,7 @@ pub static KUSTOMIZE: Set = Set {
 pub static HELM: Set = Set {
     module: "helm",
     tools: &[Tool { program: "helm", package: "helm.sh/helm/v4/cmd/helm", module: "helm.sh/helm/v4" }],
-    first_build: "about two minutes",
+    first_build: "about three minutes",
     in_assets: false,
     ldflags: |version| format!("-X helm.sh/helm/v4/internal/version.version={version}"),
 };
@@ -174,6 +175,22 @@ pub fn find(set: &Set) -> Result<PathBuf> {
 /// If a program is missing in the directory in `KUBEBUILDER_ASSETS`, if a download fails, or if a checksum does not match.
 pub fn download(set: &Set) -> Result<PathBuf> {
     Machine::this(Source::Releases)?.find(set)
+}
+
+/// Puts every program that the tests need into the cache; blocks meanwhile. Otherwise the first test that needs one does that.
+///
+/// # Errors
+/// As [`find`] and [`find_debian`].
+pub fn find_all() -> Result<()> {
+    // Downloading and unpacking leave most of the processor to Go.
+    let packages = thread::spawn(|| {
+        crate::browser::programs()?;
+        [&CURL, &PROMETHEUS, &PS, &SSH, &SSHD].into_iter().try_for_each(|package| find_debian(package).map(drop))
+    });
+    for set in [&CONTROL_PLANE, &NODE, &HELM, &KUSTOMIZE, &SOPS, &ACTIONLINT] {
+        find(set)?;
+    }
+    packages.join().map_err(|_| anyhow!("unpacking the Debian packages panicked"))?
 }
 
 /// The path of `sops`. `age-keygen` is beside it.

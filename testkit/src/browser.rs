@@ -2,6 +2,8 @@
 
 use std::ffi::OsString;
 use std::fmt::Display;
+use std::fs;
+use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
@@ -12,7 +14,7 @@ use http::request::Builder;
 use kube::{Client, Config};
 use serde_json::{Value, json};
 
-use crate::assets::{BROWSER, find_installed};
+use crate::assets::{BROWSER, find_debian, find_installed};
 use crate::control_plane::Port;
 use crate::eventually;
 use crate::process::{Launch, Process, ScratchDir};
@@ -55,16 +57,18 @@ impl Browser {
     /// Starts it.
     ///
     /// # Errors
-    /// When Chromium or its driver is missing, or does not get ready; with the end of its log.
+    /// When Chromium or its driver is missing and cannot be downloaded, or does not get ready; with the end of its log.
     pub async fn start() -> Result<Self> {
-        let programs = tokio::task::spawn_blocking(|| find_installed(&BROWSER)).await??;
-        let [chromium, chromedriver] = <[PathBuf; 2]>::try_from(programs).ok().context("two programs")?;
+        let [chromium, chromedriver] = tokio::task::spawn_blocking(programs).await??;
         let dir = ScratchDir::new("nsclass-browser-")?;
+        // A machine without fonts gets them with the browser. Fontconfig looks for them in the home directory too.
+        fs::create_dir_all(dir.path().join(".local/share"))?;
+        symlink(BROWSER.unpacked()?.join("usr/share/fonts"), dir.path().join(".local/share/fonts"))?;
         let launch = |name: &str, program: PathBuf, args: Vec<String>| {
             let output = dir.path().join(name);
             let args = args.into_iter().map(OsString::from).collect();
             // It writes to the home directory, whatever the profile is.
-            let envs = vec![("HOME".into(), Some(dir.path().into()))];
+            let envs = vec![("HOME".into(), Some(dir.path().into())), ("XDG_DATA_HOME".into(), None)];
             let (name, stdout, stderr) = (name.to_owned(), output.clone(), output);
             Process::start(Launch { name, program, args, envs, dir: Some(dir.path().to_owned()), stdout, stderr })
         };
@@ -168,6 +172,17 @@ impl Browser {
         self.driver.ensure_running()?;
         send(&self.client, Request::post(format!("{}{path}", self.session)), body).await
     }
+}
+
+/// The browser and its driver; blocks while they are downloaded.
+pub(crate) fn programs() -> Result<[PathBuf; 2]> {
+    // Chrome first: Ubuntu allows its sandbox, but not that of a Chromium from outside its packages.
+    let browser = find_installed("google-chrome").or_else(|| find_installed("chromium"));
+    if let Some(installed) = browser.zip(find_installed("chromedriver")) {
+        return Ok(installed.into());
+    }
+    let dir = find_debian(&BROWSER)?;
+    Ok([dir.join("chromium"), dir.join("chromedriver")])
 }
 
 /// Sends a `WebDriver` command; returns its result.

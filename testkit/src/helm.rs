@@ -62,6 +62,8 @@ impl Helm {
         let kubeconfig = self.kubeconfig.clone().unwrap_or_else(|| home("no-kubeconfig"));
         command.args(args).env("KUBECONFIG", kubeconfig).env("HELM_CACHE_HOME", home("cache"));
         command.env("HELM_CONFIG_HOME", home("config")).env("HELM_DATA_HOME", home("data"));
+        // It ends before its garbage matters.
+        command.env("GOGC", "400");
         let output = command.output().with_context(|| format!("{} cannot be run", self.program.display()))?;
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         Ok(Said { is_success: output.status.success(), out: text(&output.stdout), complaints: text(&output.stderr) })

@@ -115,7 +115,8 @@ pub async fn check_metrics(exposition: &str) -> Result<()> {
 /// When promtool is not installed, or cannot be run.
 pub async fn promtool(dir: &Path, arguments: &[&str]) -> Result<(bool, String)> {
     let mut command = Command::new(programs().await?.join("promtool"));
-    command.args(arguments).current_dir(dir);
+    // It ends before its garbage matters.
+    command.args(arguments).current_dir(dir).env("GOGC", "400");
     let output = tokio::task::spawn_blocking(move || command.output()).await??;
     let said = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
     Ok((output.status.success(), said))

@@ -12,13 +12,14 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
+use nsclass_testkit::assets::{PS, find_debian};
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::{ControlPlane, Identity, OPERATOR_NAMESPACE, Options, Program, World};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 
 /// Far longer than a demo takes, even on a busy machine.
-const DEADLINE: Duration = Duration::from_secs(300);
+const DEADLINE: Duration = Duration::from_secs(600);
 
 /// The headline of each step.
 const HEADLINES: [&str; 18] = [
@@ -139,7 +140,7 @@ async fn until_it_says(demo: &Program, text: &str) -> Result<()> {
 
 /// The two controllers that a demo has started.
 fn controllers_of(demo: &Program) -> Result<[Pid; 2]> {
-    let listing = Command::new("ps").args(["-A", "-o", "pid=,ppid=,comm="]).output()?.stdout;
+    let listing = Command::new(find_debian(&PS)?.join("ps")).args(["-A", "-o", "pid=,ppid=,comm="]).output()?.stdout;
     let listing = String::from_utf8(listing)?;
     let parent = demo.pid().to_string();
     let mut controllers = Vec::new();

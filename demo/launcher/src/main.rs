@@ -23,9 +23,9 @@ fn main() -> io::Result<ExitCode> {
     let args: Vec<OsString> = env::args_os().skip(1).collect();
     if !env::current_exe()?.with_file_name("demo").exists() {
         println!("The demo takes less than a minute. Before the first run:");
-        println!("  Rust compiles the operator, about three minutes on two cores");
+        println!("  Rust compiles the operator, about five minutes on two cores");
         let go = if needs_control_plane(&args) {
-            println!("  Go builds kube-apiserver, kube-controller-manager and etcd, about five minutes on two cores");
+            println!("  Go builds kube-apiserver, kube-controller-manager and etcd, about twelve minutes more");
             println!("  (`cargo demo -- --download` downloads them instead)");
             compile_control_plane().ok()
         } else {
@@ -57,7 +57,11 @@ fn needs_control_plane(args: &[OsString]) -> bool {
 
 fn compile_control_plane() -> io::Result<Child> {
     let mut go = Command::new("go");
-    go.arg("build").args(PACKAGES).current_dir(GO_MODULE).envs([("CGO_ENABLED", "0"), ("GOWORK", "off")]);
+    go.arg("build").args(PACKAGES).current_dir(GO_MODULE).envs([
+        ("CGO_ENABLED", "0"),
+        ("GOWORK", "off"),
+        ("GOGC", "400"),
+    ]);
     go.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()
 }
 

@@ -19,19 +19,25 @@ pub(super) fn build(set: &Set, go: &Path, module: &Module, versions: &[String], 
     let scratch = ScratchDir::new("nsclass-go-build-")?;
     let log = scratch.path().join("log");
     let mut args: Vec<_> = ["build", "-ldflags"].map(Into::into).into();
-    args.push((set.ldflags)(&versions[0]).into());
+    // Without symbols for a debugger, a program is linked faster.
+    args.push(format!("-s -w {}", (set.ldflags)(&versions[0])).into());
     args.push("-o".into());
     // A trailing slash makes Go take it as a directory.
     args.push(to.join("").into());
     args.extend(set.tools.iter().map(|tool| tool.package.into()));
+    let envs = [
+        ("CGO_ENABLED", "0".into()),
+        ("GOWORK", "off".into()),
+        // The compiler collects garbage less often. That takes more memory and less time.
+        ("GOGC", "400".into()),
+        // In our scratch directory, so that Go's temporary files are removed even if it is killed.
+        ("GOTMPDIR", scratch.path().into()),
+    ];
     let go = Process::start(Launch {
         name: "go build".to_owned(),
         program: go.to_owned(),
         args,
-        // In our scratch directory, so that Go's temporary files are removed even if it is killed.
-        envs: [("CGO_ENABLED", "0".into()), ("GOWORK", "off".into()), ("GOTMPDIR", scratch.path().into())]
-            .map(|(name, value)| (name.into(), Some(value)))
-            .into(),
+        envs: envs.map(|(name, value)| (name.into(), Some(value))).into(),
         dir: Some(module.dir.clone()),
         stdout: log.clone(),
         stderr: log,

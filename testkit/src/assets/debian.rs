@@ -1,7 +1,10 @@
-//! Programs of Debian packages: found on `PATH`, or unpacked from the package into the cache without installing it. Programs with many
-//! libraries are only looked for: no test installs anything.
+//! Programs of Debian packages: found on `PATH`, or unpacked into the cache with the libraries that this machine lacks. No test installs
+//! anything.
 
 use std::env;
+use std::env::consts::ARCH;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -11,56 +14,53 @@ use super::cache::{cache_dir, make_once, run};
 use crate::process::ScratchDir;
 use crate::progress;
 
-/// A package whose programs need only the C library, so they run from where they are unpacked.
+/// The directory, beside the unpacked files, with a script for each program that starts it with the unpacked libraries.
+const LAUNCHERS: &str = "launchers";
+
+/// A package with programs that the tests run.
 #[derive(Debug)]
 pub struct Package {
     name: &'static str,
+    /// Their paths in the package, or in the packages that it depends on.
     programs: &'static [&'static str],
-    /// Where the programs are in it.
-    directory: &'static str,
-    /// Packages with libraries that it needs and that may be missing.
-    libraries: &'static [&'static str],
 }
 
 /// The Prometheus server and its tool.
-pub static PROMETHEUS: Package =
-    Package { name: "prometheus", programs: &["prometheus", "promtool"], directory: "usr/bin", libraries: &[] };
+pub static PROMETHEUS: Package = Package { name: "prometheus", programs: &["usr/bin/prometheus", "usr/bin/promtool"] };
 
 /// The SSH server.
-pub static SSHD: Package =
-    Package { name: "openssh-server", programs: &["sshd"], directory: "usr/sbin", libraries: &["libwrap0"] };
+pub static SSHD: Package = Package { name: "openssh-server", programs: &["usr/sbin/sshd"] };
 
-/// The library that gives `ssh` a user.
-pub static NSS_WRAPPER: Package = Package {
-    name: "libnss-wrapper",
-    programs: &["libnss_wrapper.so"],
-    directory: if cfg!(target_arch = "aarch64") { "usr/lib/aarch64-linux-gnu" } else { "usr/lib/x86_64-linux-gnu" },
-    libraries: &[],
-};
+/// The SSH client, and the program that makes keys.
+pub static SSH: Package = Package { name: "openssh-client", programs: &["usr/bin/ssh", "usr/bin/ssh-keygen"] };
 
-/// The encryption that `sops` uses here, and its keys.
-pub static AGE: Package =
-    Package { name: "age", programs: &["age", "age-keygen"], directory: "usr/bin", libraries: &[] };
+/// `ps`.
+pub static PS: Package = Package { name: "procps", programs: &["bin/ps"] };
 
-/// Programs that need many libraries, so that their packages must be installed.
-#[derive(Debug)]
-pub struct Installed {
-    /// The names of each program. Packages of others can have another name.
-    programs: &'static [&'static [&'static str]],
-    packages: &'static [&'static str],
-}
+/// `curl`.
+pub static CURL: Package = Package { name: "curl", programs: &["usr/bin/curl"] };
 
 /// Chromium and its `WebDriver`.
-pub static BROWSER: Installed = Installed {
-    // Chrome first: Ubuntu allows its sandbox, but not that of a Chromium from outside its packages.
-    programs: &[&["google-chrome", "chromium"], &["chromedriver"]],
-    packages: &["chromium", "chromium-driver"],
-};
+pub(crate) static BROWSER: Package =
+    Package { name: "chromium-driver", programs: &["usr/lib/chromium/chromium", "usr/bin/chromedriver"] };
 
 impl Package {
-    fn is_complete(&self, dir: &Path) -> bool {
-        self.programs.iter().all(|program| dir.join(program).is_file())
+    fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.programs.iter().map(|path| file_name(path))
     }
+
+    fn is_complete(&self, dir: &Path) -> bool {
+        self.names().all(|name| dir.join(name).is_file())
+    }
+
+    /// The directory of its unpacked files, which exists only if [`find_debian`] has needed it.
+    pub(crate) fn unpacked(&self) -> Result<PathBuf> {
+        Ok(cache_dir()?.join("debian").join(self.name))
+    }
+}
+
+fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
 }
 
 /// The directory with every program of `package`; blocks while it is downloaded.
@@ -68,63 +68,80 @@ impl Package {
 /// # Errors
 /// If the programs are not on `PATH` and the package cannot be downloaded. The error says what to install.
 pub fn find_debian(package: &Package) -> Result<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    if let Some(dir) =
-        env::split_paths(&path).chain([Path::new("/").join(package.directory)]).find(|dir| package.is_complete(dir))
-    {
+    if let Some(dir) = search_path().into_iter().find(|dir| package.is_complete(dir)) {
         return Ok(dir);
     }
-    let unpacked = cache_dir()?.join("debian").join(package.name);
-    let is_complete = |dir: &Path| package.is_complete(&dir.join(package.directory));
-    make_once(&unpacked, &format!("{}.lock", package.name), is_complete, |to| fetch(package, to)).with_context(
-        || {
-            format!(
-                "{} are missing: install the Debian package {}, or put both on PATH",
-                package.programs.join(" and "),
-                package.name
-            )
-        },
-    )?;
-    Ok(unpacked.join(package.directory))
+    let unpacked = package.unpacked()?;
+    let is_complete = |dir: &Path| package.is_complete(&dir.join(LAUNCHERS));
+    let fill = |to: &Path| write_launchers(package, to).and_then(|()| unpack(package.name, to));
+    make_once(&unpacked, &format!("{}.lock", package.name), is_complete, fill).with_context(|| {
+        let programs = package.names().collect::<Vec<_>>().join(" and ");
+        format!("{programs} must be on PATH, because the Debian package {} cannot be unpacked", package.name)
+    })?;
+    Ok(unpacked.join(LAUNCHERS))
 }
 
-fn fetch(package: &Package, to: &Path) -> Result<()> {
-    progress::say(&format!("downloading the Debian package {}, once", package.name));
-    let scratch = ScratchDir::new("nsclass-debian-")?;
-    let names = || std::iter::once(&package.name).chain(package.libraries);
-    // With package lists of our own, this needs no root and changes nothing on the machine.
+/// The library that gives `ssh` a user; blocks while it is downloaded.
+pub(crate) fn find_nss_wrapper() -> Result<PathBuf> {
+    let library = format!("usr/lib/{ARCH}-linux-gnu/libnss_wrapper.so");
+    let unpacked = cache_dir()?.join("debian/libnss-wrapper");
+    make_once(&unpacked, "libnss-wrapper.lock", |dir| dir.join(&library).is_file(), |to| unpack("libnss-wrapper", to))?;
+    Ok(unpacked.join(library))
+}
+
+/// The path of a program that is installed.
+pub(crate) fn find_installed(program: &str) -> Option<PathBuf> {
+    search_path().into_iter().map(|dir| dir.join(program)).find(|file| file.is_file())
+}
+
+/// `PATH`, and the directory of sshd, which the `PATH` of most users lacks.
+fn search_path() -> Vec<PathBuf> {
+    env::split_paths(&env::var_os("PATH").unwrap_or_default()).chain(["/usr/sbin".into()]).collect()
+}
+
+fn write_launchers(package: &Package, to: &Path) -> Result<()> {
+    fs::create_dir(to.join(LAUNCHERS))?;
+    for program in package.programs {
+        // Since Debian 13, `bin` is a link to `usr/bin`, and packages have only the latter. Chromium loads a library of PulseAudio from a
+        // directory of its own.
+        let script = format!(
+            "#!/bin/sh\n\
+             root=${{0%/*/*}}\n\
+             libraries=$root/usr/lib/{ARCH}-linux-gnu\n\
+             export LD_LIBRARY_PATH=\"$libraries:$libraries/pulseaudio:$root/lib/{ARCH}-linux-gnu\"\n\
+             [ -e \"$root/{program}\" ] || root=$root/usr\n\
+             exec \"$root/{program}\" \"$@\"\n"
+        );
+        let launcher = to.join(LAUNCHERS).join(file_name(program));
+        fs::write(&launcher, script)?;
+        fs::set_permissions(launcher, fs::Permissions::from_mode(0o755))?;
+    }
+    Ok(())
+}
+
+/// Unpacks a package, and those of its dependencies that are not installed.
+fn unpack(package: &str, to: &Path) -> Result<()> {
+    progress::say(&format!("downloading the Debian package {package}, once"));
+    // With package lists and a cache of our own, this needs no root and installs nothing.
     let state = ScratchDir::new("nsclass-apt-")?;
-    std::fs::create_dir(state.path().join("partial"))?;
-    let apt_get = |verb: &str| {
+    let (lists, archives) = (state.path().join("lists"), state.path().join("archives"));
+    for dir in [&lists, &archives] {
+        fs::create_dir_all(dir.join("partial"))?;
+    }
+    let apt_get = || {
         let mut command = Command::new("apt-get");
-        for option in ["Dir::State::Lists", "Dir::Cache"] {
-            command.arg("-o").arg(format!("{option}={}", state.path().display()));
+        for (option, dir) in [("State::Lists", &*lists), ("Cache", state.path()), ("Cache::Archives", &archives)] {
+            command.arg("-o").arg(format!("Dir::{option}={}", dir.display()));
         }
-        command.args(["--quiet", verb]).current_dir(scratch.path());
+        command.args(["-o", "Debug::NoLocking=true", "--quiet", "--yes"]);
         command
     };
-    run(&mut apt_get("update"))?;
-    run(apt_get("download").args(names()))?;
-    let archives: Vec<PathBuf> =
-        scratch.path().read_dir()?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<_>>()?;
-    ensure!(archives.len() == names().count(), "apt-get download left {archives:?}");
-    archives.iter().try_for_each(|archive| run(Command::new("dpkg-deb").arg("-x").arg(archive).arg(to)))
-}
-
-/// The paths of the programs.
-///
-/// # Errors
-/// If they are not on `PATH`. The error says what to install.
-pub fn find_installed(set: &Installed) -> Result<Vec<PathBuf>> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let find = |names: &&[&str]| {
-        let mut files = names.iter().flat_map(|name| env::split_paths(&path).map(move |dir| dir.join(name)));
-        files.find(|file| file.is_file())
-    };
-    set.programs.iter().map(find).collect::<Option<_>>().with_context(|| {
-        let packages = set.packages.join(" and ");
-        format!("programs are missing: install the Debian packages {packages}, or put the same programs on PATH")
-    })
+    run(apt_get().arg("update"))?;
+    run(apt_get().args(["install", "--download-only", "--reinstall", "--no-install-recommends", package]))?;
+    let mut files: Vec<PathBuf> = archives.read_dir()?.map(|entry| Ok(entry?.path())).collect::<Result<_>>()?;
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "deb"));
+    ensure!(!files.is_empty(), "apt-get has downloaded nothing");
+    files.iter().try_for_each(|file| run(Command::new("dpkg-deb").arg("-x").arg(file).arg(to)))
 }
 
 /// Installs packages. Removes none: a machine with another container engine keeps it.

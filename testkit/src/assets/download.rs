@@ -10,8 +10,8 @@ use std::process::Command;
 use anyhow::{Context, Result, bail, ensure};
 use ring::digest::{SHA256, digest};
 
-use super::Set;
 use super::cache::run;
+use super::{CURL, Set, find_debian};
 use crate::process::{Launch, Process, ScratchDir};
 use crate::progress;
 
@@ -76,7 +76,7 @@ fn curl(address: &str, to: &Path) -> Result<()> {
     let flags = "--fail --location --silent --show-error --connect-timeout 30 --speed-limit 1 --speed-time 60 --output";
     let curl = Process::start(Launch {
         name: "curl".to_owned(),
-        program: "curl".into(),
+        program: find_debian(&CURL)?.join("curl"),
         args: flags.split(' ').map(Into::into).chain([to.into(), address.into()]).collect(),
         envs: Vec::new(),
         dir: None,

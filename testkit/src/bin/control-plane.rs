@@ -4,12 +4,15 @@
 
 use anyhow::Result;
 use clap::Parser;
-use nsclass_testkit::{ControlPlane, Identity};
+use nsclass_testkit::{ControlPlane, Identity, assets};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Runs a control plane (etcd, kube-apiserver, kube-controller-manager) on loopback until Ctrl-C or SIGTERM, and then removes everything
 #[derive(Parser)]
 struct Args {
+    /// Start nothing: only build or unpack every program that the tests need
+    #[arg(long)]
+    prepare: bool,
     /// Panic when it is ready, to test that everything is removed then too
     #[arg(long, hide = true)]
     panic: bool,
@@ -18,7 +21,10 @@ struct Args {
 #[tokio::main]
 async fn main() -> Result<()> {
     let args = Args::parse();
-    // The shared control plane is never dropped, so this tests the cleanup that the suites rely on. Until it is ready, a signal has its
+    if args.prepare {
+        return tokio::task::spawn_blocking(assets::find_all).await?;
+    }
+    // The shared control plane runs until this process ends, so this tests the cleanup that the suites rely on. Until it is ready, a signal has its
     // default effect.
     let cp = ControlPlane::shared("control-plane").await?;
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);

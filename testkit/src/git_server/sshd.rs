@@ -9,7 +9,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 
 use super::origin::{NAME, Origin};
-use crate::assets::{SSHD, find_debian};
+use crate::assets::{SSH, SSHD, find_debian};
 use crate::control_plane::Port;
 use crate::process::{Launch, Process, ScratchDir};
 
@@ -31,7 +31,11 @@ impl Ssh {
     /// When sshd is missing and cannot be downloaded, or does not get ready; with the end of its log.
     pub async fn start(origin: &Origin) -> Result<Self> {
         let programs = tokio::task::spawn_blocking(|| find_debian(&SSHD)).await??;
+        let client = tokio::task::spawn_blocking(|| find_debian(&SSH)).await??;
         let dir = ScratchDir::new("nsclass-sshd-")?;
+        let git = dir.path().join("git");
+        fs::write(&git, format!("#!/bin/sh\nPATH=\"$PATH:{}\" exec git \"$@\"\n", client.display()))?;
+        fs::set_permissions(git, fs::Permissions::from_mode(0o755))?;
         let user = text(Command::new("id").arg("-un"))?;
         keygen(&dir.path().join("host"), "")?;
         keygen(&dir.path().join("client"), "")?;
@@ -45,6 +49,11 @@ impl Ssh {
     /// The repository's address.
     pub fn url(&self) -> String {
         format!("ssh://{}@127.0.0.1:{}{}", self.user, self.port.number, self.root.join(NAME).display())
+    }
+
+    /// A `git` that finds `ssh`, also if that is not installed.
+    pub fn git(&self) -> PathBuf {
+        self.dir.path().join("git")
     }
 
     /// The client's private key.
@@ -100,13 +109,12 @@ impl Ssh {
         let config = dir.join("config");
         fs::write(&config, configuration(dir, self.port.number))?;
         let sshd = self.programs.join("sshd");
-        let libraries = libraries(&self.programs);
         let (program, args) = if self.user == "root" { contained(dir, &sshd, &config)? } else { plain(&sshd, &config) };
         let process = Process::start(Launch {
             name: "sshd".into(),
             program,
             args: args.into_iter().map(Into::into).collect(),
-            envs: libraries.map(|path| ("LD_LIBRARY_PATH".into(), Some(path.into()))).into_iter().collect(),
+            envs: Vec::new(),
             dir: None,
             stdout: dir.join("log"),
             stderr: dir.join("log"),
@@ -154,15 +162,8 @@ fn contained(dir: &Path, sshd: &Path, config: &Path) -> Result<(PathBuf, Vec<Str
     Ok((PathBuf::from("unshare"), args.map(str::to_owned).into()))
 }
 
-/// Libraries that were downloaded with it.
-fn libraries(programs: &Path) -> Option<PathBuf> {
-    let usr = programs.parent()?;
-    let mut found = fs::read_dir(usr.join("lib")).ok()?.flatten().map(|entry| entry.path());
-    found.find(|path| path.join("libwrap.so.0").exists()).filter(|_| !usr.starts_with("/usr"))
-}
-
 fn keygen(path: &Path, passphrase: &str) -> Result<()> {
-    let mut command = Command::new("ssh-keygen");
+    let mut command = Command::new(find_debian(&SSH)?.join("ssh-keygen"));
     command.args(["-q", "-t", "ed25519", "-C", "test", "-N", passphrase, "-f"]).arg(path);
     text(&mut command)?;
     Ok(fs::set_permissions(path, fs::Permissions::from_mode(0o600))?)

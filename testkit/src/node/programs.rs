@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use crate::assets::install;
 
 /// A program and the Debian package that holds it.
-const PROGRAMS: [(&str, &str); 9] = [
+const PROGRAMS: [(&str, &str); 10] = [
     ("unshare", "util-linux"),
     ("mount", "mount"),
     ("ip", "iproute2"),
@@ -19,6 +19,8 @@ const PROGRAMS: [(&str, &str); 9] = [
     ("ctr", "containerd"),
     ("runc", "runc"),
     ("buildah", "buildah"),
+    // The image for write-back gets a copy.
+    ("ssh", "openssh-client"),
 ];
 const PLUGINS: &str = "containernetworking-plugins";
 /// Where Debian and others install the plugins for pod networks.

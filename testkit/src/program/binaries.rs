@@ -64,11 +64,13 @@ fn build(binary: &str) -> Result<PathBuf> {
     executable(binary, &fs::read_to_string(stdout)?)
 }
 
-/// Whether Cargo has set this variable for the current crate. If we passed them on, build scripts would see a change and half of the
-/// dependencies would be rebuilt, now and in the next build.
+/// Whether Cargo or `.ci/run` has set this variable for the current program. If we passed them on, build scripts would see a change and
+/// half of the dependencies would be rebuilt, now and in the next build.
 fn is_of_this_crate(name: &OsStr) -> bool {
     const PREFIXES: [&str; 5] = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_", "CARGO_CRATE_", "CARGO_PRIMARY_"];
-    name == "OUT_DIR" || name.to_str().is_some_and(|name| PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
+    name == "OUT_DIR"
+        || name == "RUSTC_BOOTSTRAP"
+        || name.to_str().is_some_and(|name| PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
 }
 
 /// The arguments that make Cargo use the same target directory and profile as for `exe`, a test or binary of this workspace. If `exe` is

@@ -57,7 +57,9 @@ impl Machine {
 
     async fn demo(&self) -> Result<Program> {
         let path = env::var_os("PATH").unwrap_or_default();
-        let path = env::join_paths([self.dir.path().to_owned()].into_iter().chain(env::split_paths(&path)))?;
+        // With its empty cache, the demo would download curl too if that is not installed.
+        let first = [self.dir.path().to_owned(), assets::find_debian(&assets::CURL)?];
+        let path = env::join_paths(first.into_iter().chain(env::split_paths(&path)))?;
         let server = format!("http://{}", self.server.local_addr()?);
         let demo = Program::named("demo").arg("--download").env("PATH", path).env("NO_PROXY", "127.0.0.1");
         let demo = demo.env("KUBEBUILDER_ASSETS", "").env("XDG_CACHE_HOME", self.dir.path().join("cache"));
@@ -121,8 +123,9 @@ async fn the_demo_runs_on_a_downloaded_control_plane_without_go() -> Result<()> 
     let name = format!("etcd-{version}-linux-{ARCH}");
     let archive = machine.dir.path().join(format!("{name}.tar.gz"));
     let rename = format!("--transform=s,^,{name}/,");
-    let packed =
-        Command::new("tar").arg("-czf").arg(&archive).arg(rename).arg("-C").arg(programs).arg("etcd").status()?;
+    let mut tar = Command::new("tar");
+    tar.args(["--use-compress-program=gzip --fast", &rename, "-cf"]).arg(&archive);
+    let packed = tar.arg("-C").arg(programs).arg("etcd").status()?;
     ensure!(packed.success(), "{packed}");
     let checksum = machine.publish(&format!("etcd/{version}"), &archive)?;
     let sums = format!("00  {name}.zip\n{checksum}  {name}.tar.gz\n");

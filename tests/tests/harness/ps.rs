@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use anyhow::{Result, ensure};
+use nsclass_testkit::assets::{PS, find_debian};
 
 /// A line of `ps`.
 #[derive(Debug)]
@@ -15,7 +16,7 @@ pub(crate) struct Entry {
 
 /// All running processes, without zombies.
 pub(crate) fn running() -> Result<Vec<Entry>> {
-    let output = Command::new("ps").args(["-A", "-o", "pid=,ppid=,stat="]).output()?;
+    let output = Command::new(find_debian(&PS)?.join("ps")).args(["-A", "-o", "pid=,ppid=,stat="]).output()?;
     ensure!(output.status.success(), "ps: {output:?}");
     let entry = |line: &str| {
         let mut words = line.split_whitespace();

@@ -10,7 +10,7 @@ use std::process::Command;
 use anyhow::{Context, Result};
 
 use super::{BUILDER, Image, Images, output};
-use crate::assets::{NSS_WRAPPER, find_debian};
+use crate::assets::find_nss_wrapper;
 use crate::program::WORKSPACE;
 
 const BASE: &str = "localhost/nsclass-writeback-base";
@@ -84,7 +84,7 @@ impl Images {
             fs::create_dir_all(copy.parent().context("a file has a parent")?)?;
             fs::copy(&file, copy).with_context(|| format!("{} cannot be copied", file.display()))?;
         }
-        let library = find_debian(&NSS_WRAPPER)?.join("libnss_wrapper.so");
+        let library = find_nss_wrapper()?;
         fs::copy(library, root.join(format!("usr/lib/{ARCH}-linux-gnu/libnss_wrapper.so")))?;
         self.make(BASE, &context, "FROM scratch\nCOPY root/ /\nENV PATH=/usr/local/bin:/usr/bin\n")
     }

@@ -87,11 +87,13 @@ async fn each_alert_fires_only_in_its_scenarios() -> Result<()> {
 #[tokio::test]
 async fn the_scenarios_detect_alerts_that_always_or_never_fire() -> Result<()> {
     let rules: Value = serde_saphyr::from_str(&alerts_text()?)?;
-    for (index, alert) in alerts()?.iter().enumerate() {
+    for alert in &alerts()? {
         let scenarios: Vec<&Scenario> = SCENARIOS.iter().filter(|one| one.alert == name(alert)).collect();
         for expression in ["vector(1)", "vector(0) > 1"] {
             let mut rules = rules.clone();
-            rules["groups"][0]["rules"][index]["expr"] = json!(expression);
+            // Without the other alerts, which would only take time.
+            rules["groups"][0]["rules"] = json!([alert]);
+            rules["groups"][0]["rules"][0]["expr"] = json!(expression);
             let (is_content, _) = judged(&rules.to_string(), &scenarios).await?;
             ensure!(!is_content, "{} may be {expression}", name(alert));
         }

@@ -120,7 +120,8 @@ async fn f55_ssh_needs_a_known_key_and_a_known_host() -> Result<()> {
     let origin = Origin::with(FILES)?;
     let mut ssh = Ssh::start(&origin).await?;
     let live = Live::with(&[("one", "debug")]);
-    let stage = Stage::start(over_ssh(&ssh, &ssh.stranger()?, &ssh.known_hosts()?)?, &live, Wanted::default()).await?;
+    let wanted = Wanted { git: ssh.git(), ..Wanted::default() };
+    let stage = Stage::start(over_ssh(&ssh, &ssh.stranger()?, &ssh.known_hosts()?)?, &live, wanted).await?;
     stage.report("the key is not known", |report| report.synced.reason.as_str() == "AuthenticationFailed").await?;
     ensure!(origin.log()?.len() == 1);
 

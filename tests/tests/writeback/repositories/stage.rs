@@ -58,6 +58,7 @@ pub(crate) struct Wanted {
     pub(crate) path: &'static str,
     /// Whether the folder can be an overlay, and can get new patches.
     pub(crate) overlays: bool,
+    pub(crate) git: PathBuf,
     pub(crate) kustomize: PathBuf,
     pub(crate) leads: Arc<Leads>,
 }
@@ -80,6 +81,7 @@ impl Default for Wanted {
             branch: "main",
             path: "apps",
             overlays: false,
+            git: "git".into(),
             kustomize: "kustomize".into(),
             leads: Arc::new(Leads(AtomicBool::new(true))),
         }
@@ -116,7 +118,7 @@ impl Stage {
         let recorder = Arc::new(Recorder { live: live.clone(), ..Recorder::default() });
         let kinds = Arc::new(KindTable::builtin().ready(true));
         let workers = Workers::new(Settings {
-            program: "git".into(),
+            program: wanted.git,
             kustomize: Arc::new(Kustomize::new(wanted.kustomize, &path)),
             directory: path,
             budget: Budget {
