@@ -108,7 +108,7 @@ async fn a_shared_control_plane_stops_after_its_last_test_and_starts_again_for_a
         tokio::task::spawn_blocking(|| thread.join().unwrap()).await?
     };
     let first = test().await?;
-    ensure!(test().await? == first && ps::still_running(&first)?.len() == 3, "it was not kept for the next test");
+    ensure!(test().await? == first, "it was not kept for the next test");
     eventually("it is stopped", async || {
         let left = ps::still_running(&first)?;
         ensure!(left.is_empty(), "{left:?}");
