@@ -19,6 +19,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
 use kube::Api;
 
 pub use clients::Identity;
+pub use etcd::{Revisions, Snapshot};
 pub use node::NodeNetwork;
 pub use options::Options;
 pub(crate) use ports::Port;

@@ -36,6 +36,12 @@ impl World {
         Self { client, prefix: prefix.to_owned(), suffix: suffix() }
     }
 
+    /// The same names on another control plane.
+    #[must_use]
+    pub fn moved_to(self, cp: &ControlPlane) -> Self {
+        Self { client: cp.admin(), ..self }
+    }
+
     /// The name of `short` in the cluster.
     pub fn name(&self, short: &str) -> String {
         format!("{}-{short}-{}", self.prefix, self.suffix)

@@ -1,13 +1,30 @@
-//! Writes to etcd directly, for states that no request to the API server can make.
+//! Writes to etcd directly and puts its data back, for states that no request to the API server can make.
 
-use anyhow::{Result, ensure};
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
 use k8s_openapi::ByteString;
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Resource, ResourceExt};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::ControlPlane;
 use crate::http::http_send;
+use crate::process::ScratchDir;
+
+/// A copy of the data of etcd.
+#[derive(Debug)]
+pub struct Snapshot(ScratchDir);
+
+/// What happens to the revision of etcd in a restore.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Revisions {
+    /// It is that of the snapshot again.
+    GoBack,
+    /// It is higher than before, and all earlier ones are compacted, as after `--bump-revision --mark-compacted`.
+    Bump,
+}
 
 impl ControlPlane {
     /// Stores an object as it is, with its UID, status and field managers.
@@ -21,10 +38,67 @@ impl ControlPlane {
         let group = Some(resource.group.clone()).filter(|group| group.contains('.') && !group.ends_with(".k8s.io"));
         let parts = [group, Some(resource.plural.clone()), object.namespace(), Some(object.name_any())];
         let key = format!("/registry/{}", parts.into_iter().flatten().collect::<Vec<_>>().join("/"));
-        let put = json!({ "key": ByteString(key.into_bytes()), "value": ByteString(serde_json::to_vec(&object)?) });
-        let host = self.components.etcd_url().replace("http://", "");
-        let (status, answer) = http_send(host.parse()?, &host, "POST", "/v3/kv/put", &put.to_string()).await?;
-        ensure!(status == 200, "etcd answered {status}: {answer}");
+        self.put(&key, serde_json::to_vec(&object)?).await.map(drop)
+    }
+
+    /// Copies the data of etcd.
+    ///
+    /// # Errors
+    /// When the files cannot be copied.
+    pub fn snapshot(&self) -> Result<Snapshot> {
+        let dir = ScratchDir::new("nsclass-snapshot-")?;
+        self.etcd.pause()?;
+        let copied = copy(&self.dir().join("etcd"), dir.path());
+        self.etcd.resume()?;
+        copied.map(|()| Snapshot(dir))
+    }
+
+    /// Stops the control plane, puts the data back, and starts it again. Its clients keep running.
+    ///
+    /// # Errors
+    /// When the files cannot be copied, or a program does not start.
+    pub async fn restore(&mut self, snapshot: &Snapshot, revisions: Revisions) -> Result<()> {
+        self.controller_manager = None;
+        self.stop_api_server()?;
+        let highest = self.put("/filler", Vec::new()).await?;
+        self.etcd.kill()?;
+        let data = self.dir().join("etcd");
+        fs::remove_dir_all(&data)?;
+        copy(snapshot.0.path(), &data)?;
+        self.etcd = self.components.start_etcd().await?;
+        if revisions == Revisions::Bump {
+            while self.put("/filler", Vec::new()).await? <= highest {}
+            self.call("/v3/kv/compaction", &json!({ "revision": highest + 1 })).await?;
+        }
+        self.start_api_server().await?;
+        self.controller_manager = Some(self.components.start_controller_manager()?);
         Ok(())
     }
+
+    /// Returns the new revision.
+    async fn put(&self, key: &str, value: Vec<u8>) -> Result<u64> {
+        let put = json!({ "key": ByteString(key.into()), "value": ByteString(value) });
+        let answer = self.call("/v3/kv/put", &put).await?;
+        Ok(answer["header"]["revision"].as_str().context("no revision")?.parse()?)
+    }
+
+    async fn call(&self, path: &str, body: &Value) -> Result<Value> {
+        let host = self.components.etcd_url().replace("http://", "");
+        let (status, answer) = http_send(host.parse()?, &host, "POST", path, &body.to_string()).await?;
+        ensure!(status == 200, "etcd answered {status}: {answer}");
+        Ok(serde_json::from_str(&answer)?)
+    }
+}
+
+fn copy(from: &Path, to: &Path) -> Result<()> {
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        if entry.file_type()?.is_dir() {
+            copy(&entry.path(), &to.join(entry.file_name()))?;
+        } else if entry.path().extension().is_none_or(|extension| extension != "tmp") {
+            fs::copy(entry.path(), to.join(entry.file_name()))?;
+        }
+    }
+    Ok(())
 }
