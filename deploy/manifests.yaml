@@ -1496,8 +1496,8 @@ spec:
                   or on its service account `default`, or is about to set. Each entry
                   has `kind`, `field`, `key` and `value`. It can also have `pending`,
                   until the value is known to be set; `found`, if the value was there
-                  before and therefore stays; and `onDelete`, `from` and `class` as
-                  in the inventory.
+                  before and therefore stays; and `onDelete`, `from`, `going` and
+                  `class` as in the inventory.
                 x-kubernetes-preserve-unknown-fields: true
               inventory:
                 description: Every object that the operator created in the namespace
@@ -1509,8 +1509,9 @@ spec:
                   `onDelete`, if the item sets it; `from`, the class that set it instead;
                   `class`, the previous class of an object that waits to be removed;
                   `renewed`, if it was in an earlier namespace with this name; `recreate`,
-                  if a guarded key gave a role binding another role; and `revoked`,
-                  if the element of a grant left its list.
+                  if a guarded key gave a role binding another role; `revoked`, if
+                  the element of a grant left its list; and `going`, if its removal
+                  has begun.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:
@@ -2030,6 +2031,14 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              haltedBy:
+                description: The namespaces that have halted the rollout. They count
+                  until they are ready with the revision, also if they are deleted.
+                  `nsclass rollout resume` takes those out that no longer fail.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               namespaces:
                 default:
                   bound: 0

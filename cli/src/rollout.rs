@@ -53,7 +53,7 @@ class is suspended or not accepted, the rollout is halted, or the time is over; 
     },
     /// Take no further step
     Pause(Class),
-    /// Go on after a pause
+    /// Go on after a pause, or after the namespaces that halted the rollout are gone
     Resume(Class),
     /// Restore the previous revision of a class
     #[command(after_help = "\
@@ -197,12 +197,24 @@ async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> R
     );
     let word = if paused { "paused" } else { "resumed" };
     let is_paused = class.data["spec"]["rollout"]["paused"] == true;
-    ensure!(is_paused != paused, "NamespaceClass {name} is {} paused", if paused { "already" } else { "not" });
-    let patch = Patch::Merge(json!({ "spec": { "rollout": { "paused": paused } } }));
-    classes(client)
-        .patch(name, &PatchParams::default(), &patch)
-        .await
-        .with_context(|| format!("NamespaceClass {name}"))?;
+    let is_halted = !paused && class.data["status"]["haltedBy"].is_array();
+    ensure!(
+        is_paused != paused || is_halted,
+        "NamespaceClass {name} is {} paused",
+        if paused { "already" } else { "not" }
+    );
+    let (api, params, what) = (classes(client), PatchParams::default(), || format!("NamespaceClass {name}"));
+    if is_halted {
+        // The controller adds those again that still fail.
+        api.patch_status(name, &params, &Patch::Merge(json!({ "status": { "haltedBy": null } })))
+            .await
+            .with_context(what)?;
+        out.line(format!("{}: namespaces that still fail halt the rollout again", out.paint(Style::Warning, "Note")))?;
+    }
+    if is_paused != paused {
+        let patch = Patch::Merge(json!({ "spec": { "rollout": { "paused": paused } } }));
+        api.patch(name, &params, &patch).await.with_context(what)?;
+    }
     out.data(&json!({ "class": name, "paused": paused }))?;
     out.line(format!("NamespaceClass {name} {word}"))?;
     Ok(ExitCode::SUCCESS)

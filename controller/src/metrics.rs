@@ -34,6 +34,8 @@ pub struct Metrics {
     pub removals_waiting: IntGauge,
     /// Classes whose rollout is halted, because namespaces fail with their last revision.
     pub rollouts_halted: IntGauge,
+    /// CRDs of the operator that were deleted.
+    pub definitions_missing: IntGauge,
     /// Kinds that are watched for drift.
     pub drift_watches: IntGauge,
     /// Failures of watches, by kind. Failed watches are restarted.
@@ -102,6 +104,10 @@ impl Metrics {
                 "nsclass_rollouts_halted",
                 "Classes whose rollout is halted, because namespaces fail with their last revision.",
             )?,
+            definitions_missing: IntGauge::new(
+                "nsclass_definitions_missing",
+                "CRDs of the operator that were deleted.",
+            )?,
             drift_watches: IntGauge::new("nsclass_drift_watches", "Kinds that are watched for drift.")?,
             watch_errors: counters(
                 "nsclass_watch_errors_total",
@@ -134,12 +140,14 @@ impl Metrics {
             homes: homes::HomeMetrics::new(&registry)?,
             registry,
         };
+        // An alert can only see the increase of a series that exists.
+        metrics.watch_errors.with_label_values(&["drift"]).reset();
         metrics.register()?;
         Ok(metrics)
     }
 
     fn register(&self) -> prometheus::Result<()> {
-        let all: [Box<dyn Collector>; 18] = [
+        let all: [Box<dyn Collector>; 19] = [
             Box::new(self.passes.clone()),
             Box::new(self.pass_seconds.clone()),
             Box::new(self.requests.clone()),
@@ -150,6 +158,7 @@ impl Metrics {
             Box::new(self.events.clone()),
             Box::new(self.removals_waiting.clone()),
             Box::new(self.rollouts_halted.clone()),
+            Box::new(self.definitions_missing.clone()),
             Box::new(self.drift_watches.clone()),
             Box::new(self.watch_errors.clone()),
             Box::new(self.bindings.clone()),

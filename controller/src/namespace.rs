@@ -1,5 +1,6 @@
 //! The reconcile of a namespace: observe, plan, execute.
 
+mod confirm;
 pub(crate) mod deferred_bindings;
 pub(crate) mod execute;
 pub(crate) mod observe;

@@ -6,4 +6,5 @@ pub(crate) mod duplicate_instance;
 pub(crate) mod ready;
 pub(crate) mod reload;
 pub mod run;
-pub(crate) mod writeback;
+pub(crate) mod time;
+mod writeback;

@@ -100,8 +100,8 @@ spec:
                   Every field that the operator set on the namespace itself or on its service
                   account `default`, or is about to set. Each entry has `kind`, `field`, `key` and
                   `value`. It can also have `pending`, until the value is known to be set; `found`, if
-                  the value was there before and therefore stays; and `onDelete`, `from` and
-                  `class` as in the inventory.
+                  the value was there before and therefore stays; and `onDelete`, `from`, `going`
+                  and `class` as in the inventory.
                 x-kubernetes-preserve-unknown-fields: true
               inventory:
                 description: >-
@@ -113,7 +113,8 @@ spec:
                   `onDelete`, if the item sets it; `from`, the class that set it instead; `class`,
                   the previous class of an object that waits to be removed; `renewed`, if it was in
                   an earlier namespace with this name; `recreate`, if a guarded key gave a role
-                  binding another role; and `revoked`, if the element of a grant left its list.
+                  binding another role; `revoked`, if the element of a grant left its list; and
+                  `going`, if its removal has begun.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:

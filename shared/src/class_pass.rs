@@ -1,7 +1,7 @@
 //! The reconcile of a class, without I/O: its finalizer, its revisions, its rollout and its status.
 //!
 //! ```text
-//! caches ──ClassPass::begin──▶ finalizer ──▶ outcome: a revision to record, the status, when to look again
+//! caches ──ClassPass::begin──▶ finalizer ──▶ outcome: the revisions to store, the status, when to look again
 //! ```
 //! The finalizer comes first and needs no discovery, so that a class can be deleted while an API server is away.
 
@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
-use serde_json::Value;
 
 use crate::api::{ClassStatus, NamespaceClassBinding, Revision};
 use crate::class::selection::Selecting;
@@ -20,12 +19,15 @@ use crate::config::Settings;
 use crate::kinds::Kinds;
 use crate::plan::class_status::{ClassNow, FinalizerChange, NamespaceSummary, Protection, class_status};
 use crate::plan::pace::Waits;
-use crate::plan::rollout::{RolloutState, Wait};
-use crate::reason::Remark;
+use crate::plan::rollout::{Checkpoint, RolloutState, Wait};
+use crate::reason::{Reason, Remark};
 use crate::scope::Snapshot;
 use crate::wanted::{Catalog, ParsedClass, has_finalizer};
 use usage::Usage;
 pub use usage::other_instance;
+
+/// How many namespaces are remembered of a halted rollout, beyond `maxFailing`.
+const MOST_HALTED_BY: usize = 100;
 
 /// The classes, the namespaces and the configuration, at one time.
 #[derive(Clone, Copy)]
@@ -38,7 +40,7 @@ pub struct Caches<'a> {
     pub settings: &'a Settings,
 }
 
-/// What the reconciles of namespaces know, and no object records.
+/// What the leader knows besides its caches.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Leader {
@@ -48,14 +50,16 @@ pub struct Leader {
     pub selecting: BTreeMap<String, Selecting>,
     /// Why the last class label could not be set.
     pub label_refused: Option<String>,
+    /// What the last revision stores about its rollout, if the pass [needs it](ClassPass::needs_checkpoint).
+    pub checkpoint: Option<Checkpoint>,
 }
 
 /// What to write, in this order.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ClassOutcome {
-    /// The revision to store, if it is new.
-    pub record: Option<NewRevision>,
+    /// The revisions to store.
+    pub revisions: KeptRevisions,
     /// The status, if it has changed.
     pub status: Option<ClassStatus>,
     /// When the pause of the rollout ends.
@@ -64,16 +68,20 @@ pub struct ClassOutcome {
     pub awaits_labels: bool,
 }
 
-/// A revision of a class that is about to reach namespaces (class.md C71).
+/// The revisions of a class that must be stored (class.md C71).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct NewRevision {
-    /// Its name.
-    pub revision: Revision,
-    /// The specs of the class and of those that it includes.
-    pub specs: BTreeMap<String, Value>,
-    /// The earlier revisions that must be kept.
+pub struct KeptRevisions {
+    /// The class as it is, unless it is not accepted or its rollout is suspended.
+    pub last: Option<Revision>,
+    /// Whether the status does not name that revision yet.
+    pub is_new: bool,
+    /// Those that namespaces have or get.
     pub used: BTreeSet<Revision>,
+    /// What the last revision stores about its rollout.
+    pub checkpoint: Option<Checkpoint>,
+    /// Whether a stored checkpoint is out of date. It stays after a rollout that ended only because no namespace was left.
+    pub is_rolled_out: bool,
 }
 
 /// One reconcile of a class.
@@ -101,6 +109,11 @@ impl<'a> ClassPass<'a> {
         &self.last
     }
 
+    /// The specs that the last revision consists of.
+    pub fn specs(&self) -> BTreeMap<String, serde_json::Value> {
+        self.caches.catalog.specs(&self.name)
+    }
+
     /// What to do about our finalizer (class.md C03).
     pub fn finalizer(&self, definition_is_going: bool) -> FinalizerChange {
         let Usage { requested, requested_elsewhere, bound, .. } = self.usage;
@@ -109,19 +122,47 @@ impl<'a> ClassPass<'a> {
         Protection { deleting, withdrawn, protected, requested, requested_elsewhere, bound }.change()
     }
 
+    /// Whether the class has rollouts and no state of them, because it is new or restored.
+    pub fn needs_checkpoint(&self) -> bool {
+        self.last.rollout.is_some() && ClassStatus::of(self.class).is_none_or(|status| status.revision.is_none())
+    }
+
     /// Judges the class, takes the next step of its rollout, and sums up its namespaces.
     pub fn outcome(&self, kinds: &dyn Kinds, leader: &Leader, now: Timestamp) -> ClassOutcome {
         let Self { caches, class, name, last, usage } = self;
         let before = ClassStatus::of(class);
-        let state = before.as_ref().map(RolloutState::of).unwrap_or_default();
+        let mut state = before.as_ref().map(RolloutState::of).unwrap_or_default();
+        let mut halted_by = before.as_ref().and_then(|it| it.halted_by.clone()).unwrap_or_default();
         let accepted = last.accepted(caches.settings, kinds);
         let (is_accepted, suspended) = (accepted.status == Some(true), caches.catalog.suspended_part(name).is_some());
         let is_frozen = !is_accepted || (last.rollout.is_some() && suspended);
-        let record = (!is_frozen && state.revision != Some(last.revision)).then(|| self.new_revision(&state));
+        let (is_new, mut used) = (state.revision != Some(last.revision), self.used(&state));
         let rollout = if is_frozen {
             state.frozen(last.revision)
         } else {
-            state.next(name, last.rollout.as_ref(), last.revision, &usage.namespaces, now)
+            if let (Some(checkpoint), Some(rollout), None) = (&leader.checkpoint, &last.rollout, state.revision) {
+                state = RolloutState::restored(checkpoint, name, rollout, last.revision, &usage.namespaces);
+                halted_by.clone_from(&checkpoint.halted_by);
+            } else if is_new {
+                halted_by.clear();
+            }
+            let rollout =
+                state.next_after(&halted_by, name, last.rollout.as_ref(), last.revision, &usage.namespaces, now);
+            halted_by = self.halted_by(&halted_by, &rollout.1);
+            rollout
+        };
+        used.extend(self.used(&rollout.0));
+        let progress = rollout.0.progress.as_ref();
+        let revisions = KeptRevisions {
+            last: (!is_frozen).then_some(last.revision),
+            is_new,
+            used,
+            checkpoint: progress.map(|it| Checkpoint {
+                previous: it.previous,
+                step: it.step,
+                halted_by: halted_by.clone(),
+            }),
+            is_rolled_out: progress.is_none() && usage.namespaces.iter().any(|it| it.revision == Some(last.revision)),
         };
         let holds_until = if let Wait::Holding(until) = rollout.1 { Some(until) } else { None };
         let state = ClassNow {
@@ -137,17 +178,35 @@ impl<'a> ClassPass<'a> {
         };
         let unlabelled = if is_accepted { self.unlabelled(&state) } else { Vec::new() };
         let awaits_labels = !unlabelled.is_empty();
-        let status = class_status(before.as_ref(), &state, &[usage.namespaces.clone(), unlabelled].concat(), now);
+        let mut status = class_status(before.as_ref(), &state, &[usage.namespaces.clone(), unlabelled].concat(), now);
+        status.halted_by = Some(halted_by).filter(|names| !names.is_empty());
         // The counts of an earlier release can be equal and still lack `total` or `bound`.
         let is_stored = before.as_ref() == Some(&status)
             && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
-        ClassOutcome { record, status: (!is_stored).then_some(status), holds_until, awaits_labels }
+        ClassOutcome { revisions, status: (!is_stored).then_some(status), holds_until, awaits_labels }
     }
 
-    fn new_revision(&self, state: &RolloutState) -> NewRevision {
+    fn used(&self, state: &RolloutState) -> BTreeSet<Revision> {
         let of_namespaces = self.usage.namespaces.iter().filter_map(|namespace| namespace.revision);
-        let used = of_namespaces.chain(state.revision).chain(state.progress.as_ref().map(|progress| progress.previous));
-        NewRevision { revision: self.last.revision, specs: self.caches.catalog.specs(&self.name), used: used.collect() }
+        of_namespaces.chain(state.revision).chain(state.progress.as_ref().map(|progress| progress.previous)).collect()
+    }
+
+    /// The namespaces to remember of a halted rollout, those of `before` first. A namespace that a person has suspended or taken
+    /// out of the class says nothing about the edit.
+    fn halted_by(&self, before: &[String], wait: &Wait) -> Vec<String> {
+        let Wait::Halted(failing) = wait else { return Vec::new() };
+        let others = [
+            Reason::OptingOut,
+            Reason::Suspended,
+            Reason::LicenceRequired,
+            Reason::ClassNotFound,
+            Reason::ClassInvalid,
+        ];
+        let fails = |it: &&NamespaceSummary| !it.says(&others) && !before.contains(&it.namespace);
+        let new = self.usage.namespaces.iter().filter(fails).map(|it| &it.namespace);
+        let allowed = self.last.rollout.as_ref().and_then(|rollout| usize::try_from(rollout.max_failing).ok());
+        let names = before.iter().chain(new).filter(|name| failing.binary_search(name).is_ok());
+        names.take(allowed.unwrap_or_default().saturating_add(MOST_HALTED_BY)).cloned().collect()
     }
 
     /// The namespaces that wait for the label of the class. It is not ready before they have it.

@@ -103,6 +103,10 @@ pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
 
 /// Label on a `ControllerRevision`: the class that it is a revision of.
 pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
+/// Annotation of the last `ControllerRevision` of a class during a rollout: how far that has come.
+pub const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
+/// Annotation of a managed `ServiceAccount`: the entries of `imagePullSecrets` that its class has set.
+pub const PULL_SECRETS_ANNOTATION: &str = "nsclass.io/pull-secrets";
 
 /// Label on a `ControllerRevision`: the UID of the `GitTarget` whose agreed state it holds (folders.md F57).
 pub const AGREED_STATE_LABEL: &str = "nsclass.io/agreed-state-of";

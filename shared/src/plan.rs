@@ -15,6 +15,7 @@
 //! - in the desired state there are no steps, and a pass that is interrupted and repeated has the same result as an
 //!   uninterrupted one.
 
+mod altered;
 mod apply;
 mod binding_status;
 pub mod class_status;
@@ -34,6 +35,7 @@ mod paces;
 mod pass;
 mod protected;
 mod prune;
+mod pull_secrets;
 mod rebuild;
 mod rendering;
 mod report;
@@ -43,6 +45,7 @@ mod step;
 mod summary;
 mod tasks;
 
+pub use altered::{admission_changed, altered, opened};
 pub use binding_status::is_doubtful;
 pub use host::with_fields;
 pub use intent::{Convergence, Departure, Intent, intent};
@@ -54,6 +57,7 @@ pub use observed::{
 };
 pub use paces::Paces;
 pub use pass::Pass;
+pub use pull_secrets::{has_pull_secrets, with_pull_secrets};
 pub use rebuild::{Search, damage};
 pub use rendering::{protection, rendering, short_hash};
 pub use report::{Failure, Repair, Report, Requeue, UNREACHABLE};

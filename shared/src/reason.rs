@@ -29,7 +29,7 @@ vocabulary! {
         GVKDenied,
         /// The API server does not serve a kind.
         KindNotFound,
-        /// A kind is served by an aggregated API server, which does not respond (Ready=Unknown).
+        /// The objects of a kind cannot be read or watched (Ready=Unknown).
         KindUnreachable,
         /// The object that an item copies does not exist. Existing copies are kept.
         SourceNotFound,
@@ -51,6 +51,8 @@ vocabulary! {
         QuotaExceeded,
         /// An admission webhook or policy denied the request.
         AdmissionDenied,
+        /// An admission webhook or policy changes a value that the class sets.
+        AdmissionChanged,
         /// An apply failed for another reason, usually a temporary one.
         ApplyFailed,
         /// A delete failed.
@@ -95,8 +97,8 @@ impl Reason {
                  kind, or remove the item"
             }
             Self::KindUnreachable => {
-                "repair the server behind the APIService of that kind, or delete the APIService; nothing is removed \
-                 meanwhile"
+                "repair the APIService or the conversion webhook of that kind, or run nsclass rbac-check to see whether \
+                 the controller may watch it; nothing is removed meanwhile"
             }
             Self::SourceNotFound => "create that object; it is copied as soon as it exists",
             Self::Drifted => "stop the other client, undo its change, or set drift: Ignore on the class",
@@ -120,6 +122,9 @@ impl Reason {
             Self::QuotaExceeded => "raise the quota, or delete objects that use it",
             Self::AdmissionDenied => {
                 "change the item so that the webhook or policy accepts it, or exempt the namespace"
+            }
+            Self::AdmissionChanged => {
+                "exempt the object from the mutating webhook or policy, or put its value into the class"
             }
             Self::ApplyFailed | Self::DeleteFailed => "wait for the next retry; if it keeps failing, fix the cause",
             Self::DeleteBlocked => {
@@ -151,6 +156,7 @@ impl Reason {
                 | Self::Forbidden
                 | Self::QuotaExceeded
                 | Self::AdmissionDenied
+                | Self::AdmissionChanged
                 | Self::ApplyFailed
                 | Self::DeleteFailed
                 | Self::DeleteBlocked

@@ -21,6 +21,7 @@ mod scoped_client;
 mod sentence;
 mod supervise;
 mod telemetry;
+mod timeline;
 mod trim;
 mod watch;
 
@@ -45,5 +46,6 @@ pub use scoped_client::{Scoped, ScopedClient, Unscoped};
 pub use sentence::sentence;
 pub use supervise::{Ended, Supervisor, stop_on_signal};
 pub use telemetry::{LogFormat, init_logs};
+pub use timeline::{Timeline, WentBack};
 pub use trim::{KeepManagedFields, TrimAnswers};
-pub use watch::{PAGE, follow_watch, watch_cluster, watch_in_pages, watch_namespaced, watch_own};
+pub use watch::{FailureLog, PAGE, follow_watch, watch_cluster, watch_in_pages, watch_namespaced, watch_own};

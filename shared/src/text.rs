@@ -4,8 +4,10 @@ mod compare;
 mod excerpt;
 mod few;
 mod hex;
+mod plain;
 
 pub(crate) use compare::{order, same};
 pub(crate) use excerpt::excerpt;
 pub use few::{and_more, counted, few, first_few};
 pub use hex::hex;
+pub use plain::without_debug;

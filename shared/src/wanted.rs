@@ -7,6 +7,7 @@
 //! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A new
 //! feature of classes is an input here, and an event of the histories in `tests/histories`.
 
+mod basis;
 mod catalog;
 mod label;
 mod parsed;
@@ -23,11 +24,13 @@ use kube::ResourceExt;
 use crate::api::NamespaceClassBinding;
 use crate::class::CompiledClass;
 use crate::config::Settings;
+use crate::names::HOME_LABEL;
 use crate::plan::{
     ClassState, Coverage, NamespaceFacts, NamespaceState, Observed, Situation, Suspended, allows_removals, is_suspended,
 };
 use crate::scope::{Verdict, WatchedNamespace};
-pub use catalog::{Catalog, has_finalizer};
+pub use basis::Basis;
+pub use catalog::{Catalog, has_finalizer, is_starting};
 pub use label::{class_label, class_of, selecting};
 pub use parsed::{ParsedClass, Parts, parse_revision, spec_of_revision};
 pub use snapshot::ClassSnapshot;
@@ -132,6 +135,8 @@ impl<'a> Wanted<'a> {
             search: None,
             refused: BTreeMap::new(),
         });
+        let is_claimed = subject.namespace.is_some_and(|it| it.labels().contains_key(HOME_LABEL));
+        situation.guardrails_first = is_claimed || settings.config.controller.guardrails_first;
         if let Some(target) = target {
             records::spare(&mut situation, catalog, settings, target);
             if let Some(class) = self.class() {

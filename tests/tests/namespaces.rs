@@ -3,6 +3,7 @@
 mod classes;
 mod deleting;
 mod drift;
+mod fail_safe;
 mod kyverno;
 mod mistakes;
 mod plan;

@@ -38,6 +38,7 @@ pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option
         | Reason::ApplyConflict
         | Reason::ImmutableField
         | Reason::AdmissionDenied
+        | Reason::AdmissionChanged
         | Reason::ApplyFailed
         | Reason::DeleteFailed
         | Reason::DeleteBlocked

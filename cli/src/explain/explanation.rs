@@ -104,6 +104,14 @@ impl Seen {
             let part = parts.get(object).filter(|_| is_requested);
             part.map_or(class.unwrap_or_default(), String::as_str).to_owned()
         };
+        let mut notes = missing.clone();
+        if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace)) {
+            let version = classes.version(class, namespace, binding.as_deref());
+            for found in found.iter().filter(|found| !changes.contains_key(&found.object.identity)) {
+                let origin = classes.origin(&version, namespace, &found.object.identity);
+                notes.extend(origin.and_then(|origin| found.changed_by_admission(&origin.manifest)));
+            }
+        }
         let mut objects: Vec<Explained> = Vec::new();
         for found in &found {
             let identity = found.object.identity.clone();
@@ -132,7 +140,7 @@ impl Seen {
             failures,
             events,
             claims: Claims::of(namespace.as_ref(), home.as_ref(), classes.rules()),
-            notes: missing,
+            notes,
         }
     }
 }

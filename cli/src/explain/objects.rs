@@ -12,10 +12,11 @@ use nsclass_shared::class::path::{FieldPath, Step};
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
-use nsclass_shared::plan::{Failure, Held, LiveObject, ObjectRef, Ownership};
+use nsclass_shared::plan::{Failure, Held, LiveObject, ObjectRef, Ownership, altered};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::text::first_few;
 use serde_json::{Value, json};
 
 use crate::cluster::with_managers;
@@ -49,7 +50,7 @@ pub(super) async fn recorded(reader: &Reader, binding: &NamespaceClassBinding) -
             Some(resource) => {
                 let api = api(reader, object.identity.namespace.as_deref(), resource);
                 match with_managers(&reader.client, &api, &object.identity.name).await {
-                    Ok(found) => Ok(live(&found.metadata)),
+                    Ok(found) => Ok(LiveObject { whole: found.data, ..live(&found.metadata) }),
                     Err(kube::Error::Api(status)) if status.code == 404 => Err("it does not exist".to_owned()),
                     Err(error) => Err(format!("it cannot be read: {}", sentence(&error))),
                 }
@@ -169,6 +170,21 @@ impl Found {
     pub(super) fn class(&self) -> Option<&str> {
         let waiting = self.entry.as_ref().map(|entry| entry.class.as_str()).filter(|class| !class.is_empty());
         waiting.or_else(|| self.live.as_ref().ok()?.labels.get(OBJECT_CLASS_LABEL).map(String::as_str))
+    }
+
+    /// A note if values of its manifest are not stored, although the operator was the last to write them.
+    pub(super) fn changed_by_admission(&self, manifest: &Value) -> Option<String> {
+        let live = self.live.as_ref().ok().filter(|live| !live.whole.is_null())?;
+        let (own, mut changed) = (paths(&live.own.read(), usize::MAX), altered(manifest, &live.whole));
+        let others: Vec<String> = live.others.iter().map(|held| paths(&held.fields.read(), usize::MAX)).collect();
+        changed.retain(|path| {
+            let field = path.split('[').next().unwrap_or(path);
+            // The API server does not store the first, and the second keeps the entries of others.
+            let is_stored = ![".stringData", ".imagePullSecrets"].iter().any(|it| field.starts_with(it));
+            is_stored && own.contains(field) && !others.iter().any(|theirs| theirs.contains(field))
+        });
+        let object = self.object.identity.readable();
+        (!changed.is_empty()).then(|| format!("{object}: admission has changed {}", first_few(changed, ", ")))
     }
 
     /// Other managers that write fields of it.

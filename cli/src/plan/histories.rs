@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kube::api::{ApiResource, DynamicObject};
 use nsclass_histories::events::{Event, Timing, history, spec, timing};
-use nsclass_histories::model::{CLASS, CLASSES, Item, NAMESPACES, ROLE, Rollout, Spec, THINGS};
+use nsclass_histories::model::{CLASS, CLASSES, GUARDRAILS, Item, Mistake, NAMESPACES, ROLE, Rollout, Spec, THINGS};
 use nsclass_histories::server::Server;
 use nsclass_histories::view::View;
 use nsclass_histories::{World, operator, play_random};
@@ -85,8 +85,7 @@ fn state_after(view: &View, thing: Item, actions: &[Action]) -> [bool; 2] {
 
 /// The things that a plan cannot see. It assumes that the API server accepts every change, and reads neither the account
 /// `default` nor what the plan itself does to a source.
-fn unseen(states: &[View], source_changes: bool) -> BTreeSet<Item> {
-    let mut unseen = BTreeSet::from_iter(source_changes.then_some(Item::Login));
+fn unseen(states: &[View], mut unseen: BTreeSet<Item>) -> BTreeSet<Item> {
     for view in states {
         if view.role().is_some_and(|role| view.labels[ROLE] != role) {
             unseen.insert(Item::Grant);
@@ -98,11 +97,11 @@ fn unseen(states: &[View], source_changes: bool) -> BTreeSet<Item> {
     unseen
 }
 
-fn check(effect: &Effect, states: &[View], servers: [&Server; 2], source_changes: bool) {
+fn check(effect: &Effect, states: &[View], servers: [&Server; 2], everywhere: &BTreeSet<Item>) {
     let (old, new, name) = (&states[0], &states[states.len() - 1], servers[0].name);
     let earlier = effect.earlier_revision.as_ref();
     let earlier = earlier.filter(|earlier| states[1..].iter().any(|view| view.revision == Some(earlier.revision)));
-    let unseen = unseen(states, source_changes);
+    let unseen = unseen(states, everywhere.clone());
     for thing in THINGS.into_iter().filter(|thing| !unseen.contains(thing)) {
         let law = |holds: bool, law: &str| assert!(holds, "{law}: {thing:?} in {name}\n{effect:?}\n{old:?}\n{new:?}");
         let (all, direct) = (planned(effect.all_changes(), thing), planned(&effect.changes, thing));
@@ -134,10 +133,15 @@ fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Tim
     let states = NAMESPACES.map(|name| [vec![View::of(&before.servers[name])], world.take_trace(name)].concat());
     let has_source = |view: &View| view.things.contains_key(&Item::Login);
     let source_changes = states[0].iter().any(|view| has_source(view) != has_source(&states[0][0]));
+    let mut everywhere = BTreeSet::from_iter(source_changes.then_some(Item::Login));
+    if world.model.had(Mistake::Field) {
+        // Old guardrails stay while a new one is refused.
+        everywhere.extend(GUARDRAILS.into_iter().chain([Item::Map]));
+    }
     for (name, states) in NAMESPACES.into_iter().zip(&states) {
         let group = report.groups.iter().find(|group| group.namespaces.iter().any(|it| it == name));
         let effect = group.map(|group| group.effect.clone()).unwrap_or_default();
-        check(&effect, states, [&before.servers[name], &world.operator.servers[name]], source_changes);
+        check(&effect, states, [&before.servers[name], &world.operator.servers[name]], &everywhere);
     }
     report
 }

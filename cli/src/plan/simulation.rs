@@ -178,7 +178,13 @@ impl<'a> Simulation<'a> {
         })
     }
 
-    pub(crate) fn record(&mut self, step: &Step, outcome: Outcome) {
+    pub(crate) fn record(&mut self, step: &Step, mut outcome: Outcome) {
+        if let (Step::Read(object), Outcome::Read(None)) = (step, &outcome)
+            && matches!(self.changes.get(&object.identity), Some(Change::Created(_)))
+        {
+            // A new quota is read again before the first grants.
+            outcome = Outcome::Read(Some(Box::default()));
+        }
         let change = match (step, &outcome) {
             (Step::AskPace { class }, _) => {
                 self.paced = Some(class.clone());

@@ -10,6 +10,7 @@ use nsclass_shared::{
     names,
     plan::{Outcome, Refusal, UNREACHABLE},
     reason::Reason,
+    runtime::sentence,
 };
 
 /// The outcome of a failed request.
@@ -35,7 +36,7 @@ pub fn unknown_kind(error: &kube::Error, action: Action) -> Outcome {
 /// The outcome of a request without a response. It is unknown whether the API server received it.
 pub fn no_response(error: &kube::Error, action: Action) -> Outcome {
     let reason = if action == Action::Delete { Reason::DeleteFailed } else { Reason::ApplyFailed };
-    let refusal = Refusal { reason, message: format!("the request failed: {error}") };
+    let refusal = Refusal { reason, message: format!("the request failed: {}", sentence(error)) };
     match retry_after(error) {
         Some(after) => Outcome::Busy { after, refusal },
         None => Outcome::Refused(refusal),

@@ -25,8 +25,9 @@ const MOST_FIELDS: usize = 32 << 10;
 const MOST_TEXT: usize = 1 << 10;
 /// The maximum number of names in a list, for messages.
 const MOST_NAMES: usize = 10;
-/// The labels and annotations that show who owns an object and how it was applied.
-const KEPT: [&str; 8] = [
+/// The labels and annotations that show who owns an object, how it was applied, and whether it must stay.
+const KEPT: [&str; 9] = [
+    names::ON_DELETE_ANNOTATION,
     names::MANAGED_LABEL,
     names::OBJECT_CLASS_LABEL,
     names::OBJECT_NAMESPACE_LABEL,

@@ -10,6 +10,7 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::api::{NamespaceClaim, NamespaceClassBinding, get_condition};
 use nsclass_shared::claims::{Home, Unlicensed, is_home};
 use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::{PAGE, Scoped, sentence};
 use nsclass_shared::scope::Verdict;
 
@@ -80,14 +81,14 @@ async fn claims(context: &Context, home: &str) -> Result<BTreeMap<String, Namesp
     }
 }
 
-/// Checks the quotas of a ready binding. The API server takes the limits from their status.
+/// Checks the quotas of a binding that is ready, or whose grants wait. The API server takes the limits from their status.
 async fn ensure_enforced(context: &Context, binding: &NamespaceClassBinding) -> Result<()> {
-    let ready = binding
-        .status
-        .as_ref()
-        .filter(|it| get_condition(&it.conditions, "Ready").is_some_and(|it| it.status == "True"));
+    let ready = binding.status.as_ref().filter(|it| {
+        get_condition(&it.conditions, "Ready")
+            .is_some_and(|it| it.status == "True" || it.reason == Reason::Applying.as_str())
+    });
     for entry in ready.map_or(&[][..], |status| &status.inventory) {
-        if entry.group_kind().is("", "ResourceQuota") {
+        if entry.group_kind().is("", "ResourceQuota") && !entry.uid.is_empty() {
             let quota: ResourceQuota = in_scope(context.scoped().get(&entry.namespace, &entry.name).await?)?;
             let is_enforced = quota.spec.and_then(|it| it.hard) == quota.status.and_then(|it| it.hard);
             ensure!(

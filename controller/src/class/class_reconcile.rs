@@ -2,7 +2,7 @@
 //! objects.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -12,13 +12,15 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::{
-    api::{ClassStatus, NamespaceClass, NamespaceClassBinding, get_condition},
+    api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition},
     backoff::random,
-    class_pass::{Caches, ClassOutcome, ClassPass, Leader},
+    class_pass::{Caches, ClassOutcome, ClassPass, KeptRevisions, Leader},
     mutex::lock,
     names,
-    plan::class_status::FinalizerChange,
+    plan::{class_status::FinalizerChange, rollout::Checkpoint},
     reason::{Reason, Remark},
+    runtime::sentence,
+    wanted::Basis,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -32,6 +34,12 @@ use crate::{
 /// The minimum time between two writes of a class's status, and between two counts of its bindings.
 const STATUS_EVERY: Duration = Duration::from_secs(5);
 
+/// How often to look whether the revisions in use still exist. They are not watched.
+const REVISIONS_EVERY: Duration = Duration::from_secs(60);
+
+/// What was last stored of the revisions of a class.
+type Kept = (Option<Revision>, Option<Checkpoint>, bool);
+
 /// The UID and the generation of each class that a class includes.
 type Versions = Vec<(Option<String>, Option<i64>)>;
 
@@ -41,7 +49,10 @@ struct Written {
     at: Mutex<HashMap<String, Instant>>,
     counted: Mutex<HashMap<String, Instant>>,
     included: Mutex<HashMap<String, Versions>>,
+    revisions: Mutex<HashMap<String, (Kept, Instant)>>,
     failures: Mutex<HashMap<String, u32>>,
+    /// The classes whose present failure is in the log.
+    logged: Mutex<HashSet<String>>,
     finalizers: Mutex<HashMap<String, Repairs>>,
 }
 
@@ -58,7 +69,11 @@ pub async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow:
             match reconcile(context, written, &name).await {
                 Ok(()) => written.succeeded(&name),
                 Err(error) => {
-                    tracing::warn!(class = name, %error, "class status not written; retrying");
+                    // After a conflict, the watch is only a moment behind.
+                    let is_conflict = matches!(&error, kube::Error::Api(status) if status.code == 409);
+                    if !is_conflict && lock(&written.logged).insert(name.clone()) {
+                        tracing::warn!(class = name, error = sentence(&error), "class status not written; retrying");
+                    }
                     // Wait for the longer of our own backoff and the API server's Retry-After.
                     let pause = written.pause(&name).max(api_errors::retry_after(&error).unwrap_or_default());
                     context.class_queue.add_at(&name, Instant::now() + pause);
@@ -77,6 +92,7 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
     }
     let Some(class) = context.classes.get(name) else {
         context.classes.forget(name);
+        context.classes.revisions.forget(name);
         written.forget(name);
         return Ok(());
     };
@@ -90,7 +106,9 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         return Ok(());
     }
     let (settings, scope) = (context.settings(), context.scope.handle().load_full());
-    let caches = Caches { catalog: &context.classes, scope: &scope, settings: &settings };
+    // A revision must be stored with the specs that it is the hash of, also if a class changes meanwhile.
+    let basis = Basis::of_class(&context.classes, class.clone());
+    let caches = Caches { catalog: &basis.over(&context.classes), scope: &scope, settings: &settings };
     let pass = ClassPass::begin(caches, &class, |visit| context.bindings.visit(visit));
     let change = pass.finalizer(deleting && classes::definition_is_going(&context.client).await?);
     match change {
@@ -113,8 +131,13 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         return Ok(());
     }
     let kinds = classes::kinds_of(pass.last(), &context.kinds).await?;
-    let outcome = pass.outcome(&kinds, &leader(context, name), now());
-    write(context, written, &class, outcome).await?;
+    let mut leader = leader(context, name);
+    if pass.needs_checkpoint() {
+        let place = &settings.config.operator_namespace;
+        leader.checkpoint = context.classes.revisions.checkpoint(place, name, pass.last().revision).await?;
+    }
+    let outcome = pass.outcome(&kinds, &leader, now());
+    write(context, written, &class, &pass, outcome).await?;
     written.record_count(name);
     Ok(())
 }
@@ -161,12 +184,22 @@ async fn write(
     context: &Context,
     written: &Written,
     class: &DynamicObject,
+    pass: &ClassPass<'_>,
     outcome: ClassOutcome,
 ) -> Result<(), kube::Error> {
     let name = class.name_any();
-    if let Some(new) = outcome.record {
+    let KeptRevisions { last, checkpoint, is_rolled_out, .. } = outcome.revisions.clone();
+    let wanted = (last, checkpoint, is_rolled_out);
+    let checked = lock(&written.revisions).get(&name).filter(|(kept, _)| *kept == wanted).map(|(_, at)| *at);
+    let mut next_check = checked.map(|at| at + REVISIONS_EVERY).filter(|next| *next > Instant::now());
+    if next_check.is_none() {
         let place = &context.settings().config.operator_namespace;
-        context.classes.revisions.record(place, &name, new.revision, &new.specs, &new.used).await?;
+        context.classes.revisions.keep(place, &name, &outcome.revisions, || pass.specs()).await?;
+        lock(&written.revisions).insert(name.clone(), (wanted, Instant::now()));
+        next_check = Some(Instant::now() + REVISIONS_EVERY);
+    }
+    if let Some(next) = next_check {
+        context.class_queue.add_at(&name, next);
     }
     if let Some(until) = outcome.holds_until {
         let left = Duration::try_from(until.duration_since(now())).unwrap_or_default();
@@ -272,6 +305,7 @@ impl Written {
 
     fn succeeded(&self, name: &str) {
         lock(&self.failures).remove(name);
+        lock(&self.logged).remove(name);
     }
 
     fn pause(&self, name: &str) -> Duration {
@@ -286,6 +320,7 @@ impl Written {
         lock(&self.counted).remove(name);
         lock(&self.included).remove(name);
         lock(&self.finalizers).remove(name);
+        lock(&self.revisions).remove(name);
         self.succeeded(name);
     }
 }

@@ -12,16 +12,17 @@ use kube::{
     },
 };
 use nsclass_shared::{
+    api::Host,
     api_error::Action,
     identity::ObjectIdentity,
     names,
-    plan::{ObjectRef, Outcome, Precondition, Refusal, Step},
+    plan::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, has_pull_secrets, with_pull_secrets},
     reason::Reason,
     runtime::Scoped,
 };
 use serde_json::{Value, json};
 
-use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
+use crate::{api::api_errors, api::requests, state::context::Context};
 
 /// Executes one step for the namespace `name`, and logs and counts it.
 pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
@@ -94,7 +95,7 @@ fn ask_pace(context: &Context, namespace: &str, class: &str) -> Outcome {
     };
     let percent = context.settings().config.removals.pace_percent;
     let Some(turn) = context.removals.ask(namespace, class, having, percent) else { return Outcome::Done };
-    tracing::info!(namespace, class, %turn, "many namespaces are losing objects of this class; waiting");
+    tracing::debug!(namespace, class, %turn, "many namespaces are losing objects of this class; waiting");
     context.class_queue.add(class);
     Outcome::Wait(turn)
 }
@@ -110,7 +111,15 @@ async fn apply(
         let message = format!("the API server does not serve {}", object.gvk());
         return Outcome::Refused(Refusal { reason: Reason::KindNotFound, message });
     };
-    let mut body = Value::clone(manifest);
+    let mut body = match precondition {
+        _ if !has_pull_secrets(&object.identity) => Value::clone(manifest),
+        Precondition::Absent => with_pull_secrets(manifest, None),
+        Precondition::Uid(_) => match content::read(context, object).await {
+            Ok(found) => found.manifest_for(object, manifest).into_owned(),
+            Err(Outcome::Read(None)) => return Outcome::PreconditionFailed,
+            Err(outcome) => return outcome,
+        },
+    };
     match precondition {
         // With a resourceVersion, an apply creates the object, and fails with a conflict if it exists, also if forced.
         Precondition::Absent => body["metadata"]["resourceVersion"] = json!("1"),
@@ -127,8 +136,8 @@ async fn apply(
     };
     let api = requests::api(&context.client, &object.identity, &resource);
     let request = apply_request(api.resource_url(), &object.identity.name, &params, &body);
-    match requests::send::<Seen>(&context.client, request).await {
-        Ok(applied) => applied.applied(),
+    match content::write(context, object, manifest, request).await {
+        Ok(outcome) => outcome,
         Err(error) => {
             let action = match precondition {
                 Precondition::Absent => Action::Create,
@@ -192,6 +201,7 @@ fn without_marks(uid: &str) -> Value {
             names::DRIFT_ANNOTATION,
             names::RENDERED_ANNOTATION,
             names::SOURCE_VERSION_ANNOTATION,
+            names::PULL_SECRETS_ANNOTATION,
         ]),
     }})
 }
@@ -205,10 +215,15 @@ async fn merge(context: &Context, object: &ObjectRef, patch: Value, action: Acti
     };
     let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
     let api = requests::api(&context.client, &object.identity, &resource);
-    match api.patch_metadata(&object.identity.name, &params, &Patch::Merge(patch)).await {
-        Ok(_) => Outcome::Done,
-        Err(error) => api_errors::outcome(&error, action, &object.identity, &resource),
-    }
+    let (name, patch) = (&object.identity.name, Patch::Merge(patch));
+    let outcome = if action == Action::Update && Host::of(&object.identity).is_some() {
+        // The pass looks whether admission has changed its fields.
+        let stored = |whole| Outcome::Read(Some(LiveObject { whole: json!(whole), ..LiveObject::default() }.into()));
+        api.patch(name, &params, &patch).await.map(stored)
+    } else {
+        api.patch_metadata(name, &params, &patch).await.map(|_| Outcome::Done)
+    };
+    outcome.unwrap_or_else(|error| api_errors::outcome(&error, action, &object.identity, &resource))
 }
 
 /// Adds or removes our finalizer on the namespace with this UID. Other finalizers are kept.

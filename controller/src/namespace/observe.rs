@@ -7,7 +7,7 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::{
     plan::{Situation, damage},
     scope::Verdict,
-    wanted::{Subject, Wanted},
+    wanted::{Basis, Subject, Wanted},
 };
 use thiserror::Error;
 
@@ -32,36 +32,51 @@ pub enum ObserveError {
     Unknown(#[from] kube::Error),
 }
 
-/// Collects the facts about a namespace. If `check_all` is set, the reconcile checks all objects of the inventory,
-/// otherwise only those that may have drifted.
+/// What the caches say about a namespace.
 ///
 /// # Errors
 /// A fact could not be determined.
-pub async fn observe(
-    context: &Context,
-    name: &str,
-    check_all: bool,
-    mut drift: PossibleDrift,
-) -> Result<Situation, ObserveError> {
-    let settings = context.settings();
+pub(super) async fn cached(context: &Context, name: &str) -> Result<(Basis, Verdict), ObserveError> {
     let binding = context.bindings.get(name)?;
     // Take labels and verdict from the same snapshot. A namespace that leaves its class and the scope at the same time
     // must keep its objects.
     let snapshot = context.scope.handle().load_full();
-    let (scope, watched) = (snapshot.verdict(name), snapshot.namespace(name));
-    let namespace = match watched {
+    let namespace = match snapshot.namespace(name) {
         Some(watched) => Some(WatchedNamespace::clone(watched)),
         // A missing namespace in the cache does not prove that it was deleted.
         None if binding.is_some() => live_namespace(context, name).await?,
         None => None,
     };
+    Ok((Basis::cached(&context.classes, namespace, binding), snapshot.verdict(name)))
+}
+
+/// The verdict for a namespace that was read from the API server.
+pub(super) fn verdict(context: &Context, name: &str, live: &Basis) -> Verdict {
+    let snapshot = context.scope.handle().load();
+    live.namespace.as_ref().map_or(snapshot.verdict(name), |it| snapshot.rule().judge(name, it.labels()))
+}
+
+/// Collects the other facts about a namespace. If `check_all` is set, the reconcile checks all objects of the inventory,
+/// otherwise only those that may have drifted.
+///
+/// # Errors
+/// A fact could not be determined.
+pub(super) async fn observe(
+    context: &Context,
+    name: &str,
+    (basis, scope): (&Basis, Verdict),
+    check_all: bool,
+    mut drift: PossibleDrift,
+) -> Result<Situation, ObserveError> {
+    let (settings, Basis { namespace, binding, .. }) = (context.settings(), basis);
     let inventory = binding.as_deref().and_then(|b| b.status.as_ref()).map_or(&[][..], |status| &status.inventory);
     for entry in inventory.iter().filter(|entry| check_all && !entry.uid.is_empty()) {
         drift.suspects.entry(entry.identity()).or_default();
     }
     let (classes, has_suspects) = (&context.classes, !drift.suspects.is_empty());
     let subject = Subject { name, namespace: namespace.as_ref(), scope, binding: binding.as_ref(), has_suspects };
-    let wanted = classes.with_history(&settings, |history| Wanted::of(classes, history, &settings, subject)).await?;
+    let catalog = basis.over(classes);
+    let wanted = classes.with_history(&settings, |history| Wanted::of(&catalog, history, &settings, subject)).await?;
     let found = classes.look_up(wanted.class(), wanted.has_deleted_class(), name, &context.kinds).await?;
     let mut situation = wanted.situation(&found.lookups(), now());
 
@@ -88,7 +103,7 @@ pub fn now() -> Timestamp {
     now.round(TimestampRound::new().smallest(Unit::Second).mode(RoundMode::Trunc)).unwrap_or(now)
 }
 
-async fn live_namespace(context: &Context, name: &str) -> Result<Option<WatchedNamespace>, kube::Error> {
+pub(super) async fn live_namespace(context: &Context, name: &str) -> Result<Option<WatchedNamespace>, kube::Error> {
     let api: Api<Namespace> = Api::all(context.client.clone());
     requests::found(api.get_metadata(name).await, name)
 }

@@ -13,11 +13,13 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    namespace::confirm,
     namespace::execute::execute,
-    namespace::observe::{ObserveError, observe},
+    namespace::observe::{self, ObserveError, observe},
     namespace::scope,
     namespace::selection,
     state::context::Context,
+    state::drift::PossibleDrift,
     state::retry_state,
     state::worker,
 };
@@ -53,35 +55,76 @@ async fn reconcile(context: &Context, name: &str) {
     }
     let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());
     let possible_drift = context.drift.pass_begins(name);
-    let observed = observe(context, name, check_all, possible_drift).await;
-    if observed.is_err() {
-        let end = |binding: &NamespaceClassBinding| context.drift.pass_ended(name, None, binding.status.as_ref());
-        context.bindings.read(name, end);
-    }
-    match observed {
-        Ok(situation) => {
-            let before = ready_reason(situation.observed.binding.as_deref());
-            let mut retry_after = Duration::ZERO;
-            let pass = run(context, name, Pass::begin(situation), &mut retry_after).await;
-            conclude(context, name, &pass, before.as_deref(), retry_after);
-        }
-        Err(ObserveError::Damaged(why)) => {
-            context.metrics.passes.with_label_values(&["error"]).inc();
-            tracing::error!(namespace = name, %why, "reconcile skipped: could not read the binding; retrying");
-            retry(context, name, "unreadable binding");
+    match plan_and_run(context, name, check_all, possible_drift).await {
+        Ok(Ran { pass, reason_before, retry_after }) => {
+            conclude(context, name, &pass, reason_before.as_deref(), retry_after);
         }
         Err(why) => {
+            let end = |binding: &NamespaceClassBinding| context.drift.pass_ended(name, None, binding.status.as_ref());
+            context.bindings.read(name, end);
             context.metrics.passes.with_label_values(&["error"]).inc();
-            tracing::warn!(namespace = name, %why, "reconcile skipped: could not read the cluster state; retrying");
-            retry(context, name, "unknown state");
+            let is_damaged = matches!(why, ObserveError::Damaged(_));
+            let cause = if is_damaged { "unreadable binding" } else { "unknown state" };
+            retry(context, name, cause);
+            match (context.retry_state.is_news(name, cause), is_damaged) {
+                (false, _) => {}
+                (_, true) => {
+                    tracing::error!(namespace = name, %why, "reconcile skipped: could not read the binding; retrying");
+                }
+                _ => {
+                    tracing::warn!(namespace = name, %why, "reconcile skipped: could not read the cluster state; retrying");
+                }
+            }
         }
     }
     timer.observe_duration();
 }
 
-/// Executes all steps of a pass. Sets `retry_after` to the longest Retry-After of the API server.
-async fn run(context: &Context, name: &str, mut pass: Pass, retry_after: &mut Duration) -> Pass {
+/// A pass that is over.
+struct Ran {
+    pass: Pass,
+    reason_before: Option<String>,
+    /// The longest Retry-After of the API server.
+    retry_after: Duration,
+}
+
+/// Plans from the caches. If that would take something away and the API server says otherwise, plans from what it says
+/// (class.md C53).
+async fn plan_and_run(
+    context: &Context,
+    name: &str,
+    check_all: bool,
+    drift: PossibleDrift,
+) -> Result<Ran, ObserveError> {
+    let (cached, verdict) = observe::cached(context, name).await?;
+    let (reason_before, mut retry_after) = (ready_reason(cached.binding.as_deref()), Duration::ZERO);
+    let mut pass = Pass::begin(observe(context, name, (&cached, verdict), check_all, drift.clone()).await?);
+    let mut ended = Ok(());
+    if !run(context, name, &mut pass, &mut retry_after, false).await {
+        ended = async {
+            let live = confirm::read(context, name, Some(&cached)).await?;
+            if !cached.holds(&live, pass.binding().map(Arc::as_ref)) {
+                tracing::debug!(namespace = name, "the caches are behind; planning again");
+                let verdict = observe::verdict(context, name, &live);
+                pass = Pass::begin(observe(context, name, (&live, verdict), check_all, drift).await?);
+            }
+            run(context, name, &mut pass, &mut retry_after, true).await;
+            Ok(())
+        }
+        .await;
+    }
+    if let Some(class) = context.removals.pass_ended(name, &pass) {
+        context.class_queue.add(&class);
+    }
+    ended.map(|()| Ran { pass, reason_before, retry_after })
+}
+
+/// Executes the steps of a pass. Unless it `is_confirmed`, it stops before it takes something away. Returns whether it is over.
+async fn run(context: &Context, name: &str, pass: &mut Pass, retry_after: &mut Duration, is_confirmed: bool) -> bool {
     while let Some(step) = pass.next_step() {
+        if !is_confirmed && pass.takes_away(&step) {
+            return false;
+        }
         let mut outcome = execute(context, name, &step).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.
@@ -96,15 +139,11 @@ async fn run(context: &Context, name: &str, mut pass: Pass, retry_after: &mut Du
         }
         pass.record(outcome);
     }
-    if let Some(class) = context.removals.pass_ended(name, &pass) {
-        context.class_queue.add(&class);
-    }
-    pass
+    true
 }
 
 fn conclude(context: &Context, name: &str, pass: &Pass, reason_before: Option<&str>, retry_after: Duration) {
     let report = pass.report();
-    log_report(context, name, pass, &report);
     if pass.has_ended() {
         let class = pass.binding().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let class = class.map(|class| (class, context.classes.get(class).and_then(|class| class.uid())));
@@ -112,6 +151,7 @@ fn conclude(context: &Context, name: &str, pass: &Pass, reason_before: Option<&s
     }
     let retried = report.requeue == Requeue::Backoff;
     let failures = context.retry_state.ended(name, report.refused.clone(), retried);
+    log_report(context, name, pass, &report);
     context.retry_state.waits_for(name, groups_waited_for(pass));
     let status = pass.binding().and_then(|binding| binding.status.as_ref());
     if status.is_some_and(BindingStatus::has_account_fields) {
@@ -185,9 +225,23 @@ fn log_report(context: &Context, name: &str, pass: &Pass, report: &Report) {
     }
     for failure in &report.failures {
         context.metrics.failures.with_label_values(&[failure.reason.as_str()]).inc();
-        let object = failure.object.as_ref().map(ToString::to_string);
-        let (reason, why) = (failure.reason, &failure.message);
-        tracing::warn!(namespace = name, object, %reason, why, "reconcile failed");
+    }
+    if !pass.has_ended() {
+        return;
+    }
+    // One line when the reasons change, not one for each object and retry (class.md C55).
+    let mut reasons: BTreeSet<&str> = report.failures.iter().map(|failure| failure.reason.as_str()).collect();
+    reasons.extend(pass.waits_for_turn().then_some("RemovalsWaiting"));
+    if !context.retry_state.is_news(name, &Vec::from_iter(reasons).join(",")) {
+        return;
+    }
+    if let Some(first) = report.failures.first() {
+        let (object, reason, why) = (first.object.as_ref().map(ToString::to_string), first.reason, &first.message);
+        tracing::warn!(namespace = name, object, %reason, why, failures = report.failures.len(), "reconcile failed");
+    } else if pass.waits_for_turn() {
+        tracing::info!(namespace = name, "many namespaces are losing objects of their class; waiting");
+    } else {
+        tracing::info!(namespace = name, "nothing fails or waits any more");
     }
 }
 

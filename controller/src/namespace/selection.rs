@@ -9,17 +9,18 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::{
-    class::selection::Choice,
     mutex::lock,
     names::{CLASS_LABEL, FIELD_MANAGER, SELECTED_ANNOTATION},
     plan::is_suspended,
+    runtime::sentence,
     scope::Snapshot,
     wanted::{Catalog, class_label, selecting},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::state::context::{Context, WatchedNamespace};
+use super::{confirm, observe};
+use crate::state::context::{Context, WatchedNamespace, class_of};
 
 /// When to try again after the API server refused to change a label.
 const RETRY: Duration = Duration::from_secs(30);
@@ -51,8 +52,21 @@ pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
 /// then enqueues the namespace again.
 pub async fn assign(context: &Context, name: &str) -> bool {
     let scope = context.scope.handle().load_full();
-    let Some(namespace) = scope.namespace(name) else { return false };
-    let Some(label) = choice(context, &scope, namespace) else { return false };
+    let Some(cached) = scope.namespace(name) else { return false };
+    let Some(mut label) = choice(context, &scope, cached) else { return false };
+    let mut namespace = &**cached;
+    let live;
+    if !class_of(namespace).is_empty() {
+        // Only the API server can justify that a namespace loses its class (class.md C53).
+        let Ok(read) = confirm::read(context, name, None).await else {
+            context.namespace_queue.add_at(name, Instant::now() + RETRY);
+            return false;
+        };
+        live = read;
+        let confirmed = live.class_label(&context.classes, &context.settings(), observe::verdict(context, name, &live));
+        let Some((read, class)) = live.namespace.as_ref().zip(confirmed) else { return false };
+        (namespace, label) = (read, class);
+    }
     // The resourceVersion makes the patch fail if a person changed the label meanwhile.
     let patch = json!({ "metadata": {
         "resourceVersion": namespace.resource_version(),
@@ -71,8 +85,10 @@ pub async fn assign(context: &Context, name: &str) -> bool {
         // The watch delivers the new version.
         Err(kube::Error::Api(status)) if status.code == 409 || status.code == 404 => true,
         Err(error) => {
-            tracing::warn!(namespace = name, class = %label, %error, "could not set the class label; retrying");
-            *lock(&context.selections.refused) = Some(error.to_string());
+            let error = sentence(&error);
+            if lock(&context.selections.refused).replace(error.clone()).is_none() {
+                tracing::warn!(namespace = name, class = %label, error, "could not set the class label; retrying");
+            }
             context.namespace_queue.add_at(name, Instant::now() + RETRY);
             false
         }
@@ -82,9 +98,5 @@ pub async fn assign(context: &Context, name: &str) -> bool {
 /// The new class label of a namespace if it has to change, `null` to remove it.
 fn choice(context: &Context, scope: &Snapshot, namespace: &WatchedNamespace) -> Option<Value> {
     let (classes, verdict) = (context.selections.classes(), scope.verdict(&namespace.name_any()));
-    match class_label(&context.classes, &context.settings(), namespace, verdict, classes.values()) {
-        Choice::Keep => None,
-        Choice::Set(class) => Some(json!(class)),
-        Choice::Remove => Some(Value::Null),
-    }
+    class_label(&context.classes, &context.settings(), namespace, verdict, classes.values()).label()
 }

@@ -1,13 +1,17 @@
-//! Checks at startup that our CRDs are installed and have all fields that this version writes. For CRDs that are
-//! deleted later, see class.md C03.
+//! Checks at startup that our CRDs are installed and have all fields that this version writes, and reports those
+//! that are deleted later (class.md C03).
+
+use std::collections::BTreeSet;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kube::runtime::watcher::Event;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{crds, lacking};
 use nsclass_shared::config::ClaimsConfig;
 use thiserror::Error;
 
 use crate::api::requests::is_definitely_absent;
+use crate::state::context::{Context, WatchedDefinition};
 
 /// Why the controller cannot start. The message names the CRD and the fix.
 #[derive(Error, Debug)]
@@ -39,13 +43,45 @@ pub enum DefinitionError {
     },
 }
 
+fn needed(claims: ClaimsConfig) -> impl Iterator<Item = CustomResourceDefinition> {
+    crds().into_iter().filter(move |crd| claims.enabled || crd.spec.names.kind != "NamespaceClaim")
+}
+
+/// Follows which of our CRDs are missing.
+#[derive(Default)]
+pub(super) struct Missing {
+    ours: BTreeSet<String>,
+    absent: BTreeSet<String>,
+    unlisted: BTreeSet<String>,
+}
+
+impl Missing {
+    pub(super) fn note(&mut self, context: &Context, event: &Event<WatchedDefinition>) {
+        let before = self.absent.clone();
+        match event {
+            Event::Init => {
+                self.ours = needed(context.settings().config.claims).map(|crd| crd.name_any()).collect();
+                self.unlisted.clone_from(&self.ours);
+            }
+            Event::InitApply(crd) => drop(self.unlisted.remove(&crd.name_any())),
+            Event::InitDone => self.absent.clone_from(&self.unlisted),
+            Event::Apply(crd) => drop(self.absent.remove(&crd.name_any())),
+            Event::Delete(crd) => self.absent.extend(self.ours.get(&crd.name_any()).cloned()),
+        }
+        for name in self.absent.difference(&before) {
+            tracing::error!("{}", DefinitionError::Missing(name.clone()));
+        }
+        context.metrics.definitions_missing.set(i64::try_from(self.absent.len()).unwrap_or(i64::MAX));
+    }
+}
+
 /// Checks all CRDs of the operator.
 ///
 /// # Errors
 /// The first problem.
 pub async fn ensure(client: &Client, claims: ClaimsConfig) -> Result<(), DefinitionError> {
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
-    for needed in crds().into_iter().filter(|crd| claims.enabled || crd.spec.names.kind != "NamespaceClaim") {
+    for needed in needed(claims) {
         let name = needed.name_any();
         let live = match definitions.get(&name).await {
             Ok(live) => live,

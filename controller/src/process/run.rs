@@ -10,11 +10,11 @@ use kube::{
     runtime::{WatchStreamExt, reflector::store::Writer, watcher::Config as WatchConfig},
 };
 use nsclass_shared::{
-    api::NamespaceClass,
+    api::{NamespaceClass, NamespaceClassBinding},
     config::Settings,
     names,
     runtime::{
-        Latch, Leads, Scope, ServedKinds, Supervisor, WATCH_SECONDS, follow_config, listen, serve_admin,
+        Latch, Leads, Scope, ServedKinds, Supervisor, Timeline, WATCH_SECONDS, follow_config, listen, serve_admin,
         stop_on_signal, watch_cluster,
     },
 };
@@ -36,6 +36,7 @@ use crate::{
     process::duplicate_instance,
     process::ready::Ready,
     process::reload,
+    process::time,
     process::writeback,
     state::bindings::{Bindings, Guarded},
     state::classes::{self, Classes},
@@ -111,35 +112,12 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     let candidate =
         Candidate { lease, identity: identity(), timing, guard, standing, metrics: context.metrics.leader.clone() };
     tasks.spawn("lease", candidate.run(shutdown.clone()));
-    let config = || WatchConfig::default().timeout(WATCH_SECONDS);
-    let feed = |kind, listed: Option<&Latch>| WatchTask {
-        kind,
-        listed: listed.cloned(),
-        context: context.clone(),
-        shutdown: shutdown.clone(),
-    };
     tasks.spawn("follow the scope", {
         let context = context.clone();
         managed.subscribe("namespaces").follow(move |change| scope::on_change(&context, change), shutdown.clone())
     });
-    tasks.spawn("watch namespaces", scope_task.run(client.clone(), shutdown.clone()));
-    tasks.spawn("watch classes", {
-        let resource = ApiResource::erase::<NamespaceClass>(&());
-        let stream = watch_cluster(Api::<DynamicObject>::all_with(client.clone(), &resource), config());
-        let mut watch = ClassWatch::default();
-        let on = move |context: &Context, event| watch.on_class(context, event);
-        feed("NamespaceClass", Some(&context.listed.classes)).run(stream.modify(classes::slim), Some(class_writer), on)
-    });
-    tasks.spawn("watch bindings", {
-        let stream = watch_cluster(Api::<Guarded>::all(client.clone()), config());
-        let feed = feed("NamespaceClassBinding", Some(&context.listed.bindings));
-        let mut watch = BindingWatch::default();
-        feed.run(stream, None, move |context, event| watch.on_binding(context, event))
-    });
-    tasks.spawn("watch definitions", {
-        let stream = watch_cluster(Api::<WatchedDefinition>::all(client), config());
-        feed("CustomResourceDefinition", None).run(stream, None, watches::on_crd)
-    });
+    tasks.spawn("watch namespaces", scope_task.run(client, shutdown.clone()));
+    let timelines = watch_own_kinds(&context, class_writer, &mut tasks, &shutdown);
     tasks.spawn("follow configuration", {
         let (config, metrics) = (context.settings().config.clone(), context.metrics.reloads.clone());
         let context = context.clone();
@@ -150,7 +128,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     tasks.spawn("certificates", certs::run(certificates(&context), shutdown.clone()));
     tasks.spawn("events", write_events(context.clone(), shutdown.clone()));
     tasks.spawn("count", count(context.clone(), shutdown.clone()));
-    tasks.spawn("start leading", start_leading(context.clone(), shutdown.clone()));
+    tasks.spawn("start leading", start_leading(context.clone(), timelines, shutdown.clone()));
     tasks.spawn("classes", class_reconcile::work(context.clone(), shutdown.clone()));
     writeback::start(&context, &mut tasks, &shutdown).await?;
     for _ in 0..workers {
@@ -160,6 +138,58 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     tasks.run(GRACE).await?;
     tracing::info!("stopped");
     Ok(())
+}
+
+/// Starts the watches of classes, bindings and CRDs. Returns the timelines of the first two.
+fn watch_own_kinds(
+    context: &Arc<Context>,
+    class_writer: Writer<DynamicObject>,
+    tasks: &mut Supervisor,
+    shutdown: &CancellationToken,
+) -> [Timeline; 2] {
+    let client = context.client.clone();
+    let config = || WatchConfig::default().timeout(WATCH_SECONDS);
+    let feed = |kind, listed: Option<&Latch>| WatchTask {
+        kind,
+        listed: listed.cloned(),
+        context: context.clone(),
+        shutdown: shutdown.clone(),
+    };
+    let timelines = [Timeline::of::<NamespaceClass>(), Timeline::of::<NamespaceClassBinding>()];
+    for timeline in timelines.clone() {
+        tasks.spawn("follow time", timeline.follow(client.clone(), shutdown.clone()));
+    }
+    let [of_classes, of_bindings] = timelines.clone();
+    tasks.spawn("watch classes", {
+        let resource = ApiResource::erase::<NamespaceClass>(&());
+        let stream = watch_cluster(Api::<DynamicObject>::all_with(client.clone(), &resource), config());
+        let mut watch = ClassWatch::default();
+        let on = move |context: &Context, event| {
+            of_classes.note(&event);
+            watch.on_class(context, event);
+        };
+        feed("NamespaceClass", Some(&context.listed.classes)).run(stream.modify(classes::slim), Some(class_writer), on)
+    });
+    tasks.spawn("watch bindings", {
+        let stream = watch_cluster(Api::<Guarded>::all(client.clone()), config());
+        let feed = feed("NamespaceClassBinding", Some(&context.listed.bindings));
+        let mut watch = BindingWatch::default();
+        feed.run(stream, None, move |context, event| {
+            of_bindings.note(&event);
+            watch.on_binding(context, event);
+        })
+    });
+    tasks.spawn("watch definitions", {
+        let stream = watch_cluster(Api::<WatchedDefinition>::all(client), config());
+        feed("CustomResourceDefinition", None).run(stream, None, {
+            let mut missing = definitions::Missing::default();
+            move |context, event| {
+                missing.note(context, &event);
+                watches::on_crd(context, event);
+            }
+        })
+    });
+    timelines
 }
 
 /// The shared state that the certificate task uses.
@@ -175,20 +205,26 @@ fn certificates(context: &Context) -> certs::Handles {
 
 /// Waits for the election and for the first complete list of each watch, then opens the queues and starts the watches
 /// of managed and of copied objects. Before that, an object that is missing in a store may exist. Fails if another
-/// installation of this instance leads.
-async fn start_leading(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
+/// installation of this instance leads, or if the cluster has gone back in time.
+async fn start_leading(
+    context: Arc<Context>,
+    timelines: [Timeline; 2],
+    shutdown: CancellationToken,
+) -> anyhow::Result<()> {
     let elected = async {
         context.listed.namespaces.wait().await;
         context.listed.classes.wait().await;
         context.listed.bindings.wait().await;
         context.guard.elected().await;
         context.licence.ready.wait().await;
-        duplicate_instance::ensure_none(&context).await
+        time::ensure_present(&context, &timelines).await?;
+        anyhow::Ok(duplicate_instance::ensure_none(&context).await?)
     };
     tokio::select! {
         () = shutdown.cancelled() => return Ok(()),
         alone = elected => alone?,
     }
+    context.removals.resume(&context.bindings, &context.settings().config);
     context.namespace_queue.open();
     context.class_queue.open();
     if context.settings().config.claims.enabled {

@@ -35,6 +35,8 @@ struct All {
     known: HashMap<String, Known>,
     /// Namespaces whose binding is being written. The watch may report the write before the response arrives.
     writing: HashSet<String>,
+    /// The resourceVersions that were known when the current list began.
+    before_list: HashMap<String, u64>,
 }
 
 /// The newest version of a binding.
@@ -135,6 +137,26 @@ impl Bindings {
         !all.writing.contains(&namespace)
     }
 
+    /// A list begins.
+    pub(crate) fn list_begins(&self) {
+        let mut all = self.all();
+        all.before_list = all.known.iter().map(|(namespace, known)| (namespace.clone(), known.revision)).collect();
+    }
+
+    /// As [`Self::observe`], for a binding of that list. It replaces what was known before the list began, also if that has a
+    /// higher resourceVersion, as after a restore of etcd (scope.md S12).
+    pub(crate) fn observe_listed(&self, seen: Guarded) -> bool {
+        let (mut all, namespace) = (self.all(), seen.name_any());
+        let before = all.before_list.remove(&namespace);
+        if before.is_some_and(|before| revision(kube::Resource::meta(&seen)) < before)
+            && all.known.get(&namespace).map(|known| known.revision) == before
+        {
+            all.known.remove(&namespace);
+        }
+        drop(all);
+        self.observe(seen)
+    }
+
     /// Handles the deletion of a binding. A binding that we created since then is kept.
     pub fn observe_deleted(&self, gone: &Guarded) {
         let (mut all, namespace) = (self.all(), gone.name_any());
@@ -146,6 +168,7 @@ impl Bindings {
     /// Drops the bindings that are missing in a new list, and returns their namespaces. They were deleted, or are so new
     /// that the next write detects it.
     pub fn relisted(&self, listed: &HashSet<String>) -> Vec<String> {
+        self.all().before_list = HashMap::new();
         self.all()
             .known
             .extract_if(|namespace, _| !listed.contains(namespace))
@@ -209,15 +232,16 @@ impl Bindings {
         }
     }
 
-    /// Reads the binding from the API server, after a write failed.
+    /// Reads the binding from the API server. That replaces what was known before, also if it has a higher resourceVersion.
     ///
     /// # Errors
     /// The request failed.
     pub async fn refresh(&self, client: &Client, namespace: &str) -> Result<(), kube::Error> {
+        let before = self.all().known.get(namespace).map(|known| known.revision);
         let live = Api::<Guarded>::all(client.clone()).get_opt(namespace).await?.map(Known::seen);
         let mut all = self.all();
         match (all.known.get_mut(namespace), live) {
-            (Some(known), Some(live)) if known.revision > live.revision => {}
+            (Some(known), Some(live)) if known.revision > live.revision && before != Some(known.revision) => {}
             (Some(known), None) => known.delete(),
             (_, Some(live)) => drop(all.known.insert(namespace.to_owned(), live)),
             (None, None) => {}
@@ -328,6 +352,19 @@ mod tests {
         bindings.observe_deleted(&guarded("b", 8));
         bindings.deleted(&binding("b", 7));
         assert!(bindings.all().known.is_empty(), "the watch reported it before the response");
+    }
+
+    #[test]
+    fn s12_a_list_replaces_what_was_known_before_it_began_but_not_a_write_since() {
+        let bindings = Bindings::default();
+        bindings.wrote(binding("a", 9).into());
+        bindings.list_begins();
+        assert!(bindings.observe_listed(guarded("a", 5)));
+        assert_eq!(shown(&bindings), ["5"]);
+        bindings.list_begins();
+        bindings.wrote(binding("a", 7).into());
+        assert!(!bindings.observe_listed(guarded("a", 5)));
+        assert_eq!(shown(&bindings), ["7"]);
     }
 
     #[test]

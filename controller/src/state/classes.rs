@@ -88,9 +88,11 @@ impl Classes {
         Ok(class.accepted(settings, &kinds_of(&class, kinds).await?))
     }
 
-    /// The classes with an item that copies this object.
+    /// The classes with an item that copies this object, also in an earlier revision that namespaces have.
     pub fn that_copy(&self, source: &Source) -> Vec<String> {
-        Catalog::that_copy(self, source)
+        let all: BTreeSet<_> =
+            Catalog::that_copy(self, source).into_iter().chain(self.revisions.that_copy(source)).collect();
+        all.into_iter().collect()
     }
 
     /// The namespaces that get an edit of a class first.

@@ -4,15 +4,23 @@ use std::sync::Mutex;
 
 use jiff::Timestamp;
 use nsclass_shared::{
+    config::Config,
     mutex::lock,
     plan::{Paces, Pass, pace::Waits},
 };
+
+use super::bindings::Bindings;
 
 /// The namespaces that are losing objects, or wait for their turn.
 #[derive(Debug, Default)]
 pub struct Removals(Mutex<Paces>);
 
 impl Removals {
+    /// Continues where the previous leader stopped.
+    pub(crate) fn resume(&self, bindings: &Bindings, config: &Config) {
+        *lock(&self.0) = Paces::resumed(|visit| bindings.visit(visit), &config.instance, config.removals.pace_percent);
+    }
+
     /// See [`Paces::ask`].
     pub fn ask(&self, namespace: &str, class: &str, having: impl FnOnce() -> usize, percent: u8) -> Option<Timestamp> {
         lock(&self.0).ask(namespace, class, having, percent, Timestamp::now())

@@ -38,6 +38,8 @@ struct Entry {
     search: bool,
     /// The API groups of kinds that are not served yet.
     waits_for: BTreeSet<String>,
+    /// Why it fails, as far as the log says.
+    logged: String,
 }
 
 /// The state of all namespaces.
@@ -97,6 +99,13 @@ impl RetryState {
         entry.failures
     }
 
+    /// Whether the log does not say yet that the namespace fails for these reasons, or for none. It is assumed to say so afterwards.
+    pub(crate) fn is_news(&self, namespace: &str, reasons: &str) -> bool {
+        let mut entries = self.entries();
+        let entry = entries.get_mut(namespace).filter(|entry| entry.logged != reasons);
+        entry.map(|entry| reasons.clone_into(&mut entry.logged)).is_some()
+    }
+
     /// Makes the next reconcile search for objects by label.
     pub fn search(&self, namespace: &str) {
         if let Some(entry) = self.entries().get_mut(namespace) {
@@ -140,7 +149,14 @@ impl RetryState {
 
 impl Entry {
     fn new(next_check: Instant) -> Self {
-        Self { failures: 0, next_check, refused: BTreeMap::new(), waits_for: BTreeSet::new(), search: false }
+        Self {
+            failures: 0,
+            next_check,
+            refused: BTreeMap::new(),
+            waits_for: BTreeSet::new(),
+            search: false,
+            logged: String::new(),
+        }
     }
 }
 

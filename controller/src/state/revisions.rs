@@ -1,11 +1,11 @@
 //! Keeps the revisions of classes as `ControllerRevision`s in the operator's namespace (class.md C71).
 //!
 //! A revision has the specs of the class and of all classes that it includes. It has no owner reference, so that a class that
-//! is created again finds its history.
+//! is created again finds its history. The leader remembers those that are in use, and records them again if they are deleted.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, OnceLock},
 };
 
 use k8s_openapi::{api::apps::v1::ControllerRevision, apimachinery::pkg::runtime::RawExtension};
@@ -15,12 +15,15 @@ use kube::{
 };
 use nsclass_shared::{
     api::Revision,
+    class::copy::Source,
+    class_pass::KeptRevisions,
     mutex::lock,
-    names::{FIELD_MANAGER, MANAGED_BY_LABEL, REVISION_LABEL},
+    names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, FROM_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
+    plan::rollout::Checkpoint,
     runtime::Unscoped,
     wanted::{Parts, parse_revision},
 };
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 /// How many revisions of a class are kept besides those that namespaces have.
 const KEPT: usize = 10;
@@ -28,14 +31,19 @@ const KEPT: usize = 10;
 /// Reads and writes the revisions of classes.
 pub struct Revisions {
     client: Client,
-    /// Those that were read, by the name of the object.
-    read: Mutex<HashMap<String, Arc<Parts>>>,
+    /// Those that were read or written and are in use, by class.
+    known: Mutex<HashMap<String, HashMap<Revision, Arc<Known>>>>,
+}
+
+struct Known {
+    specs: Map<String, Value>,
+    parts: OnceLock<Arc<Parts>>,
 }
 
 impl Revisions {
     /// Reads and writes with this client.
     pub fn new(client: Client) -> Self {
-        Self { client, read: Mutex::default() }
+        Self { client, known: Mutex::default() }
     }
 
     /// A revision of a class, or `None` if somebody deleted it.
@@ -43,15 +51,60 @@ impl Revisions {
     /// # Errors
     /// A request failed.
     pub async fn get(&self, place: &str, class: &str, revision: Revision) -> Result<Option<Arc<Parts>>, kube::Error> {
-        let name = revision.object_name(class);
-        if let Some(known) = lock(&self.read).get(&name) {
-            return Ok(Some(known.clone()));
+        let mut known = self.known(class, revision);
+        if known.is_none() {
+            let found = self.api(place).get_opt(&revision.object_name(class)).await?;
+            if let Some(Value::Object(specs)) = found.and_then(|found| found.data).map(|data| data.0) {
+                known = Some(self.remember(class, revision, specs));
+            }
         }
-        let found = self.api(place).get_opt(&name).await?;
-        let Some(Value::Object(specs)) = found.and_then(|found| found.data).map(|data| data.0) else { return Ok(None) };
-        let parts = Arc::new(parse_revision(&specs));
-        lock(&self.read).insert(name, parts.clone());
-        Ok(Some(parts))
+        Ok(known.map(|known| known.parts.get_or_init(|| parse_revision(&known.specs).into()).clone()))
+    }
+
+    /// How far the rollout of a revision had come.
+    pub(crate) async fn checkpoint(
+        &self,
+        place: &str,
+        class: &str,
+        revision: Revision,
+    ) -> Result<Option<Checkpoint>, kube::Error> {
+        let found = self.api(place).get_metadata_opt(&revision.object_name(class)).await?;
+        Ok(found.and_then(|found| serde_json::from_str(found.annotations().get(CHECKPOINT_ANNOTATION)?).ok()))
+    }
+
+    /// Makes sure that the revisions of a class are stored. `specs` gives those of the last one.
+    pub(crate) async fn keep(
+        &self,
+        place: &str,
+        class: &str,
+        kept: &KeptRevisions,
+        specs: impl FnOnce() -> BTreeMap<String, Value>,
+    ) -> Result<(), kube::Error> {
+        let api = self.api(place);
+        let stored = api.list_metadata(&of_class(class)).await?.items;
+        let find = |revision: Revision| stored.iter().find(|it| it.name_any() == revision.object_name(class));
+        let missing = kept.used.iter().filter(|revision| find(**revision).is_none() && Some(**revision) != kept.last);
+        let missing: Vec<_> = missing.filter_map(|revision| Some((*revision, self.known(class, *revision)?))).collect();
+        for (revision, known) in &missing {
+            tracing::warn!(class, %revision, "a revision in use was deleted; recording it again");
+            self.record(place, class, *revision, &known.specs.clone().into_iter().collect(), &kept.used).await?;
+        }
+        if let Some(known) = lock(&self.known).get_mut(class) {
+            known.retain(|revision, _| kept.used.contains(revision) || kept.last == Some(*revision));
+        }
+        let Some(last) = kept.last else { return Ok(()) };
+        if kept.is_new || !missing.is_empty() || find(last).is_none() {
+            self.record(place, class, last, &specs(), &kept.used).await?;
+        } else if self.known(class, last).is_none() {
+            self.remember(class, last, specs().into_iter().collect());
+        }
+        let wanted = kept.checkpoint.as_ref().map(|checkpoint| json!(checkpoint).to_string());
+        let has = find(last).and_then(|found| found.annotations().get(CHECKPOINT_ANNOTATION));
+        if has != wanted.as_ref() && (wanted.is_some() || kept.is_rolled_out) {
+            let patch = json!({ "metadata": { "annotations": { CHECKPOINT_ANNOTATION: wanted } } });
+            api.patch_metadata(&last.object_name(class), &params(), &Patch::Merge(patch)).await?;
+        }
+        Ok(())
     }
 
     /// Records `specs` as the last revision of a class. Deletes old revisions, except those that are `used`.
@@ -67,16 +120,13 @@ impl Revisions {
         used: &BTreeSet<Revision>,
     ) -> Result<(), kube::Error> {
         let (api, name) = (self.api(place), revision.object_name(class));
-        let mut all = api.list(&ListParams::default().labels(&format!("{REVISION_LABEL}={class}"))).await?.items;
+        let mut all = api.list(&of_class(class)).await?.items;
         all.sort_by_key(|other| other.revision);
         let last = all.last().map_or(0, |last| last.revision);
         match all.iter().find(|other| other.name_any() == name) {
             Some(found) if found.revision == last => {}
             // An earlier revision is the last one again.
-            Some(_) => {
-                let params = PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() };
-                api.patch(&name, &params, &Patch::Merge(json!({ "revision": last + 1 }))).await?;
-            }
+            Some(_) => drop(api.patch(&name, &params(), &Patch::Merge(json!({ "revision": last + 1 }))).await?),
             None => {
                 let mut new = ControllerRevision { revision: last + 1, ..ControllerRevision::default() };
                 new.metadata.name = Some(name.clone());
@@ -86,10 +136,10 @@ impl Revisions {
                 api.create(&PostParams::default(), &new).await?;
             }
         }
+        self.remember(class, revision, specs.clone().into_iter().collect());
         let used: BTreeSet<String> = used.iter().map(|revision| revision.object_name(class)).collect();
         let old = all.iter().rev().map(ResourceExt::name_any).filter(|other| *other != name).skip(KEPT - 1);
         for old in old.filter(|old| !used.contains(old)) {
-            lock(&self.read).remove(&old);
             match api.delete(&old, &DeleteParams::default()).await {
                 Err(kube::Error::Api(status)) if status.code == 404 => {}
                 answer => drop(answer?),
@@ -98,7 +148,40 @@ impl Revisions {
         Ok(())
     }
 
+    /// The classes of which a revision in use copies this object.
+    pub(crate) fn that_copy(&self, source: &Source) -> Vec<String> {
+        let from = format!("{}/{}", source.namespace, source.name);
+        let copies = |known: &Arc<Known>| {
+            let mut items = known.specs.values().filter_map(|spec| spec["resources"].as_array()).flatten();
+            items.any(|item| item["kind"] == source.kind && item["metadata"]["annotations"][FROM_ANNOTATION] == from)
+        };
+        let known = lock(&self.known);
+        known.iter().filter(|(_, revisions)| revisions.values().any(copies)).map(|(class, _)| class.clone()).collect()
+    }
+
+    /// Drops what is remembered of a deleted class.
+    pub(crate) fn forget(&self, class: &str) {
+        lock(&self.known).remove(class);
+    }
+
+    fn known(&self, class: &str, revision: Revision) -> Option<Arc<Known>> {
+        lock(&self.known).get(class)?.get(&revision).cloned()
+    }
+
+    fn remember(&self, class: &str, revision: Revision, specs: Map<String, Value>) -> Arc<Known> {
+        let new = || Arc::new(Known { specs, parts: OnceLock::new() });
+        lock(&self.known).entry(class.to_owned()).or_default().entry(revision).or_insert_with(new).clone()
+    }
+
     fn api(&self, namespace: &str) -> Api<ControllerRevision> {
         Unscoped::OwnNamespace.api(self.client.clone(), namespace)
     }
+}
+
+fn of_class(class: &str) -> ListParams {
+    ListParams::default().labels(&format!("{REVISION_LABEL}={class}"))
+}
+
+fn params() -> PatchParams {
+    PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() }
 }

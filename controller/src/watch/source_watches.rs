@@ -13,7 +13,7 @@ use kube::{
 use nsclass_shared::{
     class::copy::{Content, Source},
     reason::Reason,
-    runtime::{Unscoped, WATCH_SECONDS, watch_cluster},
+    runtime::{FailureLog, Unscoped, WATCH_SECONDS, watch_cluster},
 };
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -65,7 +65,7 @@ async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
     let config = watcher::Config::default().fields(&format!("metadata.name={}", source.name)).timeout(WATCH_SECONDS);
     let stream = watch_cluster(api, config);
     pin_mut!(stream);
-    let mut is_listed = false;
+    let (mut is_listed, mut log) = (false, FailureLog::default());
     loop {
         let event = tokio::select! {
             () = stop.cancelled() => return,
@@ -87,7 +87,9 @@ async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
             }
             Some(Err(error)) => {
                 context.metrics.watch_errors.with_label_values(&[&*source.kind]).inc();
-                tracing::warn!(%source, %error, "watch of a copied object failed; restarting it");
+                if log.is_news(&error) {
+                    tracing::warn!(%source, %error, "watch of a copied object failed; restarting it");
+                }
                 Err(unreadable(source, &error))
             }
             None => return,
@@ -101,16 +103,8 @@ async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
 }
 
 fn unreadable(source: &Source, error: &watcher::Error) -> (Reason, String) {
-    let answer = match error {
-        watcher::Error::InitialListFailed(error)
-        | watcher::Error::WatchStartFailed(error)
-        | watcher::Error::WatchFailed(error) => Some(error),
-        watcher::Error::WatchError(_) | watcher::Error::NoResourceVersion => None,
-    };
-    match answer {
-        Some(kube::Error::Api(status)) if status.code == 403 => {
-            (Reason::Forbidden, format!("the controller cannot read {source}"))
-        }
+    match FailureLog::status(error) {
+        Some(status) if status.code == 403 => (Reason::Forbidden, format!("the controller cannot read {source}")),
         _ => (Reason::ApplyFailed, format!("{source} could not be read: {error}")),
     }
 }

@@ -185,8 +185,37 @@ groups:
       runbook: >-
         kubectl describe nsc shows the condition RolledOut of the class, which names these namespaces. nsclass explain
         NAMESPACE shows what is wrong there. To take the edit back, run nsclass rollout undo CLASS. To go on, correct the class
-        or the namespaces, or raise spec.rollout.maxFailing.
+        or the namespaces, or raise spec.rollout.maxFailing. If these namespaces are gone, run nsclass rollout resume CLASS.
       runbook_section: docs/monitoring.md#nsclassrollouthalted
+  - alert: NsclassWatchFailing
+    expr: sum by (namespace, app_kubernetes_io_instance, kind) (increase(nsclass_watch_errors_total[3m])) > 3
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: A watch of the controller keeps failing.
+      description: >-
+        A watch ({{ $labels.kind }}) has been failing for five minutes. The controller does not see changes of these objects, so
+        it does not repair them.
+      runbook: >-
+        The controller's log has a line "watch failed" with the kind and the cause. The kind drift stands for the objects of
+        classes; their bindings say KindUnreachable. For a missing permission, run nsclass check. Otherwise repair the
+        APIService or the conversion webhook of the kind.
+      runbook_section: docs/monitoring.md#nsclasswatchfailing
+  - alert: NsclassDefinitionsMissing
+    expr: max by (namespace, app_kubernetes_io_instance) (nsclass_definitions_missing) > 0
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: A CRD of the operator was deleted.
+      description: >-
+        The API server has deleted all objects of that kind. What classes have created stays, but it is not repaired, and new
+        namespaces get nothing.
+      runbook: >-
+        The controller's log names the CRD. Run helm upgrade, or apply deploy/crds. Then apply your classes again. Bindings are
+        rebuilt.
+      runbook_section: docs/monitoring.md#nsclassdefinitionsmissing
   - alert: NsclassBacklog
     expr: |
       max by (namespace, app_kubernetes_io_instance, queue) (nsclass_queue_depth) > 50

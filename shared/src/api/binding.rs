@@ -247,6 +247,7 @@ impl ObjectsGone {
 
 /// One object of the inventory.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools, reason = "a stored format")]
 pub struct InventoryEntry {
     /// The API group. Absent for the core group.
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -194,6 +194,11 @@ pub struct ClassStatus {
     // The status is merged, so only `null` removes it.
     #[serde(default)]
     pub rollout: Option<RolloutProgress>,
+    /// The namespaces that have halted the rollout. They count until they are ready with the revision, also if they are
+    /// deleted. `nsclass rollout resume` takes those out that no longer fail.
+    #[serde(default)]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub halted_by: Option<Vec<String>>,
     /// `Accepted` tells whether every item of the class is valid; invalid items are not applied. `Ready` tells whether
     /// every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if
     /// something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or

@@ -44,7 +44,7 @@ pub fn set_condition(
     now: Timestamp,
 ) -> bool {
     let status = verdict.status_word();
-    let message = bounded(&verdict.message);
+    let message = bounded(&crate::text::without_debug(&verdict.message));
     if let Some(there) = conditions.iter_mut().find(|c| c.type_ == kind) {
         let changed = there.status != status || there.reason != verdict.reason || there.message != message;
         if there.status != status {

@@ -9,6 +9,7 @@ use super::{Decision, Home, Life, Rules, Unlicensed, Write, member};
 use crate::api::{Assessment, ClaimStatus, NamespaceClaim, get_condition, set_condition};
 use crate::names::PROTECTED_LABEL;
 use crate::plan::is_suspended;
+use crate::reason::Reason;
 use crate::scope::WatchedNamespace;
 use crate::wanted::class_of;
 
@@ -91,6 +92,8 @@ fn readiness(home: &Home, claim: &NamespaceClaim, namespace: &WatchedNamespace, 
     let current = binding.filter(|it| namespace.metadata.uid.as_ref() == Some(&it.observed_namespace_uid));
     match (current.and_then(|it| get_condition(&it.conditions, "Ready")), home.unenforced.get(&name)) {
         (None, _) => Creating.because("the objects of its class are being created"),
+        // Its grants wait for the quota (class.md C79).
+        (Some(it), Some(why)) if it.reason == Reason::Applying.as_str() => QuotaNotEnforced.because(why),
         (Some(it), _) if it.status != "True" => Assessment {
             status: (it.status == "False").then_some(false),
             reason: it.reason.clone(),

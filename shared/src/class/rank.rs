@@ -19,6 +19,11 @@ impl Rank {
         self != Self::Plain
     }
 
+    /// Whether a kind has the name of a guardrail, in any letter case and group.
+    pub(crate) fn resembles_guardrail(kind: &str) -> bool {
+        ["NetworkPolicy", "ResourceQuota", "LimitRange"].iter().any(|guardrail| guardrail.eq_ignore_ascii_case(kind))
+    }
+
     /// The rank of a kind.
     pub fn of(group: &str, kind: &str) -> Self {
         match (group, kind) {

@@ -2,6 +2,7 @@
 
 mod copies;
 mod lists;
+mod unnamed;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -41,6 +42,8 @@ pub struct Rendered {
     pub values: BTreeMap<String, String>,
     /// Kind and name of the grants whose elements left their lists since the previous rendering.
     pub revoked: BTreeSet<(GroupKind, String)>,
+    /// The grants that can be those of a withheld item without a name: the kind, and a name in which `*` is any text.
+    pub unnamed_grants: BTreeSet<(GroupKind, String)>,
 }
 
 /// An item as rendered for a namespace, without the operator's labels and annotations.
@@ -189,15 +192,20 @@ impl Attempt<'_> {
             Some(Err(errors)) => findings.extend(errors),
             _ => {}
         }
-        let withdrawn = trust::is_withdrawn(item, &now);
+        let withdrawn = trust::is_withdrawn(item, &now, last.as_ref());
         let before = last.filter(|_| is_sound).and_then(|last| object(item, scope, &last).ok());
         if let Some(last) = self.last.filter(|_| before.is_some()) {
             all.values.extend(values(std::slice::from_ref(item), &last));
         }
+        let name = name(item, &now).or_else(|| name(item, &last.filter(|_| withdrawn)?));
+        if name.is_none() && !withdrawn && Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Grant {
+            let names = unnamed::possible_names(item, &self.now, self.last.as_ref());
+            all.unnamed_grants.extend(names.into_iter().map(|name| (item.gvk().group_kind(), name)));
+        }
         all.withheld.push(Withheld {
             item: item.item_ref().clone(),
             gvk: item.gvk().clone(),
-            name: name(item, &now).or_else(|| name(item, &last.filter(|_| withdrawn)?)),
+            name,
             findings: most_of(findings),
             withdrawn,
             last: before,

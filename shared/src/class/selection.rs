@@ -45,6 +45,17 @@ pub enum Choice<'a> {
     Remove,
 }
 
+impl Choice<'_> {
+    /// The value for a merge patch of the label, if it changes.
+    pub fn label(self) -> Option<serde_json::Value> {
+        match self {
+            Self::Keep => None,
+            Self::Set(class) => Some(class.into()),
+            Self::Remove => Some(serde_json::Value::Null),
+        }
+    }
+}
+
 /// Chooses the class of a namespace. `selected` is the class that was chosen before, and `is_accepted` says whether the
 /// class in the label exists and is accepted.
 ///

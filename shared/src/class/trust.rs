@@ -76,9 +76,9 @@ pub(crate) fn system_names(item: &CompiledItem<'_>, rendered: &Value) -> Vec<Fin
     item.leaves().iter().filter_map(|leaf| system_name(item, leaf, &text(leaf))).collect()
 }
 
-/// Whether a variable is missing in the subjects, role or rules of a grant. Only guarded keys are allowed there, so a
-/// trusted user removed it.
-pub(crate) fn is_withdrawn(item: &CompiledItem<'_>, variables: &Variables<'_>) -> bool {
+/// Whether a variable in the subjects, role or rules of a grant is missing, or has changed since it was `last` rendered. Only
+/// guarded keys are allowed there, so a trusted user did that.
+pub(crate) fn is_withdrawn(item: &CompiledItem<'_>, variables: &Variables<'_>, last: Option<&Variables<'_>>) -> bool {
     let grants = |leaf: &&Leaf| ["subjects", "roleRef", "rules"].iter().any(|root| leaf.path.starts_with(&[root]));
     let lacks = |leaf: &Leaf| {
         let value = leaf.template.evaluate(0, |variable| variables.get(variable));
@@ -86,7 +86,10 @@ pub(crate) fn is_withdrawn(item: &CompiledItem<'_>, variables: &Variables<'_>) -
             errors.iter().any(|error| matches!(error, EvaluateError::Missing(it) if *it != Variable::Item))
         })
     };
-    item.gvk().group == RBAC_GROUP && item.leaves().iter().filter(grants).any(lacks)
+    let differs =
+        |variable| last.and_then(|last| last.get(variable)).is_some_and(|was| variables.get(variable) != Some(was));
+    let is_gone = |leaf| lacks(leaf) || leaf.template.variables().any(differs);
+    item.gvk().group == RBAC_GROUP && item.leaves().iter().filter(grants).any(is_gone)
 }
 
 /// Describes the field of a template if it allows only trusted variables.

@@ -17,6 +17,8 @@ pub struct ControllerConfig {
     pub namespace_finalizer: NamespaceFinalizer,
     /// Whether namespaces whose guardrails exist get the label `nsclass.io/protected` (class.md C67).
     pub mark_protected: bool,
+    /// Whether the first grants of every namespace wait for its guardrails, as those of claimed namespaces do (class.md C79).
+    pub guardrails_first: bool,
     /// Where `/livez`, `/readyz` and `/metrics` are served, as `ADDRESS:PORT`.
     pub admin_address: std::net::SocketAddr,
 }
@@ -38,6 +40,7 @@ impl Default for ControllerConfig {
             periodic_pass_seconds: 600,
             namespace_finalizer: NamespaceFinalizer::default(),
             mark_protected: false,
+            guardrails_first: false,
             admin_address: std::net::SocketAddr::from((std::net::Ipv6Addr::UNSPECIFIED, 8080)),
         }
     }

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     api::{Adoption, Drift, Immutable, InventoryEntry},
+    names::OWNER_UID_ANNOTATION,
     reason::Reason,
 };
 
@@ -37,6 +38,8 @@ pub(super) struct ApplyTask {
     is_usurped: bool,
     /// It is a guardrail or grant with owner references, by which the garbage collector could be made to delete it.
     has_owners: bool,
+    /// The UID of the object that was updated.
+    updated: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -122,6 +125,7 @@ impl ApplyTask {
             was_ours: false,
             is_usurped: false,
             has_owners: false,
+            updated: None,
         }
     }
 
@@ -159,6 +163,10 @@ impl ApplyTask {
         self.created
     }
 
+    pub(super) fn updated_uid(&self) -> Option<&str> {
+        self.updated.as_deref()
+    }
+
     /// The result, once there is one.
     pub(super) fn ended(&self) -> Option<&Applied> {
         if let State::Over(applied) = &self.state { Some(applied) } else { None }
@@ -192,6 +200,9 @@ impl ApplyTask {
 
     /// Records the outcome of [`Self::step`].
     pub(super) fn record(&mut self, outcome: Outcome, owner: Owner<'_>) {
+        if let State::Update(uid) = &self.state {
+            self.updated = Some(uid.clone());
+        }
         self.state = match (&self.state, outcome) {
             (State::Inspect, Outcome::Read(None)) => self.missing(),
             (State::Inspect, Outcome::Inspected(inspected)) => self.compare(*inspected, owner),
@@ -241,8 +252,16 @@ impl ApplyTask {
             {
                 self.replace(uid.clone(), self.recorded_fields())
             }
+            // What others have added is removed all the same.
+            (State::Update(uid), Outcome::Refused(refusal))
+                if refusal.reason == Reason::AdmissionChanged
+                    && self.desired.exact
+                    && self.desired.settings.drift == Drift::Repair =>
+            {
+                self.replace(uid.clone(), self.recorded_fields())
+            }
             (_, Outcome::Refused(refusal)) => self.failed(refusal.reason, refusal.message),
-            (state, outcome) => self.failed(Reason::ApplyFailed, format!("unexpected {outcome:?} while in {state:?}")),
+            (_, outcome) => self.failed(Reason::ApplyFailed, format!("unexpected answer: {}", outcome.word())),
         };
         if let State::Over(Applied::Now { uid, fields }) = &self.state
             && std::mem::take(&mut self.has_owners)
@@ -346,6 +365,14 @@ impl ApplyTask {
             return failure;
         }
         match live.ownership(&self.desired.identity, owner.namespace, owner.uid) {
+            // What tenants may change comes back from a backup as it is (class.md C44).
+            Ownership::Ours
+                if self.desired.settings.drift != Drift::Repair
+                    && live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|uid| uid != owner.uid) =>
+            {
+                self.was_ours = true;
+                State::Over(Applied::Now { uid: live.uid.clone(), fields: String::new() })
+            }
             Ownership::Ours => {
                 self.was_ours = true;
                 State::Update(live.uid.clone())

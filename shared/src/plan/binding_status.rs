@@ -20,6 +20,10 @@ use crate::{
 /// generation of the applied class.
 const NO_GENERATION: Option<i64> = None;
 
+const WAITING: &str = "RemovalsWaiting";
+/// Comes before the time in the message of that condition.
+const UNTIL: &str = "; the removal waits until ";
+
 /// The binding with the union of old and new objects, which is written before anything is applied.
 pub(super) fn reserved(
     observed: &Observed,
@@ -69,6 +73,7 @@ fn given_up(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceCla
     // The objects are no longer checked.
     let ready = Assessment { status: None, reason: Reason::OutOfScope.to_string(), message: out.message };
     set_condition(&mut status.conditions, "Ready", &ready, NO_GENERATION, observed.now);
+    note_waiting(&mut binding, None, observed.now);
     binding
 }
 
@@ -165,23 +170,28 @@ pub(super) fn settled(
     Some(binding)
 }
 
+/// The time that the condition `RemovalsWaiting` names. Every release has stored it there, and only there.
+pub(super) fn announced_turn(binding: &NamespaceClassBinding) -> Option<Timestamp> {
+    let message = &get_condition(&binding.status.as_ref()?.conditions, WAITING)?.message;
+    message.rsplit_once(UNTIL)?.1.split('.').next()?.parse().ok()
+}
+
 /// Says what waits for its turn to be removed (class.md C47). The condition exists only for that time.
 fn note_waiting(binding: &mut NamespaceClassBinding, turn: Option<Timestamp>, now: Timestamp) {
-    const KIND: &str = "RemovalsWaiting";
     let class = turn.map(|turn| (binding.losing_class().to_owned(), turn.strftime("%Y-%m-%dT%H:%M:%SZ")));
     let status = binding.status.get_or_insert_default();
-    let Some((class, turn)) = class else { return status.conditions.retain(|condition| condition.type_ != KIND) };
+    let Some((class, turn)) = class else { return status.conditions.retain(|condition| condition.type_ != WAITING) };
     let waits = |class: &str| status.objects_go.is_some() || !class.is_empty();
     let objects = status.inventory.iter().filter(|it| waits(&it.class)).map(|it| it.identity().readable());
     let fields = status.fields.iter().filter(|it| waits(&it.class));
     let fields = fields.map(|it| format!("{} {}", host::readable(it.id.kind), host::path(&it.id)));
     let message = format!(
-        "NamespaceClass {class} gave the namespace {}; the removal waits until {turn}. Remedy: {}.",
+        "NamespaceClass {class} gave the namespace {}{UNTIL}{turn}. Remedy: {}.",
         first_few(objects.chain(fields).collect::<Vec<_>>(), ", "),
         Remark::RemovalsPaced.remedy()
     );
     let waiting = Assessment { status: Some(true), reason: Remark::RemovalsPaced.to_string(), message };
-    set_condition(&mut status.conditions, KIND, &waiting, NO_GENERATION, now);
+    set_condition(&mut status.conditions, WAITING, &waiting, NO_GENERATION, now);
 }
 
 /// Whether the final binding only says that the objects of the stored one are applied. If such a write is lost, the next
@@ -200,7 +210,7 @@ pub(super) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceC
         && get_condition(&after.conditions, "Ready").is_some_and(|ready| ready.status == "True")
 }
 
-/// Failures that the watches found: objects that are changed repeatedly, and objects whose API server is unreachable.
+/// Failures that the watches found: objects that are changed repeatedly, and objects whose kind cannot be watched.
 fn seen<'a>(
     observed: &'a Observed,
     inventory: &'a [InventoryEntry],
@@ -216,8 +226,7 @@ fn seen<'a>(
         .iter()
         .map(InventoryEntry::identity)
         .filter(|object| observed.coverage.unreachable.contains(&object.group_kind()));
-    let unreachable =
-        unreachable.map(|object| Failure::of(&object, Reason::KindUnreachable, report::UNREACHABLE.into()));
+    let unreachable = unreachable.map(|object| Failure::of(&object, Reason::KindUnreachable, report::UNWATCHED.into()));
     contested.chain(unreachable).filter(move |failure| !is_told(failure))
 }
 

@@ -131,7 +131,7 @@ fn rolled_out(class: &ClassNow<'_>, progress: Option<&RolloutProgress>, wait: &W
         Wait::Halted(failing) => {
             let message = format!(
                 "step {step}: halted, because namespaces fail since they have the last revision: {}. To take it back, run \
-                 nsclass rollout undo {class}",
+                 nsclass rollout undo {class}. If they are gone and the edit is right, run nsclass rollout resume {class}",
                 first_few(failing, ", ")
             );
             (false, Remark::RolloutHalted, message)

@@ -42,7 +42,11 @@ pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String
     let lost_fields = tasks.fields.removed().count().saturating_sub(new_fields);
     // Objects are also counted alone, so that many labels do not outweigh them.
     let loses_most = 2 * lost > had || 2 * (lost + lost_fields) > had + tasks.fields.entries.len() - new_fields;
-    let class = observed.binding.as_ref().map(|binding| binding.losing_class()).filter(|class| !class.is_empty());
+    // What was waiting can be wanted again, and then its class has no say.
+    let goes = |entry: &&InventoryEntry| tasks.prunes.iter().any(|task| entry.is(&task.entry().identity()));
+    let waiting = inventory.iter().filter(goes).map(|entry| &*entry.class);
+    let waiting = waiting.chain(tasks.fields.removed().map(|field| &*field.class));
+    let class = waiting.chain(observed.bound_class()).find(|class| !class.is_empty());
     (opens || waits || loses_most).then(|| class.unwrap_or(requested).to_owned())
 }
 

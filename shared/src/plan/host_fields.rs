@@ -11,8 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::look::Found;
-use super::{Failure, Intent, LiveObject, Observed, Outcome, Refusal, Step, host};
+use super::{Failure, Intent, LiveObject, Observed, Outcome, Refusal, Step, admission_changed, host};
 use crate::api::{Drift, FieldEntry, FieldId, Host, OnDelete};
+use crate::names::FIELD_MANAGER;
 use crate::reason::Reason;
 pub(super) use wanted::must_read;
 use wanted::{WantedField, wanted};
@@ -85,7 +86,14 @@ impl HostFields {
         let recorded = self.entries.iter().position(|it| it.id == id).map(|at| self.entries.swap_remove(at));
         let value = host::value(&live.whole, &id);
         let conflict = || {
-            let owner = host::owners(live, &id).first().map_or("another client".to_owned(), |name| format!("{name:?}"));
+            // If only we own it, admission has changed one of our writes.
+            let owner = match host::owners(live, &id)[..] {
+                [] => "another client".to_owned(),
+                ref owners => match owners.iter().find(|owner| **owner != FIELD_MANAGER) {
+                    Some(owner) => format!("{owner:?}"),
+                    None => "an admission webhook or policy".to_owned(),
+                },
+            };
             format!("{owner} owns {}", host::path(&id))
         };
         match recorded {
@@ -152,18 +160,23 @@ impl HostFields {
     }
 
     /// Records the outcome of [`Self::step`]. No outcome ends the pass, or a tenant could stop it by changing the account
-    /// again and again.
+    /// again and again. The outcome can have the object as it was stored.
     pub(super) fn record(&mut self, outcome: Outcome) {
         let Some((host, _)) = self.hosts.pop_first() else { return };
-        match outcome {
-            Outcome::Done | Outcome::Applied { .. } => {
-                self.entries.retain(|entry| entry.id.kind != host || !self.leaving.contains_key(&entry.id));
-                for entry in self.entries.iter_mut().filter(|it| it.id.kind == host && self.to_set.contains(&it.id)) {
-                    entry.pending = false;
-                }
-            }
-            Outcome::Refused(Refusal { reason, message }) => self.fail(host, reason, &message),
-            _ => self.fail(host, Reason::Applying, "another client changed it at the same time"),
+        let stored = match outcome {
+            Outcome::Read(Some(stored)) => Some(stored.whole),
+            Outcome::Done | Outcome::Applied { .. } => None,
+            Outcome::Refused(Refusal { reason, message }) => return self.fail(host, reason, &message),
+            _ => return self.fail(host, Reason::Applying, "another client changed it at the same time"),
+        };
+        self.entries.retain(|entry| entry.id.kind != host || !self.leaving.contains_key(&entry.id));
+        let mut altered = Vec::new();
+        for entry in self.entries.iter_mut().filter(|it| it.id.kind == host && self.to_set.contains(&it.id)) {
+            entry.pending = stored.as_ref().is_some_and(|it| host::value(it, &entry.id).as_ref() != Some(&entry.value));
+            altered.extend(entry.pending.then(|| host::path(&entry.id)));
+        }
+        if let Some(Refusal { reason, message }) = admission_changed(altered) {
+            self.fail(host, reason, &message);
         }
     }
 

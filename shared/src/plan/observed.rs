@@ -8,6 +8,7 @@ use std::{
 use jiff::Timestamp;
 use kube::ResourceExt;
 use serde_json::Value;
+use wildmatch::WildMatch;
 
 use super::{Failure, Search};
 use crate::{
@@ -156,8 +157,8 @@ pub enum ClassState {
     Deleting(ClassFacts),
     /// It is invalid, for this reason.
     Invalid(String),
-    /// It does not have our finalizer yet, so it could be deleted while it is being applied. The reconcile of the class
-    /// adds the finalizer.
+    /// It waits for the reconcile of the class: for our finalizer, without which it could be deleted while it is being
+    /// applied, or for the state of its rollout.
     Unprotected,
     /// It is accepted and rendered for this namespace.
     Accepted(ClassFacts, Arc<Rendering>),
@@ -222,9 +223,37 @@ pub struct Rendering {
     pub partial: Option<String>,
     /// Kind and name of the grants whose elements left their lists.
     pub revoked: BTreeSet<(GroupKind, String)>,
+    /// The grants that can be those of a waiting item without a name: the kind, and a name in which `*` is any text.
+    pub unnamed_grants: BTreeSet<(GroupKind, String)>,
+    /// The kinds of items that the API server is not known to serve.
+    pub unserved: BTreeSet<GroupKind>,
 }
 
 impl Rendering {
+    /// Whether the object of this entry stays because of an item that cannot be applied (class.md C36).
+    pub(super) fn keeps(&self, entry: &InventoryEntry) -> bool {
+        let is_grant = Rank::of(&entry.group, &entry.kind) == Rank::Grant;
+        let is_its = |(kind, name): &(GroupKind, String)| {
+            kind.is(&entry.group, &entry.kind) && WildMatch::new(name).matches(&entry.name)
+        };
+        self.waiting.iter().any(|item| {
+            // What is not understood replaces nothing. A grant stays only for what can be a typo of its own kind.
+            let is_typo = item.kind.group == entry.group || item.kind.kind.eq_ignore_ascii_case(&entry.kind);
+            let may_replace = self.unserved.contains(&item.kind)
+                && item.name.as_ref() == Some(&entry.name)
+                && (!is_grant || (is_typo && !item.withdrawn));
+            may_replace || (item.keeps(entry) && (item.name.is_some() || !is_grant))
+        }) || self.unnamed_grants.iter().any(is_its)
+    }
+
+    /// Whether a guardrail cannot be applied, or what can be a typo of one.
+    pub(super) fn lacks_guardrail(&self) -> bool {
+        self.waiting.iter().any(|Waiting { kind, .. }| {
+            Rank::of(&kind.group, &kind.kind) == Rank::Restriction
+                || (self.unserved.contains(kind) && Rank::resembles_guardrail(&kind.kind))
+        })
+    }
+
     /// Whether this entry is a withdrawn grant, which is removed immediately.
     pub fn withdraws(&self, entry: &InventoryEntry) -> bool {
         self.revokes(entry) || self.waiting.iter().any(|waiting| waiting.withdraws(entry))

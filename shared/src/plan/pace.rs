@@ -5,7 +5,7 @@
 //! Kubernetes slows down evictions if many nodes fail. No approval is needed. If the change is undone in time, only few
 //! namespaces are affected.
 //!
-//! The state is kept in memory. A new leader starts with a full bucket.
+//! The state is kept in memory. A new leader reads from the bindings which namespaces wait, and until when.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -94,6 +94,17 @@ impl Pace {
         self.going.insert(namespace.to_owned());
         self.full_at = plus(self.full_at.max(now), self.interval);
         None
+    }
+
+    /// The pace of a class in which these namespaces were waiting under an earlier leader.
+    pub(super) fn resumed(waiting: BTreeMap<String, Timestamp>, bound: usize, percent: u8) -> Self {
+        let interval = WINDOW / i32::try_from(rate(bound, percent)).unwrap_or(i32::MAX);
+        let [first, last] = [waiting.values().min(), waiting.values().max()].map(|at| *at.unwrap_or(&Timestamp::MIN));
+        Self { interval, full_at: plus(first, interval * (AT_ONCE - 1)), waiting, last_turn: last, ..Self::default() }
+    }
+
+    pub(super) fn is_waiting(&self, namespace: &str) -> bool {
+        self.waiting.contains_key(namespace)
     }
 
     /// Returns the token, because nothing was removed.

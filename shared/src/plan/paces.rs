@@ -1,11 +1,13 @@
 //! The paces of all classes, and what the end of a pass means for them (class.md C47).
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use jiff::Timestamp;
 
 use super::Pass;
+use super::binding_status::announced_turn;
 use super::pace::{Pace, Waits};
+use crate::api::NamespaceClassBinding;
 
 /// The namespaces that are losing objects, or wait for their turn. One leader has one of these.
 #[derive(Clone, Debug, Default)]
@@ -17,6 +19,28 @@ pub struct Paces {
 }
 
 impl Paces {
+    /// The paces of a new leader: each namespace keeps the time that its binding has announced. `bindings` calls its argument
+    /// with each binding.
+    pub fn resumed(bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)), instance: &str, percent: u8) -> Self {
+        let (mut all, mut bound) = (Self::default(), HashMap::<String, usize>::new());
+        let mut waiting = HashMap::<String, BTreeMap<String, Timestamp>>::new();
+        bindings(&mut |binding| {
+            let (namespace, class) = (&binding.spec.namespace_name, binding.losing_class());
+            for class in binding.waiting_classes().chain([&*binding.spec.class_name]).collect::<BTreeSet<_>>() {
+                *bound.entry(class.to_owned()).or_default() += 1;
+            }
+            if let Some(turn) = announced_turn(binding).filter(|_| binding.spec.instance == instance) {
+                waiting.entry(class.to_owned()).or_default().insert(namespace.clone(), turn);
+                all.classes.insert(namespace.clone(), class.to_owned());
+            }
+        });
+        for (class, waiting) in waiting {
+            let pace = Pace::resumed(waiting, bound.get(&class).copied().unwrap_or_default(), percent);
+            all.paces.insert(class, pace);
+        }
+        all
+    }
+
     /// Answers [`super::Step::AskPace`]: nothing if the namespace may lose the objects of the class now, or when to ask again.
     /// `having` counts the namespaces with objects of the class.
     pub fn ask(
@@ -36,7 +60,9 @@ impl Paces {
 
     /// Must be called after each pass. Returns the class whose status changes, because the namespace no longer waits.
     pub fn pass_ended(&mut self, namespace: &str, pass: &Pass) -> Option<String> {
-        if pass.waits_for_turn() {
+        // A pass that broke off has not found out whether the namespace still waits.
+        let pace = self.classes.get(namespace).and_then(|class| self.paces.get(class));
+        if pass.waits_for_turn() || (!pass.has_ended() && pace.is_some_and(|pace| pace.is_waiting(namespace))) {
             return None;
         }
         // What is left of a removal that has begun needs no second turn.

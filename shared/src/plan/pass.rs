@@ -1,5 +1,6 @@
 //! The state machine of a pass. Its stages have the order of class.md C30.
 
+mod guardrails;
 mod namespace;
 mod objects;
 
@@ -44,6 +45,7 @@ pub struct Pass {
     is_protected: bool,
     /// Whether a guardrail of the class could not be applied.
     lacks_guardrails: bool,
+    has_read_quotas: bool,
     /// Old guardrails that are kept until the new ones are applied.
     kept: Vec<ObjectIdentity>,
     created: Vec<ObjectIdentity>,
@@ -84,6 +86,7 @@ impl Pass {
             tasks: Tasks::none(intent),
             situation,
             lacks_guardrails: false,
+            has_read_quotas: false,
             kept: Vec::new(),
             created: Vec::new(),
             deleted: Vec::new(),
@@ -113,7 +116,7 @@ impl Pass {
     pub fn next_step(&mut self) -> Option<Step> {
         loop {
             let step = match self.stage {
-                Stage::Look | Stage::Quotas => self.reads.last().cloned().map(Step::Read),
+                Stage::Look | Stage::Access | Stage::Quotas => self.reads.last().cloned().map(Step::Read),
                 Stage::Unmark => self.unmark(),
                 Stage::Pace if self.continues => None,
                 Stage::Pace => {
@@ -141,22 +144,41 @@ impl Pass {
     pub fn record(&mut self, outcome: Outcome) {
         let outcome = if let Outcome::Busy { refusal, .. } = outcome { Outcome::Refused(refusal) } else { outcome };
         if outcome == Outcome::Stale && self.stage != Stage::Fields {
-            // Wait before the next pass, because the watch that delivers the current state can be broken.
-            self.requeue = Some(Requeue::Backoff);
-            self.stage = Stage::Aborted;
-            return;
+            return self.abort();
         }
         match self.stage {
             Stage::Pace => self.record_turn(&outcome),
             Stage::Reserve | Stage::Announce | Stage::Settle => self.record_binding(outcome),
             Stage::Look => self.found.extend(self.reads.pop().map(|object| (object.identity, look::found(outcome)))),
-            Stage::Quotas => self.record_quota(outcome),
+            Stage::Access | Stage::Quotas => self.record_quota(outcome),
             Stage::Fields => self.tasks.fields.record(outcome),
             Stage::Unmark | Stage::Hold | Stage::Mark | Stage::Free => self.record_namespace(outcome),
             Stage::Guard | Stage::Apply => self.record_apply(outcome),
             Stage::Prune => self.record_prune(outcome),
             Stage::Over | Stage::Aborted => {}
         }
+    }
+
+    /// Whether the step that [`Self::next_step`] has just returned takes something away. The caller must first
+    /// [confirm](crate::wanted::Basis) what the pass began with (class.md C53).
+    pub fn takes_away(&self, step: &Step) -> bool {
+        match step {
+            Step::Delete { .. } | Step::Disown { .. } | Step::Revoke { .. } => true,
+            Step::MarkProtected { protected, .. } => !protected,
+            // The record of a namespace that is said to be another one.
+            Step::DeleteBinding(_) => {
+                matches!(self.tasks.intent, Intent::Collect)
+                    && self.situation.observed.namespace != NamespaceState::Gone
+            }
+            _ => self.stage == Stage::Fields && !self.tasks.fields.leaving.is_empty(),
+        }
+    }
+
+    /// Ends the pass, because what it began with is outdated.
+    pub fn abort(&mut self) {
+        // Wait before the next pass, because the watch that delivers the current state can be broken.
+        self.requeue = Some(Requeue::Backoff);
+        self.stage = Stage::Aborted;
     }
 
     /// The report, after [`Self::next_step`] returned nothing.
@@ -209,13 +231,11 @@ impl Pass {
     }
 
     fn record_turn(&mut self, outcome: &Outcome) {
-        match outcome {
-            Outcome::Wait(turn) => self.wait(*turn),
-            _ => {
-                self.had_turn = true;
-                self.advance();
-            }
+        if let Outcome::Wait(turn) = outcome {
+            return self.wait(*turn);
         }
+        self.had_turn = true;
+        self.advance();
     }
 
     /// Plans again without deletions, so that new objects are still applied.
@@ -323,6 +343,11 @@ impl Pass {
                 self.lacks_guardrails |= self.tasks.fields.lacks_metadata;
                 self.has_deleted |= self.tasks.fields.has_removed();
                 self.tasks.failures.append(&mut self.tasks.fields.failures);
+                self.reads = self.quotas_before_access();
+                Stage::Access
+            }
+            Stage::Access => {
+                self.withhold_access();
                 Stage::Apply
             }
             Stage::Apply => Stage::Prune,

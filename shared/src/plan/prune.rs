@@ -116,7 +116,7 @@ impl PruneTask {
                 };
                 self.stays(reason, refusal.message)
             }
-            (state, outcome) => self.stays(Reason::DeleteFailed, format!("unexpected {outcome:?} while in {state:?}")),
+            (_, outcome) => self.stays(Reason::DeleteFailed, format!("unexpected answer: {}", outcome.word())),
         };
     }
 

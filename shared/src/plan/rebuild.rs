@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::{LiveObject, ObjectRef, Observed, Ownership};
-use crate::api::{BindingStatus, Host, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding};
-use crate::names::OWNER_UID_ANNOTATION;
+use crate::api::{BindingStatus, Host, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, OnDelete};
+use crate::class::rank::Rank;
+use crate::names::{ON_DELETE_ANNOTATION, OWNER_UID_ANNOTATION};
 
 /// Objects with our labels for the namespace, of all kinds in use.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,7 +83,11 @@ pub(super) fn rebuild(observed: &Observed) -> Option<Rebuild> {
             && Host::of(&object.identity).is_none();
         if is_ours && !is_restored && !inventory.iter().any(|known| known.is(&object.identity)) {
             let reserved = InventoryEntry::reserved(&object.identity, &object.version);
-            inventory.push(InventoryEntry { uid: live.uid.clone(), ..reserved });
+            // Its item may be gone, so only the object still says that it must stay.
+            let stays = live.annotations.get(ON_DELETE_ANNOTATION).is_some_and(|rule| rule == "Orphan")
+                && Rank::of(&reserved.group, &reserved.kind) != Rank::Grant;
+            let on_delete = stays.then_some(OnDelete::Orphan);
+            inventory.push(InventoryEntry { uid: live.uid.clone(), on_delete, ..reserved });
         }
     }
     if damage.is_none() && inventory.len() == before {

@@ -25,8 +25,9 @@ use crate::{
 /// A class as rendered for a namespace. Items that the policy denies are handled like items that cannot be rendered
 /// (class.md C23).
 pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rendering {
-    let mut all = Rendering { values: rendered.values, revoked: rendered.revoked, ..Rendering::default() };
-    for object in rendered.objects {
+    let Rendered { values, revoked, unnamed_grants, objects, withheld, .. } = rendered;
+    let mut all = Rendering { values, revoked, unnamed_grants, ..Rendering::default() };
+    for object in objects {
         let denied = object.denial(policy);
         let (kind, name, place) = (object.gvk.group_kind(), object.name.clone(), object.scope);
         let gvk = object.gvk.clone();
@@ -55,8 +56,9 @@ pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rend
         };
         all.waiting.push(waits(kind, Some(name), reason, message));
     }
-    for item in rendered.withheld {
-        let reason = item.findings.first().map_or(Reason::RenderFailed, |finding| finding.reason);
+    for item in withheld {
+        let denial = item.last.as_ref().and_then(|last| last.denial(policy));
+        let reason = denial.as_ref().or(item.findings.first()).map_or(Reason::RenderFailed, |finding| finding.reason);
         let waiting = waits(item.gvk.group_kind(), item.name, reason, sentences(&item.findings));
         let last = item.last.and_then(|last| marked(last, owner));
         all.waiting.push(Waiting { withdrawn: item.withdrawn, last, ..waiting });

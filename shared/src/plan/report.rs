@@ -21,6 +21,9 @@ pub struct Failure {
 /// The message for objects whose aggregated API server is unavailable.
 pub const UNREACHABLE: &str = "the API server of this kind does not respond";
 
+/// The message for objects whose watch keeps failing.
+pub(super) const UNWATCHED: &str = "its state is unknown, because the watch of its kind keeps failing";
+
 impl Failure {
     /// A problem with one object.
     pub fn of(object: &ObjectIdentity, reason: Reason, message: String) -> Self {

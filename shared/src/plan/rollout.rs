@@ -3,11 +3,12 @@
 //! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and after
 //! every restart.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::summary::NamespaceSummary;
@@ -21,6 +22,20 @@ pub struct RolloutState {
     pub revision: Option<Revision>,
     /// How far it has come, until all namespaces get it.
     pub progress: Option<RolloutProgress>,
+}
+
+/// What the last revision of a class stores about its rollout. Backups have it, although they lack the status of the class.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Checkpoint {
+    /// As in [`RolloutProgress`].
+    pub previous: Revision,
+    /// As in [`RolloutProgress`].
+    pub step: u32,
+    /// As in the status of the class.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub halted_by: Vec<String>,
 }
 
 /// Why a rollout does not take its next step.
@@ -78,9 +93,23 @@ impl RolloutState {
         namespaces: &[NamespaceSummary],
         now: Timestamp,
     ) -> (Self, Wait) {
-        let over = Self { revision: Some(revision), progress: None };
+        self.next_after(&[], class, rollout, revision, namespaces, now)
+    }
+
+    /// As [`Self::next`]. `halted_by` have halted the rollout of this revision, and count until they are ready with it, also
+    /// if they are gone (class.md C72).
+    pub(crate) fn next_after(
+        self,
+        halted_by: &[String],
+        class: &str,
+        rollout: Option<&Rollout>,
+        revision: Revision,
+        namespaces: &[NamespaceSummary],
+        now: Timestamp,
+    ) -> (Self, Wait) {
+        let (over, begins) = (Self { revision: Some(revision), progress: None }, self.revision != Some(revision));
         let progress = match (rollout, self.revision, self.progress) {
-            (Some(_), Some(current), progress) if current != revision => {
+            (Some(_), Some(current), progress) if begins => {
                 // An edit replaces the one that is under way.
                 let previous = progress.map_or(current, |progress| progress.previous);
                 (previous != revision).then_some(RolloutProgress { previous, step: 0, below: 0, ready_since: None })
@@ -89,26 +118,53 @@ impl RolloutState {
             (_, _, progress) => progress,
         };
         let (Some(rollout), Some(mut progress)) = (rollout, progress) else { return (over, Wait::Over) };
+        let failing = failing(halted_by, revision, namespaces);
+        if failing.len() > usize::try_from(rollout.max_failing).unwrap_or(usize::MAX) {
+            progress.ready_since = None;
+            return (Self { progress: Some(progress), ..over }, Wait::Halted(failing));
+        }
         let reached = |progress: &RolloutProgress| {
             namespaces.iter().filter(|it| progress.has_reached(class, &it.namespace, it.is_canary)).collect::<Vec<_>>()
         };
+        if reached(&progress).is_empty() && !rollout.paused {
+            // The namespaces of the step are gone, so others take their place.
+            progress.below = below(class, rollout, progress.step, namespaces).max(progress.below);
+        }
         let there = reached(&progress);
         let wait = hold(&mut progress, rollout, revision, &there, now);
-        if wait.is_none() || (there.is_empty() && !rollout.paused) {
-            let others = places(class, namespaces);
+        let takes_step = wait.is_none() || (there.is_empty() && !rollout.paused);
+        if takes_step {
             while reached(&progress).len() == there.len() {
-                let Some(share) = rollout.steps.get(usize::try_from(progress.step).unwrap_or(usize::MAX)) else {
+                if rollout.steps.len() <= usize::try_from(progress.step).unwrap_or(usize::MAX) {
                     return (over, Wait::Over);
-                };
+                }
                 progress.step += 1;
-                progress.below = progress.below.max(end_of(share.of(others.len()), others.clone()));
+                progress.below = below(class, rollout, progress.step, namespaces).max(progress.below);
             }
             progress.ready_since = None;
         }
-        if reached(&progress).len() == namespaces.len() {
+        // That the other namespaces are gone proves nothing, unless none is left.
+        if reached(&progress).len() == namespaces.len() && (begins || takes_step || namespaces.is_empty()) {
             return (over, Wait::Over);
         }
-        (Self { progress: Some(progress), ..over }, wait.unwrap_or(Wait::Applying))
+        let wait = wait.filter(|_| !takes_step).unwrap_or(Wait::Applying);
+        (Self { progress: Some(progress), ..over }, wait)
+    }
+
+    /// The state of a class without status, whose last revision has this checkpoint. What the bindings say comes first.
+    pub(crate) fn restored(
+        checkpoint: &Checkpoint,
+        class: &str,
+        rollout: &Rollout,
+        revision: Revision,
+        namespaces: &[NamespaceSummary],
+    ) -> Self {
+        let &Checkpoint { previous, step, .. } = checkpoint;
+        let stored =
+            RolloutProgress { previous, step, below: below(class, rollout, step, namespaces), ready_since: None };
+        let is_open = !checkpoint.halted_by.is_empty() || namespaces.iter().any(|it| it.revision != Some(revision));
+        let progress = recovered(class, rollout, revision, namespaces).or(is_open.then_some(stored));
+        Self { revision: Some(revision), progress }
     }
 
     /// The next state while the class is suspended or not accepted. There is no step, and the time does not count for
@@ -135,11 +191,9 @@ fn recovered(
         *counts.entry(has).or_default() += 1;
     }
     let (previous, _) = counts.into_iter().max_by_key(|(_, count)| *count)?;
-    let places = places(class, namespaces);
     let mut progress = RolloutProgress { previous, step: 0, below: 0, ready_since: None };
-    for share in &rollout.steps {
-        let below = progress.below.max(end_of(share.of(places.len()), places.clone()));
-        let next = RolloutProgress { previous, step: progress.step + 1, below, ready_since: None };
+    for step in (1..).take(rollout.steps.len()) {
+        let next = RolloutProgress { step, below: below(class, rollout, step, namespaces), ..progress.clone() };
         if namespaces
             .iter()
             .any(|it| it.revision != Some(revision) && next.has_reached(class, &it.namespace, it.is_canary))
@@ -162,10 +216,30 @@ impl RolloutProgress {
     }
 }
 
+/// The place after the namespaces that a rollout has reached at this step.
+fn below(class: &str, rollout: &Rollout, step: u32, namespaces: &[NamespaceSummary]) -> u32 {
+    let places = places(class, namespaces);
+    let taken = rollout.steps.iter().take(usize::try_from(step).unwrap_or(usize::MAX));
+    end_of(taken.map(|share| share.of(places.len())).max().unwrap_or_default(), places)
+}
+
 /// The place after the first `count` of these.
 fn end_of(count: usize, mut places: Vec<u32>) -> u32 {
     places.sort_unstable();
     count.checked_sub(1).and_then(|last| places.get(last)).map_or(0, |place| place.saturating_add(1))
+}
+
+/// The namespaces that began to fail with a revision. Those that failed before the edit do not count.
+fn failing(halted_by: &[String], revision: Revision, namespaces: &[NamespaceSummary]) -> Vec<String> {
+    let mut failing: BTreeSet<&String> = halted_by.iter().collect();
+    for it in namespaces {
+        if it.ready == Some(false) && it.failing_since == Some(revision) {
+            failing.insert(&it.namespace);
+        } else if it.ready == Some(true) && it.revision == Some(revision) {
+            failing.remove(&it.namespace);
+        }
+    }
+    failing.into_iter().cloned().collect()
 }
 
 /// Why the rollout waits at its current step, or `None` if the step is over.
@@ -176,18 +250,16 @@ fn hold(
     reached: &[&NamespaceSummary],
     now: Timestamp,
 ) -> Option<Wait> {
-    let is_new = |it: &&&NamespaceSummary| it.ready == Some(false) && it.failing_since == Some(revision);
-    let failing: Vec<String> = reached.iter().filter(is_new).map(|it| it.namespace.clone()).collect();
-    // Namespaces that failed before the edit do not hold it up.
-    let is_done = |it: &&NamespaceSummary| match it.ready {
-        Some(true) => it.revision == Some(revision) && !it.is_losing,
-        Some(false) => true,
-        None => false,
-    };
-    let is_halted = failing.len() > usize::try_from(rollout.max_failing).unwrap_or(usize::MAX);
-    if is_halted || !reached.iter().all(is_done) {
-        progress.ready_since = None;
-        return Some(if is_halted { Wait::Halted(failing) } else { Wait::Applying });
+    let is_ready = |it: &NamespaceSummary| it.ready == Some(true) && it.revision == Some(revision);
+    let is_done = |it: &NamespaceSummary| it.ready == Some(false) || (is_ready(it) && !it.is_losing);
+    // New namespaces come all day in some classes. They neither restart the pause nor hold up the step.
+    let known = || reached.iter().filter(|it| it.ready.is_some() || it.revision.is_some());
+    if (known().next().is_none() && !reached.is_empty()) || !known().all(|it| is_done(it)) {
+        let is_in_doubt = known().any(|it| it.revision == Some(revision) && !is_done(it));
+        if is_in_doubt && !known().any(|it| is_ready(it)) {
+            progress.ready_since = None;
+        }
+        return Some(Wait::Applying);
     }
     let since = progress.ready_since.get_or_insert(Time(now)).0;
     let pause = Duration::try_from(now.duration_since(since)).unwrap_or_default();

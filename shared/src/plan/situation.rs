@@ -20,6 +20,8 @@ pub struct Situation {
     pub regranted: BTreeSet<ObjectIdentity>,
     /// Objects with our marks that were not in the inventory when a watch saw them.
     pub unrecorded: Vec<ObjectRef>,
+    /// Whether its first grants wait for its guardrails (class.md C79).
+    pub guardrails_first: bool,
 }
 
 impl From<Observed> for Situation {
@@ -30,6 +32,7 @@ impl From<Observed> for Situation {
             spared_fields: BTreeSet::new(),
             regranted: BTreeSet::new(),
             unrecorded: Vec::new(),
+            guardrails_first: false,
         }
     }
 }

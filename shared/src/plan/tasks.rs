@@ -10,6 +10,7 @@ use super::{
     look::{self, Found},
     prune::PruneTask,
 };
+use crate::class::rank::Rank;
 use crate::{
     api::{Host, InventoryEntry, MAX_INVENTORY, OnDelete},
     identity::ObjectIdentity,
@@ -35,6 +36,8 @@ pub(super) enum Stage {
     Announce,
     /// Set and remove fields of the namespace and of its account.
     Fields,
+    /// Check that quotas are enforced, before the first grants.
+    Access,
     /// Apply the other objects.
     Apply,
     Prune,
@@ -154,7 +157,7 @@ impl Tasks {
             }
             if self.intent.withdraws(entry) {
                 // Only the annotation of its item keeps a withdrawn grant.
-                if !std::mem::take(&mut entry.from).is_empty() {
+                if !std::mem::take(&mut entry.from).is_empty() || entry.on_delete.is_none() {
                     entry.on_delete = Some(OnDelete::Delete);
                 }
             } else if situation.spared.iter().any(|object| entry.is(object)) {
@@ -203,14 +206,21 @@ impl Tasks {
         }
         self.first = Stage::Reserve;
         self.failures.extend(goal.rendering.waiting.iter().map(Waiting::failure));
-        let last = goal.rendering.waiting.iter().filter(|waiting| !waiting.withdrawn).filter_map(|w| w.last.as_ref());
-        let repairs = last.filter_map(|last| self.repair(observed, last));
-        let applies = desired.iter().map(|d| {
-            let stored = self.inventory.iter().find(|e| e.is(&d.identity));
+        let stored = |d: &Desired| self.inventory.iter().find(|e| e.is(&d.identity));
+        let apply = |d: &Desired| {
             let (refused, suspect) = (observed.refused.get(&d.identity), observed.suspects.get(&d.identity));
-            ApplyTask::begin(d.clone(), stored, suspect, refused)
+            ApplyTask::begin(d.clone(), stored(d), suspect, refused)
+        };
+        let repairs = goal.rendering.waiting.iter().filter(|waiting| !waiting.withdrawn).filter_map(|waiting| {
+            let last = waiting.last.as_ref()?;
+            // A grant follows its class with the last values. Otherwise a tenant could keep it by removing a label.
+            let follows = waiting.reason == Reason::RenderFailed && last.rank() == Rank::Grant;
+            if follows && stored(last).is_some_and(|it| !it.uid.is_empty() && it.rendered_hash() != Some(&last.hash)) {
+                return Some(apply(last));
+            }
+            self.repair(observed, last)
         });
-        self.applies = applies.chain(repairs).collect();
+        self.applies = desired.iter().map(apply).chain(repairs).collect();
         self.reserve(goal);
         match goal.rendering.partial.clone() {
             Some(message) => self.failures.insert(0, Failure { object: None, reason: Reason::ClassInvalid, message }),
@@ -223,7 +233,7 @@ impl Tasks {
     /// record the class whose pace applies.
     fn drop_stale(&mut self, observed: &Observed, goal: &Convergence, stale: Stale) {
         let is_wanted = |e: &InventoryEntry| goal.rendering.desired.iter().any(|desired| e.is(&desired.identity));
-        let waits = |e: &InventoryEntry| goal.rendering.waiting.iter().any(|waiting| waiting.keeps(e));
+        let waits = |e: &InventoryEntry| goal.rendering.keeps(e);
         let is_stale = |e: &InventoryEntry| !is_wanted(e) && (goal.rendering.revokes(e) || !waits(e));
         let goes = |e: &InventoryEntry| {
             is_stale(e) && (stale == Stale::Prune || goal.rendering.withdraws(e) || e.is_default_account())
@@ -245,6 +255,12 @@ impl Tasks {
                 entry.applied.clear();
             } else if entry.class.is_empty() {
                 bound.clone_into(&mut entry.class);
+            }
+        }
+        // What a waiting item keeps is not the new class's yet, so the previous one still protects it.
+        for entry in self.inventory.iter_mut().filter(|e| goal.departing == OnDelete::Orphan && !is_wanted(e)) {
+            if entry.on_delete.is_none() {
+                record(&mut entry.on_delete, &mut entry.from, OnDelete::Orphan);
             }
         }
         let HostFields { entries, stale: stale_fields, leaving, .. } = &mut self.fields;

@@ -9,9 +9,6 @@ use super::LogFormat;
 use crate::config::{Config, ConfigError, Settings};
 use crate::deprecated::config_warnings;
 
-/// The trace layer of kube logs each response with status 500 as an error. Our own code logs those that matter.
-const QUIET: &str = "info,kube_client::client::builder=off";
-
 /// Flags of every process.
 #[derive(Args, Debug, Clone)]
 pub struct CommonArgs {
@@ -32,7 +29,7 @@ pub struct CommonArgs {
     pub log_format: Format,
 
     /// Log filter, such as `info` or `info,nsclass_controller=debug`.
-    #[arg(long, env = "NSCLASS_LOG", value_name = "FILTER", default_value = QUIET)]
+    #[arg(long, env = "NSCLASS_LOG", value_name = "FILTER", default_value = "info")]
     pub log: String,
 
     /// Prints the complete configuration as YAML, including defaults, and exits.

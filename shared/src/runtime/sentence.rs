@@ -15,7 +15,7 @@ pub fn sentence(error: &(dyn Error + 'static)) -> String {
             }
             Some(kube::Error::Service(_) | kube::Error::HyperError(_)) => continue,
             _ if cause.is::<hyper_util::client::legacy::Error>() && cause.source().is_some() => continue,
-            _ => cause.to_string(),
+            _ => crate::text::without_debug(&cause.to_string()).into_owned(),
         };
         if !parts.last().is_some_and(|last| last.contains(&text)) {
             parts.push(text);

@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::ScopeHandle;
 use crate::scope::Verdict;
+pub use pauses::FailureLog;
 use rebound::Rebound;
 
 /// Objects on one page of a list, unless they are known to be small. An object can have 1.5 megabytes, and decoding needs several copies of a page.
@@ -85,6 +86,7 @@ pub async fn follow_watch<K>(
     mut on: impl FnMut(Event<K>),
 ) -> anyhow::Result<()> {
     pin_mut!(stream);
+    let mut log = FailureLog::default();
     loop {
         let event = tokio::select! {
             () = shutdown.cancelled() => return Ok(()),
@@ -94,7 +96,9 @@ pub async fn follow_watch<K>(
             Some(Ok(event)) => on(event),
             Some(Err(error)) => {
                 errors.with_label_values(&[kind]).inc();
-                tracing::warn!(kind, %error, "watch failed; restarting it");
+                if log.is_news(&error) {
+                    tracing::warn!(kind, %error, "watch failed; restarting it");
+                }
             }
             None => anyhow::bail!("the watch of {kind} ended"),
         }

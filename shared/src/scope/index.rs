@@ -21,6 +21,8 @@ pub struct Index {
     tombstones: Tombstones,
     /// The part of the current list that was received so far. It is used only when the list is complete.
     relist: Option<HashMap<Arc<str>, Entry>>,
+    /// The deletions since that list began.
+    buried_in_relist: Tombstones,
     seeded: bool,
     /// Namespaces that can differ from the published snapshot, and whether an event for them was the reason.
     touched: HashMap<Arc<str>, bool>,
@@ -46,6 +48,7 @@ impl Index {
             entries: Entries::default(),
             tombstones: Tombstones::default(),
             relist: None,
+            buried_in_relist: Tombstones::default(),
             seeded: false,
             touched: HashMap::new(),
             published: Arc::new(Snapshot::empty(rule)),
@@ -76,6 +79,9 @@ impl Index {
     pub fn delete(&mut self, gone: &WatchedNamespace) {
         let (name, revision) = (name(gone), revision(gone));
         self.tombstones.bury(name, revision);
+        if self.relist.is_some() {
+            self.buried_in_relist.bury(name, revision);
+        }
         let is_meant = |entry: &Entry| entry.namespace.metadata.uid == gone.metadata.uid || entry.revision <= revision;
         if let Some(relist) = &mut self.relist
             && relist.get(name).is_some_and(is_meant)
@@ -91,13 +97,14 @@ impl Index {
     /// A complete list begins. The parts of an earlier, incomplete list are dropped.
     pub fn relist_begins(&mut self) {
         self.relist = Some(HashMap::new());
+        self.buried_in_relist = Tombstones::default();
     }
 
     /// Adds a namespace of the current list. It is not published until the list is complete.
     pub fn relist_holds(&mut self, seen: WatchedNamespace) {
         let name: Arc<str> = name(&seen).into();
         let entry = self.entry_of(seen);
-        if self.tombstones.covers(&name, entry.revision) {
+        if self.buried_in_relist.covers(&name, entry.revision) {
             return;
         }
         let relist = self.relist.get_or_insert_default();
@@ -106,7 +113,8 @@ impl Index {
         }
     }
 
-    /// The list is complete. Namespaces that are missing from it are removed (S08).
+    /// The list is complete. It replaces what was known before it began, also if that has a higher resourceVersion, as after a
+    /// restore of etcd (S08, S12).
     pub fn relist_done(&mut self) {
         let relist = self.relist.take().unwrap_or_default();
         let vanished: Vec<Arc<str>> = self.entries.keys().filter(|name| !relist.contains_key(*name)).cloned().collect();
@@ -115,7 +123,12 @@ impl Index {
             self.touched.entry(name).or_insert(false);
         }
         for (name, mut entry) in relist {
-            if self.entries.get(&name).is_none_or(|known| known.revision < entry.revision) {
+            self.tombstones.forget_from(&name, entry.revision);
+            if self
+                .entries
+                .get(&name)
+                .is_none_or(|known| known.revision != entry.revision || known.uid() != entry.uid())
+            {
                 // The rule can have changed since the list began.
                 entry.in_scope = self.rule.picks(&name, entry.namespace.labels());
                 self.keep(name, entry, false);
@@ -185,7 +198,7 @@ impl Index {
         Entry { namespace: Arc::new(seen), revision, in_scope, last_flip: None }
     }
 
-    /// Stores an entry that is newer than the existing one.
+    /// Stores an entry in place of the existing one.
     fn keep(&mut self, name: Arc<str>, mut entry: Entry, is_urgent: bool) {
         entry.last_flip = self.entries.get(&name).filter(|old| old.uid() == entry.uid()).and_then(|old| old.last_flip);
         self.entries.insert_mut(name.clone(), entry);

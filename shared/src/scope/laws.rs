@@ -368,3 +368,17 @@ fn fault19_after_ten_thousand_label_changes_the_last_label_wins() {
     relabel(&mut index, "c");
     assert_eq!(flips(index.publish(NOW)), [], "these labels do not cross the edge");
 }
+
+#[test]
+fn s12_a_list_replaces_what_was_known_before_it_also_with_lower_versions() {
+    let mut index = Index::new(rule(0));
+    index.apply(namespace("blue", "1", 8, "a").seen());
+    index.delete(&namespace("red", "2", 9, "a").seen());
+    index.relist_begins();
+    index.relist_holds(namespace("blue", "1", 3, "b").seen());
+    index.relist_holds(namespace("red", "2", 4, "a").seen());
+    index.relist_done();
+    index.apply(namespace("red", "2", 5, "b").seen());
+    let snapshot = index.publish(NOW).unwrap().snapshot;
+    assert_eq!(["blue", "red"].map(|name| snapshot.entry(name).map(|entry| entry.revision)), [Some(3), Some(5)]);
+}

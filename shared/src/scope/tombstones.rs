@@ -32,6 +32,13 @@ impl Tombstones {
         }
     }
 
+    /// Forgets a deletion at this revision or later, because the namespace exists.
+    pub(super) fn forget_from(&mut self, name: &str, revision: u64) {
+        if let Some(buried) = self.revisions.get_mut(name) {
+            *buried = revision.saturating_sub(1).min(*buried);
+        }
+    }
+
     /// Whether a namespace observed at this revision was deleted later.
     pub(super) fn covers(&self, name: &str, revision: u64) -> bool {
         self.revisions.get(name).is_some_and(|buried| revision <= *buried)

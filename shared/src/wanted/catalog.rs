@@ -38,6 +38,11 @@ pub trait Catalog: Sync {
         })
     }
 
+    /// Whether namespaces without a revision must wait, because the class [is starting](is_starting).
+    fn is_starting(&self, class: &DynamicObject) -> bool {
+        is_starting(class)
+    }
+
     /// The names of a class and of all classes that it includes, whether they exist or not.
     fn included_in(&self, name: &str) -> BTreeSet<String> {
         let (mut names, mut next) = (BTreeSet::new(), vec![name.to_owned()]);
@@ -88,6 +93,12 @@ pub(super) fn composed(
         part.map(|part| catalog.parsed(&part)).ok_or(missing)
     };
     catalog.parsed(class).with_includes(Revision::of_classes(parts), guarded, &find)
+}
+
+/// Whether the controller has yet to find out how far the rollout of a new or restored class has come.
+pub fn is_starting(class: &DynamicObject) -> bool {
+    let status = ClassStatus::of(class).unwrap_or_default();
+    status.revision.is_none() && get_condition(&status.conditions, "Accepted").is_none_or(|it| it.status != "False")
 }
 
 /// Whether a class has our finalizer.

@@ -1,5 +1,6 @@
 //! Which revision of a class a namespace gets, and how much of it (class.md C61, C70).
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -9,14 +10,14 @@ use kube::core::DynamicObject;
 use super::catalog::{Catalog, has_finalizer};
 use super::parsed::ParsedClass;
 use crate::api::{BindingStatus, ClassStatus, NamespaceClassBinding, OnDelete, Revision};
-use crate::class::CompiledClass;
 use crate::class::copy::Sources;
 use crate::class::rank::Rank;
 use crate::class::render::{Rendered, RenderedObject};
 use crate::class::variables::Variables;
+use crate::class::{CompiledClass, CompiledItem};
 use crate::config::Settings;
 use crate::identity::Gvk;
-use crate::kinds::Kinds;
+use crate::kinds::{Kinds, Scope};
 use crate::plan::marks::Owner;
 use crate::plan::rollout::RolloutState;
 use crate::plan::{ClassFacts, ClassState, Desired, Rendering, protection, rendering};
@@ -58,7 +59,8 @@ pub enum Version {
     Unusable(ClassState),
     /// All of this revision.
     Whole(ClassFacts, Arc<CompiledClass<'static>>),
-    /// The guardrails and `namespaceMetadata` of this revision, because the class is broken as the text says.
+    /// The guardrails and `namespaceMetadata` of this revision, because the class is broken or the revision that is due
+    /// was deleted, as the text says.
     Guardrails(ClassFacts, Arc<CompiledClass<'static>>, String),
 }
 
@@ -79,9 +81,9 @@ impl Version {
         };
         let (last, had) = (catalog.composed(&object, &settings.guarded), target.status_for(name));
         let has = had.and_then(|status| status.revision);
+        let state = LazyCell::new(|| ClassStatus::of(&object).as_ref().map(RolloutState::of).unwrap_or_default());
         let due = || {
             let canary = last.compiled.as_ref().ok().and_then(|class| class.canary());
-            let state = ClassStatus::of(&object).as_ref().map(RolloutState::of).unwrap_or_default();
             if state.revision == Some(last.revision) {
                 state.wanted(name, target.name, canary.is_some_and(|it| it.matches(target.labels)), has)
             } else {
@@ -96,17 +98,31 @@ impl Version {
                 .and_then(|class| class.usable(&settings.guarded))
                 .map(|(facts, class)| (facts.seen_in(had), class)))
         };
+        // Otherwise the namespace keeps what it has, of this class or of another one.
+        let is_new = has.is_none() && target.bound().is_none_or(|bound| bound == name);
+        let guardrails = |(facts, class), why| Self::Guardrails(ClassFacts { revision: None, ..facts }, class, why);
         let version = match last.usable(&settings.guarded) {
-            Ok((facts, class)) => match last.rollout.as_ref().and_then(|_| due()).filter(|due| *due != last.revision) {
-                Some(revision) => earlier(revision)?.map(|(facts, class)| Self::Whole(facts, class)),
-                None => Ok(Self::Whole(facts, class)),
+            Ok(_) if last.rollout.is_some() && has.is_none() && catalog.is_starting(&object) => {
+                Ok(Self::Unusable(ClassState::Unprotected))
+            }
+            Ok(usable) => match last.rollout.as_ref().and_then(|_| due()).filter(|due| *due != last.revision) {
+                Some(revision) => match earlier(revision)? {
+                    Ok((facts, class)) => Ok(Self::Whole(facts, class)),
+                    Err(why) if is_new => Ok(guardrails(usable, why)),
+                    Err(why) => Err(why),
+                },
+                None => Ok(Self::Whole(usable.0, usable.1)),
             },
-            // The namespace keeps what it has, of this class or of another one.
-            Err(why) if has.is_some() || target.bound().is_some_and(|bound| bound != name) => Err(why),
-            Err(why) => match due().map(earlier).transpose()? {
-                Some(Ok((facts, class))) => Ok(Self::Guardrails(ClassFacts { revision: None, ..facts }, class, why)),
-                _ => Err(why),
-            },
+            Err(why) if is_new => {
+                let mut accepted = None;
+                for revision in [due(), state.revision].into_iter().flatten() {
+                    if accepted.is_none() {
+                        accepted = earlier(revision)?.ok();
+                    }
+                }
+                accepted.map(|usable| guardrails(usable, why.clone())).ok_or(why)
+            }
+            Err(why) => Err(why),
         };
         Ok(match version {
             Ok(version) if has_finalizer(&object) => version,
@@ -154,11 +170,13 @@ impl Version {
             Self::Whole(facts, class) => (facts, class, None),
             Self::Guardrails(facts, class, why) => {
                 let only = "only the guardrails and namespaceMetadata of its last accepted revision are applied";
-                (facts, class, Some(format!("NamespaceClass {} is invalid, so {only}: {why}", class.name())))
+                (facts, class, Some(format!("NamespaceClass {} cannot be used, so {only}: {why}", class.name())))
             }
         };
         let mut rendered = self.rendered(target, lookups, settings);
         rendered.copy(lookups.sources);
+        let kinds = class.items().iter().map(CompiledItem::gvk);
+        let is_served = |kind: &Gvk| matches!(lookups.kinds.scope(kind), Scope::Namespaced | Scope::ClusterScoped);
         let included = |object: &RenderedObject| {
             let item = class.items().iter().find(|item| *item.item_ref() == object.item)?;
             let from = item.included_class().filter(|_| item.on_delete().is_none())?;
@@ -169,6 +187,7 @@ impl Version {
             namespace_metadata: class.namespace_metadata().clone(),
             included_keys: class.included_keys().clone(),
             partial,
+            unserved: kinds.filter(|kind| !is_served(kind)).map(Gvk::group_kind).collect(),
             ..rendering(rendered, &settings.policy, &target.owner(class))
         };
         ClassState::Accepted(*facts, Arc::new(rendering))

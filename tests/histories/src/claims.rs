@@ -168,7 +168,7 @@ impl Team {
         assert!(self.home.members.values().filter(|it| it.labels()[CLASS] == class).count() <= limit);
         let Some(budget) = home["annotations"][BUDGET].as_str() else { return };
         let pods = |(name, namespace): (&String, &WatchedNamespace)| {
-            let quota = &gives(&model.classes, name, &json!(namespace.labels())).unwrap()[&Item::Quota];
+            let quota = &gives(&model.written, name, &json!(namespace.labels())).unwrap()[&Item::Quota];
             quota.split('-').nth(1).unwrap().parse::<u32>().unwrap() + if quota.ends_with("big") { 3 } else { 1 }
         };
         assert!(

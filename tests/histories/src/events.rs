@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 
 use crate::claims;
-use crate::model::{CLASS, CLASSES, ITEMS, Item, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, USERS};
+use crate::model::{CLASS, CLASSES, ITEMS, Item, Mistake, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, USERS};
 
 /// A list of namespaces is a script that changes them at once.
 #[derive(Clone, Debug)]
@@ -29,6 +29,17 @@ pub enum Event {
         from_backup: bool,
         with_binding: bool,
     },
+    /// The `ControllerRevision`s of a class are deleted.
+    LoseRevisions(&'static str),
+    LoseStatus(&'static str),
+    /// Everything is restored into an empty cluster, without bindings and without the status of classes.
+    Restore,
+    /// The watches miss an event. Namespaces are reconciled once, so many minutes later, before they catch up.
+    Unseen(Box<Event>, i64),
+    /// The data of etcd is copied.
+    Backup,
+    /// That copy is put back. Namespaces are reconciled once, so many minutes later, before the leader notices.
+    Rewind(i64),
     NewLeader,
     /// So many minutes pass.
     Later(i64),
@@ -55,8 +66,11 @@ pub struct History {
 pub fn spec() -> impl Strategy<Value = Spec> {
     let flags = [0.7, 0.3, 0.15, 0.3].map(prop::bool::weighted);
     let rollout = prop_oneof![5 => Just(Rollout::AtOnce), 4 => Just(Rollout::Halts), 1 => Just(Rollout::GoesOn)];
-    (subsequence(ITEMS.to_vec(), 1..=ITEMS.len()), 0..3_u8, flags, rollout).prop_map(
-        |(items, value, [includes, adopts, orphans, selects], rollout)| Spec {
+    let mistakes = [Mistake::Kind, Mistake::Field].into_iter().flat_map(|it| [(Item::Policy, it), (Item::Map, it)]);
+    let mistake =
+        prop::option::weighted(0.3, select(mistakes.chain([(Item::Policy, Mistake::Name)]).collect::<Vec<_>>()));
+    (subsequence(ITEMS.to_vec(), 1..=ITEMS.len()), 0..3_u8, flags, rollout, mistake).prop_map(
+        |(items, value, [includes, adopts, orphans, selects], rollout, mistake)| Spec {
             items,
             value,
             includes,
@@ -64,11 +78,27 @@ pub fn spec() -> impl Strategy<Value = Spec> {
             orphans,
             selects,
             rollout,
+            mistake,
         },
     )
 }
 
 fn event() -> impl Strategy<Value = Event> {
+    let (class, minutes) = (|| select(CLASSES.to_vec()), || select(vec![0, 1, 15]));
+    prop_oneof![
+        40 => of_people(),
+        4 => (of_people(), minutes()).prop_map(|(event, minutes)| Event::Unseen(event.into(), minutes)),
+        1 => class().prop_map(Event::LoseRevisions),
+        1 => class().prop_map(Event::LoseStatus),
+        1 => Just(Event::Restore),
+        1 => Just(Event::Backup),
+        2 => minutes().prop_map(Event::Rewind),
+        1 => Just(Event::NewLeader),
+        4 => select(vec![1, 4, 15, 15]).prop_map(Event::Later),
+    ]
+}
+
+fn of_people() -> impl Strategy<Value = Event> {
     let class = || select(CLASSES.to_vec());
     let namespaces = |most| subsequence(NAMESPACES.to_vec(), 1..=most);
     let all = NAMESPACES.len();
@@ -85,7 +115,7 @@ fn event() -> impl Strategy<Value = Event> {
         5 => label(CLASS, &[None, Some("one"), Some("two")]),
         2 => label(SIZE, &[None, Some("big")]),
         2 => label(ROLE, &[None, Some("view"), Some("edit")]),
-        3 => label(USERS, &[None, Some("A"), Some("B, A"), Some(r#"["B"]"#)]),
+        3 => label(USERS, &[None, Some("A"), Some("B, A"), Some(r#"["B"]"#), Some("A,/no/name")]),
         1 => label(OUTSIDE, &[None, Some("yes")]),
         3 => (namespaces(all), occupied).prop_map(|(namespaces, thing)| Event::Occupy(namespaces, thing)),
         1 => namespaces(all).prop_map(Event::Tidy),
@@ -94,8 +124,6 @@ fn event() -> impl Strategy<Value = Event> {
         3 => (select(NAMESPACES.to_vec()), any::<[bool; 2]>()).prop_map(|(namespace, [from_backup, with_binding])| {
             Event::Recreate { namespace, from_backup, with_binding }
         }),
-        1 => Just(Event::NewLeader),
-        4 => select(vec![1, 4, 15, 15]).prop_map(Event::Later),
     ]
 }
 

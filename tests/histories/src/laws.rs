@@ -18,16 +18,17 @@ use crate::operator::Operator;
 use crate::view::View;
 
 /// What the laws remember.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Laws {
     pasts: BTreeMap<&'static str, Past>,
+    halts: BTreeMap<String, rollouts::Halt>,
     leader: usize,
     /// When large removals began, for each leader and class.
     large_removals: BTreeMap<(usize, String), Vec<Timestamp>>,
 }
 
 /// What has happened to a namespace.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Past {
     /// After the last event or complete reconcile.
     view: View,
@@ -80,13 +81,40 @@ impl Laws {
         self.leader += 1;
     }
 
+    /// The cluster is as it was when the laws were `earlier`.
+    pub(crate) fn rewind(&mut self, earlier: Self) {
+        *self = Self { leader: self.leader + 1, ..earlier };
+    }
+
+    /// Nothing stores any more that a rollout was halted.
+    pub(crate) fn forget_halt(&mut self, class: &str) {
+        self.halts.remove(class);
+    }
+
+    /// Caches that are out of date may create and change what the class once said, but take nothing away.
+    pub(crate) fn check_outdated_reconcile(&mut self, world: &World, name: &'static str) {
+        let past = self.pasts.get_mut(name).unwrap();
+        let (before, after) = (std::mem::take(past), View::of(&world.operator.servers[name]));
+        let model = &world.model;
+        removals::check_confirmed(&Reconcile {
+            world,
+            model,
+            name,
+            before: &before.view,
+            after: &after,
+            applies: false,
+        });
+        let leaves_since = after.leaves_since.or(before.leaves_since);
+        *past = Past { fails_since: after.fails_since, view: after, leaves_since, ..Past::default() };
+    }
+
     pub(crate) fn take_trace(&mut self, namespace: &str) -> Vec<View> {
         std::mem::take(&mut self.pasts.get_mut(namespace).unwrap().trace)
     }
 
-    pub(crate) fn check_reconcile(&mut self, world: &World, name: &'static str, pass: &Pass) {
+    pub(crate) fn check_reconcile(&mut self, world: &World, name: &'static str, ended: &Pass) {
         let (past, server) = (self.pasts.get_mut(name).unwrap(), &world.operator.servers[name]);
-        if !pass.has_ended() {
+        if !ended.has_ended() {
             past.removal_begun_by = server.status().is_some_and(BindingStatus::is_removing).then_some(self.leader);
             return;
         }
@@ -94,7 +122,7 @@ impl Laws {
         if before.bound.is_empty() {
             (past.applied, past.origins, past.fails_since) = Default::default();
         }
-        let applies = matches!(pass.intent(), Intent::Converge(_));
+        let applies = matches!(ended.intent(), Intent::Converge(_));
         let reconcile = Reconcile { world, model, name, before: &before, after: &after, applies };
         if model.is_suspended(before.class()) || !before.is_in_scope() {
             let is_same = (&before.things, &before.labels) == (&after.things, &after.labels);
@@ -111,6 +139,8 @@ impl Laws {
             let times = self.large_removals.entry((leader, before.losing.clone())).or_default();
             times.push(world.operator.now);
             removals::check_pace(&reconcile, times);
+            let is_due = before.waits_until().is_none_or(|until| until <= world.operator.now);
+            reconcile.law(is_due, "no namespace goes before the time that was announced, under any leader (C47)");
         }
         past.follows_class = applies;
         past.applied = applies.then(|| after.clone()).or(past.applied.take());
@@ -118,8 +148,8 @@ impl Laws {
         past.view = after;
     }
 
-    pub(crate) fn check_class(&self, world: &World, class: &str, before: Option<&ClassStatus>) {
-        rollouts::check_class(world, class, before, &self.pasts);
+    pub(crate) fn check_class(&mut self, world: &World, class: &str, before: Option<&ClassStatus>) {
+        rollouts::check_class(world, class, before, &self.pasts, &mut self.halts);
     }
 
     /// When the operator has done all that it can do now.

@@ -17,6 +17,8 @@ pub const USERS: &str = "var.nsclass.io/users";
 /// Takes a namespace out of the scope.
 pub const OUTSIDE: &str = "outside";
 pub const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
+/// The API server refuses an object with this field.
+pub const UNKNOWN_FIELD: &str = "typo";
 const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// What a class can give to a namespace.
@@ -121,6 +123,17 @@ pub enum Rollout {
     GoesOn,
 }
 
+/// A mistake in an item, which the API server cannot apply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mistake {
+    /// The kind is in lower case.
+    Kind,
+    /// The name has a variable that no namespace has.
+    Name,
+    /// There is a field that the kind does not have.
+    Field,
+}
+
 /// A class. The default is that of the product.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "one for each feature")]
@@ -132,6 +145,7 @@ pub struct Spec {
     pub orphans: bool,
     pub selects: bool,
     pub rollout: Rollout,
+    pub mistake: Option<(Item, Mistake)>,
 }
 
 impl Spec {
@@ -142,6 +156,16 @@ impl Spec {
 
     pub fn rolls(&self) -> bool {
         self.rollout != Rollout::AtOnce
+    }
+
+    /// The mistake in one of its items.
+    pub fn mistake_in(&self, item: Item) -> Option<Mistake> {
+        self.mistake.filter(|(wrong, _)| *wrong == item && self.items.contains(wrong)).map(|(_, mistake)| mistake)
+    }
+
+    /// Whether its item for a thing does not say which object it is for.
+    pub fn misnames(&self, item: Item) -> bool {
+        matches!(self.mistake_in(item), Some(Mistake::Kind | Mistake::Name))
     }
 
     fn content(&self, class: &str, item: Item) -> String {
@@ -199,6 +223,12 @@ impl Spec {
             }
             _ => {}
         }
+        match self.mistake_in(item) {
+            Some(Mistake::Kind) => object["kind"] = json!(kind.to_lowercase()),
+            Some(Mistake::Name) => object["metadata"]["name"] = json!("{{ .Namespace.Labels.missing }}"),
+            Some(Mistake::Field) => object[UNKNOWN_FIELD] = json!(true),
+            None => {}
+        }
         Some(object)
     }
 }
@@ -207,6 +237,8 @@ impl Spec {
 #[derive(Clone, Default)]
 pub struct Model {
     pub classes: Classes,
+    /// The same with deleted classes, which their finalizers can still hold.
+    pub(crate) written: Classes,
     /// The classes as they were when a class had this revision.
     pub(crate) revisions: BTreeMap<(&'static str, Revision), Classes>,
     pub(crate) suspended: BTreeMap<&'static str, bool>,
@@ -216,6 +248,12 @@ impl Model {
     pub fn is_suspended(&self, class: &str) -> bool {
         let is = |class| self.suspended.get(class) == Some(&true);
         is(class) || (is("base") && self.classes.get(class).is_some_and(|spec| spec.includes))
+    }
+
+    /// Whether a class has ever had this mistake.
+    pub fn had(&self, mistake: Mistake) -> bool {
+        let specs = self.revisions.values().flat_map(Classes::values);
+        specs.filter_map(|spec| spec.mistake_in(spec.mistake?.0)).any(|it| it == mistake)
     }
 
     /// The classes of a revision.
@@ -231,6 +269,11 @@ pub fn parts<'c>(classes: &'c Classes, class: &str) -> Option<Vec<(&'static str,
     Some([own].into_iter().chain(included).map(|(name, spec)| (*name, spec)).collect())
 }
 
+/// Whether a class, or the one that it includes, has an item for a thing that does not say which object it is for.
+pub fn misnames(classes: &Classes, class: &str, thing: Item) -> bool {
+    parts(classes, class).is_some_and(|parts| parts.iter().any(|(_, spec)| spec.misnames(thing)))
+}
+
 /// The item that counts for a thing.
 #[derive(Clone, Debug)]
 pub struct Definition<'c> {
@@ -244,7 +287,8 @@ pub struct Definition<'c> {
 pub fn defines<'c>(classes: &'c Classes, namespace: &str, labels: &Value) -> Option<BTreeMap<Item, Definition<'c>>> {
     let mut first = BTreeMap::new();
     for (class, spec) in parts(classes, labels[CLASS].as_str()?)? {
-        for &item in spec.items.iter().filter(|item| **item != BigQuota || labels[SIZE] == "big") {
+        let counts = |item: &&Item| (**item != BigQuota || labels[SIZE] == "big") && !spec.misnames(**item);
+        for &item in spec.items.iter().filter(counts) {
             for thing in item.things() {
                 let content = spec.content(class, item);
                 let content = match thing {

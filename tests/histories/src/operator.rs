@@ -10,16 +10,17 @@ use kube::ResourceExt;
 use kube::api::{ApiResource, DynamicObject};
 use nsclass_shared::api::{Host, NamespaceClass, Revision};
 use nsclass_shared::class::copy::{Content, Source, Sources};
-use nsclass_shared::class::selection::{Choice, Selecting};
+use nsclass_shared::class::selection::Selecting;
 use nsclass_shared::class_pass::{Caches, ClassPass, Leader};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
 use nsclass_shared::names::{CLASS_LABEL, FINALIZER, RENDERED_ANNOTATION, SELECTED_ANNOTATION};
 use nsclass_shared::plan::class_status::FinalizerChange;
+use nsclass_shared::plan::rollout::Checkpoint;
 use nsclass_shared::plan::{ObjectRef, Outcome, Paces, Pass, Search, Situation, Step, Suspect, damage};
 use nsclass_shared::scope::{Index, Snapshot, Verdict, WatchedNamespace};
-use nsclass_shared::wanted::{Catalog, Lookups, ParsedClass, Subject, Wanted, class_label, parse_revision, selecting};
+use nsclass_shared::wanted::{Basis, Catalog, Lookups, ParsedClass, Subject, Wanted, parse_revision, selecting};
 use serde_json::{Value, json};
 
 use crate::model::{Item, NAMESPACES, OUTSIDE};
@@ -44,6 +45,7 @@ pub struct Operator {
     pub now: Timestamp,
     pub classes: Classes,
     pub revisions: BTreeMap<String, BTreeMap<Revision, ParsedClass>>,
+    pub(crate) checkpoints: BTreeMap<(String, Revision), Checkpoint>,
     pub servers: BTreeMap<&'static str, Server>,
     paces: Paces,
     /// The namespaces whose binding was lost.
@@ -51,8 +53,8 @@ pub struct Operator {
 }
 
 /// The kinds that the API server serves.
-pub fn kinds(_: &Gvk) -> Scope {
-    Scope::Namespaced
+pub fn kinds(gvk: &Gvk) -> Scope {
+    if gvk.kind.starts_with(char::is_uppercase) { Scope::Namespaced } else { Scope::NotServed }
 }
 
 /// The configuration of the operator.
@@ -101,6 +103,7 @@ impl Operator {
             now: "2027-01-01T00:00:00Z".parse().unwrap(),
             classes: Classes::default(),
             revisions: BTreeMap::new(),
+            checkpoints: BTreeMap::new(),
             servers: NAMESPACES.map(|name| (name, Server::new(name))).into(),
             paces: Paces::default(),
             to_search: BTreeSet::new(),
@@ -109,7 +112,16 @@ impl Operator {
 
     /// Another replica leads. It knows only what the API server has.
     pub(crate) fn change_leader(&mut self) {
-        (self.paces, self.to_search) = Default::default();
+        let bindings = self.servers.values().filter_map(Server::known_binding);
+        let Config { instance, removals, .. } = &self.settings.config;
+        self.paces = Paces::resumed(|visit| bindings.for_each(|it| visit(it)), instance, removals.pace_percent);
+        self.to_search.clear();
+    }
+
+    /// The cluster is as it was in `backup`. The leader does not know yet, and time goes on.
+    pub(crate) fn rewind(&mut self, backup: Self) {
+        (self.classes, self.revisions) = (backup.classes, backup.revisions);
+        (self.checkpoints, self.servers) = (backup.checkpoints, backup.servers);
     }
 
     fn has_source(&self) -> bool {
@@ -160,27 +172,64 @@ impl Operator {
         let pass = ClassPass::begin(caches, &class, |visit| bindings.for_each(|binding| visit(binding)));
         let mut leader = Leader::default();
         (leader.removals, leader.selecting) = (self.paces.waits(name), self.selecting());
+        if pass.needs_checkpoint() {
+            leader.checkpoint = self.checkpoints.get(&(name.to_owned(), pass.last().revision)).cloned();
+        }
         let (finalizer, outcome) = (pass.finalizer(false), pass.outcome(&kinds, &leader, self.now));
+        if let Some(last) = outcome.revisions.last {
+            if !self.revisions.get(name).is_some_and(|stored| stored.contains_key(&last)) {
+                let parts = parse_revision(&pass.specs().into_iter().collect());
+                let stored = ParsedClass::of_revision(name, last, &parts, &self.settings.guarded).unwrap();
+                self.revisions.entry(name.to_owned()).or_default().insert(last, stored);
+                self.classes.version += 1;
+            }
+            if let Some(checkpoint) = outcome.revisions.checkpoint {
+                self.checkpoints.insert((name.to_owned(), last), checkpoint);
+            } else if outcome.revisions.is_rolled_out {
+                self.checkpoints.remove(&(name.to_owned(), last));
+            }
+        }
         match finalizer {
             FinalizerChange::Protect => self.classes.change(name, |it| it.finalizers_mut().push(FINALIZER.into())),
             FinalizerChange::Release => self.classes.change(name, |it| it.finalizers_mut().clear()),
             FinalizerChange::Keep => {}
-        }
-        if let Some(new) = outcome.record {
-            let parts = parse_revision(&new.specs.into_iter().collect());
-            let stored = ParsedClass::of_revision(name, new.revision, &parts, &self.settings.guarded).unwrap();
-            self.revisions.entry(name.to_owned()).or_default().insert(new.revision, stored);
         }
         if let Some(status) = outcome.status {
             self.classes.change(name, |class| class.data["status"] = json!(status));
         }
     }
 
-    /// Reconciles a namespace. After so many `requests`, no further one gets through.
-    pub(crate) fn reconcile_namespace(&mut self, name: &'static str, mut requests: usize) -> Pass {
-        self.assign(name);
-        let mut pass = Pass::begin(self.observe(name));
+    /// Reconciles a namespace. After so many `requests`, no further one gets through. The caches of namespaces and classes
+    /// are those of `cached`, if that is given.
+    pub(crate) fn reconcile_namespace(
+        &mut self,
+        name: &'static str,
+        mut requests: usize,
+        cached: Option<&Self>,
+    ) -> Pass {
+        let classes = cached.unwrap_or(self).classes.clone();
+        let basis = |operator: &Self, cached: &Self| {
+            let binding = operator.servers[name].known_binding().cloned();
+            let namespace = cached.servers[name].namespace().or_else(|| operator.servers[name].namespace());
+            Basis::cached(&cached.classes, namespace, binding)
+        };
+        // A cached namespace that is out of date fails the precondition of the patch, or is read again.
+        if cached.is_none_or(|cached| self.new_label(&basis(self, cached), &classes).is_some()) {
+            self.assign(name, &classes);
+        }
+        let used = basis(self, cached.unwrap_or(self));
+        let mut pass = Pass::begin(self.observe(name, &used, &classes));
+        let mut is_confirmed = false;
         while let Some(step) = pass.next_step() {
+            if requests > 0 && pass.takes_away(&step) && !std::mem::replace(&mut is_confirmed, true) {
+                let live = self.read(name, Some(&used));
+                let holds = used.holds(&live, pass.binding().map(Arc::as_ref));
+                assert!(holds || cached.is_some(), "{name} is planned twice, although the caches are right");
+                if !holds {
+                    pass = Pass::begin(self.observe(name, &live, &classes));
+                    continue;
+                }
+            }
             pass.record(match &step {
                 _ if requests == 0 => Outcome::Stale,
                 Step::AskPace { class } => {
@@ -198,23 +247,30 @@ impl Operator {
         pass
     }
 
+    /// What the API server says.
+    fn read(&self, name: &str, used: Option<&Basis>) -> Basis {
+        let mut live = Basis::new(self.servers[name].namespace(), self.servers[name].binding.clone());
+        while let Some(class) = live.missing_class(used) {
+            live.add_class(class.clone(), self.classes.get(&class));
+        }
+        live
+    }
+
+    fn new_label(&self, basis: &Basis, cached: &Classes) -> Option<Value> {
+        basis.class_label(cached, &self.settings, self.verdict(basis.namespace.as_ref()))
+    }
+
     /// Sets or removes the class label, if the selectors say so.
-    fn assign(&mut self, name: &str) {
-        let Some(namespace) = self.servers[name].namespace() else { return };
-        let (selecting, verdict) = (self.selecting(), self.verdict(Some(&namespace)));
-        let label = match class_label(&self.classes, &self.settings, &namespace, verdict, selecting.values()) {
-            Choice::Keep => return,
-            Choice::Set(class) => json!(class),
-            Choice::Remove => Value::Null,
-        };
+    fn assign(&mut self, name: &str, cached: &Classes) {
+        let Some(label) = self.new_label(&self.read(name, None), cached) else { return };
         let metadata = json!({ "labels": { CLASS_LABEL: label }, "annotations": { SELECTED_ANNOTATION: label } });
         self.servers.get_mut(name).unwrap().patch(&Host::Namespace.identity(name), &json!({ "metadata": metadata }));
     }
 
-    fn observe(&mut self, name: &'static str) -> Situation {
+    fn observe(&mut self, name: &'static str, basis: &Basis, cached: &Classes) -> Situation {
         let is_search_due = self.to_search.remove(name);
-        let server = &self.servers[name];
-        let (namespace, binding) = (server.namespace(), server.known_binding());
+        let (server, catalog) = (&self.servers[name], basis.over(cached));
+        let (namespace, binding) = (&basis.namespace, basis.binding.as_ref());
         // What the watches report: objects with our marks that are not as the inventory says.
         let marked = || server.objects.iter().filter(|(_, object)| object.is_marked());
         let changed = marked().filter(|(identity, object)| {
@@ -230,7 +286,7 @@ impl Operator {
         let history = |class: &str, revision: Revision| {
             Ok::<_, Infallible>(self.revisions.get(class).and_then(|all| all.get(&revision)).cloned())
         };
-        let Ok(wanted) = Wanted::of(&self.classes, &history, &self.settings, subject);
+        let Ok(wanted) = Wanted::of(&catalog, &history, &self.settings, subject);
         let (sources, annotations) = (&self.sources(), &BTreeMap::new());
         let lookups = Lookups { kinds: &kinds, sources, annotations, definition_is_going: false };
         let mut situation = wanted.situation(&lookups, self.now);

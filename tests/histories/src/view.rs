@@ -1,5 +1,6 @@
 //! A namespace and a class as a user sees them.
 
+use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use nsclass_shared::api::{Host, Revision, get_condition};
 use serde_json::Value;
@@ -19,6 +20,8 @@ pub struct View {
     pub revision: Option<Revision>,
     /// The class whose objects it loses next.
     pub losing: String,
+    pub(crate) leaves_since: Option<Timestamp>,
+    pub(crate) fails_since: Option<Revision>,
     conditions: Vec<Condition>,
 }
 
@@ -29,6 +32,8 @@ impl View {
         if let Some((binding, status)) = server.binding.as_ref().zip(server.status()) {
             (view.bound, view.losing) = (binding.spec.class_name.clone(), binding.losing_class().to_owned());
             (view.revision, view.conditions) = (status.revision, status.conditions.clone());
+            (view.leaves_since, view.fails_since) =
+                (status.objects_go.as_ref().map(|it| it.since.0), status.failing_since);
         }
         let is_recorded = |key: &str| server.status().is_some_and(|it| it.fields.iter().any(|it| it.id.key == key));
         for thing in THINGS {
@@ -63,6 +68,12 @@ impl View {
 
     pub fn says(&self, kind: &str, status: &str) -> bool {
         get_condition(&self.conditions, kind).is_some_and(|condition| condition.status == status)
+    }
+
+    /// The time in the condition `RemovalsWaiting`.
+    pub fn waits_until(&self) -> Option<Timestamp> {
+        let mut words = get_condition(&self.conditions, "RemovalsWaiting")?.message.split(' ');
+        Some(words.find_map(|word| word.trim_end_matches('.').parse().ok()).unwrap())
     }
 
     /// Whether it has the thing, and the operator does not manage it.

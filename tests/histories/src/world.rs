@@ -22,6 +22,7 @@ pub struct World {
     pub operator: Operator,
     pub model: Model,
     laws: Laws,
+    backup: Option<(Operator, Model, Laws)>,
     /// Whether each namespace waits for a time.
     waits: BTreeMap<&'static str, bool>,
     /// What the last reconcile of each namespace began with. With the same, it would do the same: nothing.
@@ -32,11 +33,12 @@ impl World {
     /// All namespaces have the class `one`.
     pub fn new(first: [Spec; 3]) -> Self {
         let (operator, model, laws) = (Operator::new(), Model::default(), Laws::default());
-        let mut world = Self { operator, model, laws, waits: BTreeMap::new(), inputs: BTreeMap::new() };
+        let mut world = Self { operator, model, laws, backup: None, waits: BTreeMap::new(), inputs: BTreeMap::new() };
         for (class, spec) in CLASSES.into_iter().zip(first) {
             world.happen(&Event::Write(class, spec));
         }
         world.play(&Event::Create(NAMESPACES.to_vec(), "one"), Timing::default());
+        world.happen(&Event::Backup);
         world
     }
 
@@ -74,6 +76,14 @@ impl World {
         Some(classes.composed(&*classes.get(class)?, &self.operator.settings.guarded).revision)
     }
 
+    /// Whether the revision that a namespace has or should have was deleted.
+    pub(crate) fn lacks_revision(&self, view: &View) -> bool {
+        let status = self.status(view.class()).unwrap_or_default();
+        let has = view.revision.filter(|_| view.bound == view.class());
+        let due = has.or(status.rollout.map(|progress| progress.previous)).or(status.revision);
+        due.is_some_and(|due| !self.operator.revisions.get(view.class()).is_some_and(|all| all.contains_key(&due)))
+    }
+
     /// Each state that the namespace had after a reconcile since the last call.
     pub fn take_trace(&mut self, namespace: &str) -> Vec<View> {
         self.laws.take_trace(namespace)
@@ -81,7 +91,14 @@ impl World {
 
     /// Lets the event happen, and the operator work until nothing changes.
     pub fn play(&mut self, event: &Event, timing: Timing) {
-        self.happen(event);
+        match event {
+            Event::Unseen(event, minutes) => self.behind_the_caches(*minutes, |world| world.happen(event)),
+            Event::Rewind(minutes) => {
+                self.behind_the_caches(*minutes, |world| world.happen(event));
+                self.change_leader();
+            }
+            event => self.happen(event),
+        }
         if timing.classes_first {
             self.reconcile_classes();
         }
@@ -130,12 +147,26 @@ impl World {
         self.rest();
     }
 
+    /// Changes the cluster, and reconciles the namespaces once with the caches from before.
+    fn behind_the_caches(&mut self, minutes: i64, change: impl FnOnce(&mut Self)) {
+        let cached = self.operator.clone();
+        change(self);
+        self.operator.now += SignedDuration::from_mins(minutes);
+        for name in NAMESPACES {
+            self.operator.reconcile_namespace(name, usize::MAX, Some(&cached));
+            let mut laws = std::mem::take(&mut self.laws);
+            laws.check_outdated_reconcile(self, name);
+            self.laws = laws;
+        }
+        self.inputs.clear();
+    }
+
     fn reconcile_namespace(&mut self, name: &'static str, requests: usize) {
         let input = self.operator.input_of(name);
         if self.inputs.insert(name, input) == Some(input) {
             return;
         }
-        let pass = self.operator.reconcile_namespace(name, requests);
+        let pass = self.operator.reconcile_namespace(name, requests, None);
         if !pass.has_ended() || pass.report().lost {
             self.inputs.remove(name);
         }
@@ -150,7 +181,9 @@ impl World {
         for class in CLASSES {
             let before = self.status(class);
             self.operator.reconcile_class(class, &scope);
-            self.laws.check_class(self, class, before.as_ref());
+            let mut laws = std::mem::take(&mut self.laws);
+            laws.check_class(self, class, before.as_ref());
+            self.laws = laws;
         }
     }
 
@@ -172,6 +205,7 @@ impl World {
                 self.operator.classes.change(class, |class| class.metadata.deletion_timestamp = Some(Time(now)));
                 self.model.classes.remove(class);
                 self.model.suspended.remove(class);
+                self.laws.forget_halt(class);
             }
             Event::Suspend(class, on) if self.model.classes.contains_key(class) => {
                 let suspend = [("nsclass.io/suspend".to_owned(), on.to_string())];
@@ -189,6 +223,32 @@ impl World {
             Event::Recreate { namespace, from_backup, with_binding } => {
                 self.each(&[namespace], |server| recreate(server, *from_backup, *with_binding));
             }
+            Event::LoseRevisions(class) => {
+                self.operator.revisions.entry((*class).to_owned()).or_default().clear();
+                self.operator.checkpoints.retain(|(of, _), _| of != class);
+                self.laws.forget_halt(class);
+                self.inputs.clear();
+            }
+            Event::LoseStatus(class) => self.operator.classes.change(class, |it| it.data["status"] = Value::Null),
+            Event::Restore => {
+                self.each(&NAMESPACES, |server| {
+                    recreate(server, true, false);
+                    server.binding = None;
+                });
+                for class in CLASSES {
+                    self.happen(&Event::LoseStatus(class));
+                }
+                self.change_leader();
+            }
+            Event::Backup => self.backup = Some((self.operator.clone(), self.model.clone(), self.laws.clone())),
+            Event::Rewind(_) => {
+                let Some((operator, model, laws)) = self.backup.clone() else { return };
+                self.operator.rewind(operator);
+                (self.model.classes, self.model.suspended) = (model.classes, model.suspended);
+                self.model.written = model.written;
+                self.laws.rewind(laws);
+            }
+            Event::Unseen(event, _) => self.happen(event),
             Event::NewLeader => self.change_leader(),
             Event::Later(minutes) => self.operator.now += SignedDuration::from_mins(*minutes),
         }
@@ -201,6 +261,7 @@ impl World {
         let is_going = old.is_none() && self.operator.classes.objects.contains_key(class);
         let Some(spec) = edit(old).filter(|_| !is_going) else { return };
         self.operator.classes.write(class, spec.manifest(class), self.operator.now);
+        self.model.written.insert(class, spec.clone());
         self.model.classes.insert(class, spec);
         for class in CLASSES.into_iter().filter(|class| crate::model::parts(&self.model.classes, class).is_some()) {
             let revision = self.last_revision(class).unwrap();

@@ -5,6 +5,8 @@
 //! shows that, including all defaulting and admission. The result is cached, also for other namespaces, so that
 //! checking an unchanged object takes one read.
 
+use std::borrow::Cow;
+
 use http::Request as HttpRequest;
 use kube::{
     api::{ApiResource, Patch, PatchParams, Request, ValidationDirective},
@@ -12,15 +14,18 @@ use kube::{
 };
 use nsclass_shared::{
     api_error::Action,
+    class::rank::Rank,
     names,
     plan::{
-        Inspected, ObjectRef, Outcome,
+        Inspected, ObjectRef, Outcome, Refusal, admission_changed, altered,
         content::{content, correction},
         fields::{changed_by, merge_patch},
+        has_pull_secrets, opened, with_pull_secrets,
     },
     reason::Reason,
     runtime::Scoped,
 };
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
@@ -37,9 +42,16 @@ pub(super) async fn inspect(
         Ok(found) => found,
         Err(outcome) => return outcome,
     };
-    let difference = match changed_content(context, object, &found, manifest, exact).await {
+    let difference = match changed_content(context, object, &found, &found.manifest_for(object, manifest), exact).await
+    {
         Ok(patch) => {
-            let mut fields = changed_metadata(&found.metadata, &manifest["metadata"], marks);
+            // An apply would change nothing, and yet the object is not as its manifest says.
+            if let Some(refusal) =
+                changed_by_admission(object, manifest, &found.content, &found.seen).filter(|_| patch.is_none())
+            {
+                return Outcome::Refused(refusal);
+            }
+            let mut fields = changed_metadata(&found.whole["metadata"], &manifest["metadata"], marks);
             fields.extend(patch.and_then(|patch| changed_by(&patch).as_object().cloned()).into_iter().flatten());
             Ok((!fields.is_empty()).then_some(Value::Object(fields)))
         }
@@ -57,22 +69,48 @@ pub(super) async fn replace(context: &Context, object: &ObjectRef, uid: &str, ma
         Ok(_) => return Outcome::PreconditionFailed,
         Err(outcome) => return outcome,
     };
-    match requests::send::<Seen>(&context.client, found.write(object, manifest, true, false)).await {
-        Ok(replaced) => replaced.applied(),
-        Err(error) => api_errors::outcome(&error, Action::Update, &object.identity, &found.resource),
+    let request = found.write(object, &found.manifest_for(object, manifest), true, false);
+    let outcome = write(context, object, manifest, request).await;
+    outcome.unwrap_or_else(|error| api_errors::outcome(&error, Action::Update, &object.identity, &found.resource))
+}
+
+/// Sends a write of a manifest. Of a guardrail or grant it looks at all that was stored (class.md C54).
+pub(super) async fn write(
+    context: &Context,
+    object: &ObjectRef,
+    manifest: &Value,
+    mut request: Result<HttpRequest<Vec<u8>>, RequestError>,
+) -> Result<Outcome, kube::Error> {
+    if !must_be_unchanged(object) {
+        return Ok(requests::send::<Seen>(&context.client, request).await?.applied());
     }
+    if let Ok(request) = &mut request {
+        request.headers_mut().remove(http::header::ACCEPT);
+    }
+    let stored = requests::send::<Value>(&context.client, request).await?;
+    let seen = Seen::deserialize(&stored).map_err(kube::Error::SerdeError)?;
+    Ok(changed_by_admission(object, manifest, &stored, &seen).map_or_else(|| seen.applied(), Outcome::Refused))
+}
+
+fn must_be_unchanged(object: &ObjectRef) -> bool {
+    Rank::of(&object.identity.group, &object.identity.kind) != Rank::Plain
+}
+
+fn changed_by_admission(object: &ObjectRef, manifest: &Value, stored: &Value, seen: &Seen) -> Option<Refusal> {
+    must_be_unchanged(object)
+        .then(|| admission_changed([altered(manifest, stored), opened(manifest, stored, &seen.live)].concat()))?
 }
 
 /// A live object with its whole content.
-struct Found {
+pub(super) struct Found {
     resource: ApiResource,
     url: String,
     seen: Seen,
-    metadata: Value,
+    whole: Value,
     content: Value,
 }
 
-async fn read(context: &Context, object: &ObjectRef) -> Result<Found, Outcome> {
+pub(super) async fn read(context: &Context, object: &ObjectRef) -> Result<Found, Outcome> {
     let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
         Ok(resource) => resource.ok_or(Outcome::Read(None))?,
         Err(error) => return Err(api_errors::no_response(&error, Action::Read)),
@@ -80,15 +118,20 @@ async fn read(context: &Context, object: &ObjectRef) -> Result<Found, Outcome> {
     let url = requests::url(&object.identity, &resource);
     match requests::read_whole(&context.scoped(), &object.identity, &resource).await {
         Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(Outcome::Stale),
-        Ok(Scoped::InScope((seen, mut found))) => {
-            let metadata = found["metadata"].take();
-            Ok(Found { resource, url, seen, metadata, content: content(&found) })
-        }
+        Ok(Scoped::InScope((seen, whole))) => Ok(Found { resource, url, seen, content: content(&whole), whole }),
         Err(error) => Err(api_errors::outcome(&error, Action::Read, &object.identity, &resource)),
     }
 }
 
 impl Found {
+    /// The manifest, with what must stay of this object.
+    pub(super) fn manifest_for<'m>(&self, object: &ObjectRef, manifest: &'m Value) -> Cow<'m, Value> {
+        if has_pull_secrets(&object.identity) {
+            return Cow::Owned(with_pull_secrets(manifest, Some((&self.seen.live, &self.whole))));
+        }
+        Cow::Borrowed(manifest)
+    }
+
     /// A request that writes the manifest to this object. If `exact`, it replaces the whole content. Otherwise it is an
     /// apply, which keeps the fields that others added.
     fn write(

@@ -8,7 +8,7 @@ use nsclass_shared::{api::InventoryEntry, identity::GroupKind, plan::Coverage};
 use tokio::time::Instant;
 
 /// How long the API server of a kind may be unavailable before its objects count as unreachable.
-const UNAVAILABLE_AFTER: Duration = Duration::from_secs(60);
+const UNAVAILABLE_AFTER: Duration = Duration::from_secs(20);
 
 /// The state of the watch of each kind. Kinds without a first response are missing.
 #[derive(Debug, Default)]
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn c37_a_kind_is_unreachable_after_a_minute_without_its_server_and_reachable_after_the_next_list() {
+    fn c37_a_kind_is_unreachable_after_some_time_without_its_server_and_reachable_after_the_next_list() {
         let (mut watch_states, now) = (WatchStates::default(), Instant::now());
         let kind = GroupKind { group: "metrics.example".into(), kind: "Meter".into() };
         let entry = InventoryEntry { group: kind.group.clone(), kind: kind.kind.clone(), ..InventoryEntry::default() };

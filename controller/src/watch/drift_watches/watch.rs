@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::{StreamExt, pin_mut};
 use kube::{
     Api, Client, ResourceExt,
-    core::ApiResource,
+    core::{ApiResource, Status},
     runtime::watcher::{self, Event},
 };
 use nsclass_shared::{
@@ -14,7 +14,7 @@ use nsclass_shared::{
     identity::{GroupKind, Gvk, ObjectIdentity},
     names,
     plan::{ObjectRef, Ownership, is_doubtful},
-    runtime::{WATCH_SECONDS, watch_cluster},
+    runtime::{FailureLog, WATCH_SECONDS, watch_cluster},
     scope::Verdict,
 };
 use tokio_util::sync::CancellationToken;
@@ -30,6 +30,8 @@ enum End {
     Stopped,
     /// The API server no longer serves the kind, or serves another version.
     Unserved,
+    /// The API server refuses the watch. Only a new list can show that it works again.
+    Refused,
 }
 
 /// Watches a kind until `stop`. While it is not served, this waits for a change of its group's CRDs, or for the next
@@ -37,7 +39,7 @@ enum End {
 pub(super) async fn watch(context: &Context, client: &Client, kind: &GroupKind, gvk: &Gvk, stop: CancellationToken) {
     let mut attempts = 1;
     let mut groups = context.drift.group_changes();
-    let mut seen = 0;
+    let (mut seen, mut log) = (0, FailureLog::default());
     loop {
         let changes = groups.borrow_and_update().get(&kind.group).copied().unwrap_or_default();
         if changes != seen {
@@ -46,14 +48,17 @@ pub(super) async fn watch(context: &Context, client: &Client, kind: &GroupKind, 
         match context.kinds.resource_in_any_version(gvk).await {
             Ok(Some(resource)) => {
                 let one = Watch { context, kind, resource };
-                if matches!(one.run(client, &stop).await, End::Stopped) {
-                    return;
+                match one.run(client, &stop, &mut log).await {
+                    End::Stopped => return,
+                    End::Unserved => {
+                        context.kinds.forget_group(&kind.group);
+                        enqueue_namespaces(context, kind, |_| true);
+                    }
+                    End::Refused => {}
                 }
-                context.kinds.forget_group(&kind.group);
-                enqueue_namespaces(context, kind, |_| true);
             }
-            Ok(None) => {}
-            Err(error) => failed(context, kind, &error),
+            Err(kube::Error::Api(status)) if is_refusal(&status) => refused(context, kind),
+            Ok(None) | Err(_) => {}
         }
         let comes_or_goes = async {
             // invariant: the context holds the sender.
@@ -78,35 +83,35 @@ struct Watch<'a> {
 }
 
 impl Watch<'_> {
-    async fn run(&self, client: &Client, stop: &CancellationToken) -> End {
+    async fn run(&self, client: &Client, stop: &CancellationToken, log: &mut FailureLog) -> End {
         let api: Api<Seen> = Api::all_with(client.clone(), &self.resource);
         let ours = format!("{}=true", names::MANAGED_LABEL);
         let config = watcher::Config::default().labels(&ours).timeout(WATCH_SECONDS);
         // This includes namespaces out of scope. Their drift is recorded, and checked when they are in scope again.
         let stream = watch_cluster(api, config);
         pin_mut!(stream);
-        let (mut listing, mut broken) = (Listing::default(), false);
+        let mut listing = Listing::default();
         loop {
             let event = tokio::select! {
                 () = stop.cancelled() => return End::Stopped,
                 event = stream.next() => event,
             };
             match event {
-                Some(Ok(event)) => {
-                    broken = false;
-                    self.on(event, &mut listing);
-                }
+                Some(Ok(event)) => self.on(event, &mut listing),
                 Some(Err(error)) => {
                     self.context.metrics.watch_errors.with_label_values(&["drift"]).inc();
-                    // Log only the first failure, not each attempt to restart.
-                    if !std::mem::replace(&mut broken, true) {
+                    if log.is_news(&error) {
                         tracing::warn!(group = self.kind.group, kind = self.kind.kind, %error, "drift watch failed; restarting it");
                     }
-                    if let Some(error) = answer(&error) {
-                        failed(self.context, self.kind, error);
-                    }
-                    if is_unserved(&error) {
+                    let status = FailureLog::status(&error);
+                    if status.is_some_and(|status| status.code == 404) {
                         return End::Unserved;
+                    }
+                    if status.is_some_and(is_refusal) {
+                        refused(self.context, self.kind);
+                        if !matches!(error, watcher::Error::InitialListFailed(_)) {
+                            return End::Refused;
+                        }
                     }
                 }
                 None => return End::Unserved,
@@ -211,12 +216,15 @@ impl Watch<'_> {
     }
 }
 
-/// Handles a failed request. If the API server of the kind stays unavailable, enqueues the namespaces with objects of
-/// it, so that their bindings report that.
-fn failed(context: &Context, kind: &GroupKind, error: &kube::Error) {
-    let is_away = matches!(error, kube::Error::Api(status) if status.code == 503);
-    if is_away && context.drift.became_unreachable(kind) {
-        tracing::warn!(%kind, "the API server of this kind does not respond; the state of its objects is unknown");
+/// Whether an answer is about this kind, and can last: a missing permission, or a server or webhook behind it that is away.
+fn is_refusal(status: &Status) -> bool {
+    status.code == 403 || status.code >= 500
+}
+
+/// If the kind has been refused for some time, enqueues the namespaces with objects of it, so that their bindings report that.
+fn refused(context: &Context, kind: &GroupKind) {
+    if context.drift.became_unreachable(kind) {
+        tracing::warn!(%kind, "the watch of this kind keeps failing; the state of its objects is unknown");
         enqueue_namespaces(context, kind, |_| true);
     }
 }
@@ -229,20 +237,4 @@ fn enqueue_namespaces(context: &Context, kind: &GroupKind, concerned: impl Fn(&N
             context.namespace_queue.add_to(&kind.kind, &binding.name_any());
         }
     });
-}
-
-/// The request error inside a watch error, if there is one.
-fn answer(error: &watcher::Error) -> Option<&kube::Error> {
-    match error {
-        watcher::Error::InitialListFailed(error)
-        | watcher::Error::WatchStartFailed(error)
-        | watcher::Error::WatchFailed(error) => Some(error),
-        watcher::Error::WatchError(_) | watcher::Error::NoResourceVersion => None,
-    }
-}
-
-/// Whether the API server says that it does not serve the kind.
-fn is_unserved(error: &watcher::Error) -> bool {
-    let is_404 = |error: &kube::Error| matches!(error, kube::Error::Api(status) if status.code == 404);
-    answer(error).is_some_and(is_404) || matches!(error, watcher::Error::WatchError(status) if status.code == 404)
 }

@@ -28,7 +28,7 @@ impl BindingWatch {
             }
             Event::InitApply(binding) => {
                 let namespace = binding.name_any();
-                let is_changed = context.bindings.observe(binding);
+                let is_changed = context.bindings.observe_listed(binding);
                 let class = self.record(context, &namespace);
                 if is_changed {
                     context.namespace_queue.add_to(&class, &namespace);
@@ -39,7 +39,10 @@ impl BindingWatch {
                 context.bindings.observe_deleted(&binding);
                 self.deleted(context, &binding.name_any());
             }
-            Event::Init => self.relist.clear(),
+            Event::Init => {
+                self.relist.clear();
+                context.bindings.list_begins();
+            }
             // Bindings that were deleted while the watch was down have no event.
             Event::InitDone => {
                 for namespace in context.bindings.relisted(&std::mem::take(&mut self.relist)) {

@@ -7,6 +7,7 @@ use nsclass_shared::{
     api::{ClassStatus, RolloutProgress},
     names,
     plan::{is_suspended, rollout::RolloutState},
+    wanted::is_starting,
 };
 
 use super::{enqueue_bound, enqueue_labelled, enqueue_namespaces};
@@ -14,11 +15,14 @@ use crate::{namespace::selection, state::classes, state::context::Context};
 
 /// The parts of a class that affect its namespaces. The status does not.
 #[derive(Clone, Debug, PartialEq)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 struct Version {
     uid: String,
     generation: i64,
     deleting: bool,
     protected: bool,
+    /// Whether new namespaces wait for the state of its rollout.
+    starting: bool,
     suspended: bool,
     /// Until when objects may be deleted without waiting.
     removals_allowed: Option<String>,
@@ -59,7 +63,11 @@ impl ClassWatch {
                 }
                 // The store was outdated until now, so enqueue everything. One scan for all classes is cheaper than one
                 // for each.
-                self.relist.iter().for_each(|class| context.class_queue.add(class));
+                for class in &self.relist {
+                    // After a restore of etcd, a generation can have another spec than before.
+                    context.classes.forget(class);
+                    context.class_queue.add(class);
+                }
                 enqueue_labelled(context);
                 enqueue_bound(context);
             }
@@ -74,6 +82,7 @@ impl ClassWatch {
             generation: class.metadata.generation.unwrap_or_default(),
             deleting: class.metadata.deletion_timestamp.is_some(),
             protected: classes::is_protected(class),
+            starting: class.data["spec"].get("rollout").is_some() && is_starting(class),
             suspended: is_suspended(class.annotations()),
             rollout: class.data.pointer("/spec/rollout").and_then(|_| ClassStatus::of(class)).map(|status| {
                 let progress = status.rollout.clone().map(|progress| RolloutProgress { ready_since: None, ..progress });

@@ -414,6 +414,15 @@ spec:
                       - "True"
                       - "False"
                       - Unknown
+              haltedBy:
+                description: >-
+                  The namespaces that have halted the rollout. They count until they are ready
+                  with the revision, also if they are deleted. `nsclass rollout resume` takes those
+                  out that no longer fail.
+                type: array
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
               namespaces:
                 description: >-
                   How many namespaces request this class. `kubectl get nscb --field-selector

@@ -66,6 +66,7 @@ enum Others {
 }
 
 #[derive(Deserialize)]
+#[allow(clippy::struct_field_names, reason = "the names are those of the API server")]
 struct Kind {
     group: String,
     version: String,

@@ -52,6 +52,9 @@ fn ready(class: &ClassNow<'_>, total: usize, failing: &[&NamespaceSummary], unde
         let named = first_few(failing.iter().map(|n| format!("{} ({})", n.namespace, n.reason)), ", ");
         let message = format!("{} of {total} namespaces are not ready: {named}", failing.len());
         (Some(false), Remark::NamespacesFailing, message)
+    } else if let Wait::Halted(gone) = &class.rollout.1 {
+        let message = format!("the rollout is halted by namespaces that have failed: {}", first_few(gone, ", "));
+        (Some(false), Remark::RolloutHalted, message)
     } else if let Some(underway) = underway {
         (None, Remark::Applying, format!("{underway}; nothing failed so far"))
     } else {

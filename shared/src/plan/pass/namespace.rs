@@ -57,7 +57,11 @@ impl Pass {
     /// The quotas of a namespace that is about to be marked.
     pub(super) fn new_quotas(&self) -> Vec<ObjectRef> {
         match &self.tasks.intent {
-            Intent::Converge(goal) if !self.is_protected && self.mark_protected().is_some() => protected::quotas(goal),
+            Intent::Converge(goal)
+                if !self.is_protected && !self.has_read_quotas && self.mark_protected().is_some() =>
+            {
+                protected::quotas(goal)
+            }
             _ => Vec::new(),
         }
     }

@@ -6,7 +6,7 @@ use crate::identity::ObjectIdentity;
 use crate::plan::apply::{Applied, ApplyTask, Owner};
 use crate::plan::prune::{PruneTask, Pruned};
 use crate::plan::tasks::{Stage, entry_of, forget_uid};
-use crate::plan::{Failure, Intent, Outcome, Refused, Repair, Waiting};
+use crate::plan::{Failure, Intent, Outcome, Refused, Repair};
 use crate::reason::Reason;
 
 impl Pass {
@@ -22,8 +22,7 @@ impl Pass {
             .filter(|failure| failure.reason != Reason::Unrecorded)
             .filter_map(|failure| failure.object.as_ref())
             .any(restricts);
-        let waits = |w: &Waiting| Rank::of(&w.kind.group, &w.kind.kind) == Rank::Restriction;
-        let restricted = !failed && !goal.rendering.waiting.iter().any(waits);
+        let restricted = !failed && !goal.rendering.lacks_guardrail();
         self.lacks_guardrails |= !restricted;
         if !restricted {
             let prunes = std::mem::take(&mut self.tasks.prunes).into_iter();
@@ -56,11 +55,20 @@ impl Pass {
                 }
             }
             Some(Applied::Failed(failure)) => {
-                let entry =
-                    entry_of(&mut self.tasks.inventory, &desired.identity).filter(|entry| !entry.uid.is_empty());
-                if let Some(entry) = entry.filter(|_| failure.reason == Reason::ApplyFailed) {
+                match (entry_of(&mut self.tasks.inventory, &desired.identity), failure.reason) {
                     // The apply can have succeeded nevertheless.
-                    entry.applied.clear();
+                    (Some(entry), Reason::ApplyFailed) if !entry.uid.is_empty() => entry.applied.clear(),
+                    // The object is ours, and each retry looks whether admission still changes it.
+                    (Some(entry), Reason::AdmissionChanged) => {
+                        entry.applied.clear();
+                        entry.uid = task.updated_uid().unwrap_or(&entry.uid).to_owned();
+                    }
+                    // It has come back from a backup. Without its UID, its removal would not count for the pace.
+                    (Some(entry), _) if entry.uid.is_empty() && task.was_ours() => {
+                        entry.applied.clear();
+                        task.updated_uid().unwrap_or_default().clone_into(&mut entry.uid);
+                    }
+                    _ => {}
                 }
                 // Do not remember the refusal if a change by others can be the cause, because they can undo it.
                 if failure.reason == Reason::InvalidManifest && !task.compared() {

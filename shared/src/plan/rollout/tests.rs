@@ -186,3 +186,19 @@ proptest! {
         prop_assert_eq!(fleet.state.progress, None);
     }
 }
+
+#[test]
+fn c70_a_pause_goes_on_while_namespaces_come_and_go_and_a_class_without_any_finishes() {
+    let mut fleet = Fleet::new(10, 0, vec![Share::Count(1)]);
+    fleet.reconcile(revision(1), &[]);
+    let until = Wait::Holding(fleet.now + SignedDuration::from_secs(60));
+    assert_eq!(fleet.reconcile(revision(1), &[]), until);
+    fleet.later(20);
+    fleet.namespaces.push(NamespaceSummary { namespace: "new".into(), is_canary: true, ..NamespaceSummary::default() });
+    assert_eq!(fleet.reconcile(revision(1), &[]), until, "a new one does not restart it");
+    fleet.namespaces.retain(|it| it.revision != Some(revision(1)));
+    assert_eq!(fleet.reconcile(revision(1), &[]), Wait::Applying);
+    assert_eq!((fleet.reconcile(revision(1), &[]), fleet.count(revision(1))), (until, 1), "a successor continues it");
+    fleet.namespaces.clear();
+    assert_eq!(fleet.reconcile(revision(1), &[]), Wait::Over);
+}

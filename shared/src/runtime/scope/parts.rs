@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use axum::Router;
+use k8s_openapi::api::core::v1::Namespace;
 use prometheus::Registry;
 use tokio::sync::watch;
 
@@ -10,7 +11,7 @@ use super::{
     ChangeQueue, ScopeHandle, ScopeTask, contact::Contact, debug, metrics::ScopeMetrics, subscribers::Subscribers,
 };
 use crate::{
-    runtime::Latch,
+    runtime::{Latch, Timeline},
     scope::{Index, ScopeRule},
 };
 
@@ -25,6 +26,7 @@ pub struct Scope {
     pub(super) subscribers: Arc<Subscribers>,
     pub(super) rules: watch::Sender<ScopeRule>,
     pub(super) seeded: Latch,
+    pub(super) timeline: Timeline,
 }
 
 impl Scope {
@@ -40,6 +42,7 @@ impl Scope {
             subscribers: Arc::new(Subscribers::new(leads, registry)?),
             rules: watch::Sender::new(rule),
             seeded: Latch::default(),
+            timeline: Timeline::of::<Namespace>(),
         };
         let metrics = ScopeMetrics::new(scope.clone())?;
         let watch_errors = metrics.watch_errors.clone();
@@ -78,6 +81,11 @@ impl Scope {
     /// The time since the API server last responded to the watch of namespaces. The snapshot can be this old.
     pub fn age(&self) -> Duration {
         self.contact.age()
+    }
+
+    /// The timeline of namespaces. The task follows it.
+    pub fn timeline(&self) -> &Timeline {
+        &self.timeline
     }
 
     /// `/debug/scope`, for the admin port.

@@ -20,7 +20,7 @@ use crate::{
     names::{
         ALLOW_REMOVALS_ANNOTATION, FINALIZER, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
     },
-    runtime::watch_cluster,
+    runtime::{FailureLog, watch_cluster},
     scope::{Index, WatchedNamespace},
 };
 
@@ -41,22 +41,24 @@ pub struct ScopeTask {
     scope: Scope,
     index: Index,
     watch_errors: IntCounter,
+    log: FailureLog,
 }
 
 impl ScopeTask {
     pub(super) fn new(scope: Scope, index: Index, watch_errors: IntCounter) -> Self {
-        Self { scope, index, watch_errors }
+        Self { scope, index, watch_errors, log: FailureLog::default() }
     }
 
     /// Watches namespaces until shutdown. If the watch fails, it is restarted, and the last snapshot stays in use.
     ///
     /// # Errors
-    /// When the watch ends, which it never should.
+    /// When the cluster has gone back in time, or when the watch ends, which it never should.
     pub async fn run(mut self, client: Client, shutdown: CancellationToken) -> anyhow::Result<()> {
+        let time = self.scope.timeline.clone().follow(client.clone(), shutdown.clone());
         let api = Api::<WatchedNamespace>::all(self.scope.contact.listen(client));
         let events = watch_cluster(api, watcher::Config::default().timeout(WATCH_SECONDS));
         let events = events.modify(slim).ready_chunks(BATCH);
-        pin_mut!(events);
+        pin_mut!(events, time);
         let mut rules = self.scope.rules.subscribe();
         let mut nag = interval(SLOW_CHECK_INTERVAL);
         nag.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -71,6 +73,7 @@ impl ScopeTask {
                         self.publish();
                     }
                 }
+                ended = &mut time => return ended,
                 _ = nag.tick() => self.scope.subscribers.warn_if_slow(),
                 events = events.next() => match events {
                     Some(events) => self.take(events),
@@ -86,11 +89,14 @@ impl ScopeTask {
             match event {
                 Ok(event) => {
                     self.scope.contact.touch();
+                    self.scope.timeline.note(&event);
                     self.index(event);
                 }
                 Err(error) => {
                     self.watch_errors.inc();
-                    tracing::warn!(%error, "the watch of namespaces failed; restarting it");
+                    if self.log.is_news(&error) {
+                        tracing::warn!(%error, "the watch of namespaces failed; restarting it");
+                    }
                 }
             }
         }

@@ -50,15 +50,32 @@ impl Failures {
     }
 }
 
+/// Tells which failures of one watch belong into the log: the first of a series, and each with another cause.
+#[derive(Debug, Default)]
+pub struct FailureLog(Option<(Option<u16>, Instant)>);
+
+impl FailureLog {
+    /// Takes note of a failure, and returns whether to log it.
+    pub fn is_news(&mut self, error: &Error) -> bool {
+        let (code, now) = (Self::status(error).map(|status| status.code), Instant::now());
+        self.0.replace((code, now)).is_none_or(|(before, at)| before != code || now - at >= RECOVERED)
+    }
+
+    /// The answer of the API server in a failure, if there was one.
+    pub fn status(error: &Error) -> Option<&kube::core::Status> {
+        match error {
+            Error::InitialListFailed(kube::Error::Api(status))
+            | Error::WatchStartFailed(kube::Error::Api(status))
+            | Error::WatchFailed(kube::Error::Api(status))
+            | Error::WatchError(status) => Some(status),
+            _ => None,
+        }
+    }
+}
+
 fn retry_after(error: &Error) -> Duration {
-    let (Error::InitialListFailed(kube::Error::Api(status))
-    | Error::WatchStartFailed(kube::Error::Api(status))
-    | Error::WatchFailed(kube::Error::Api(status))
-    | Error::WatchError(status)) = error
-    else {
-        return Duration::ZERO;
-    };
-    Duration::from_secs(status.details.as_ref().map_or(0, |details| details.retry_after_seconds).into())
+    let details = FailureLog::status(error).and_then(|status| status.details.as_ref());
+    Duration::from_secs(details.map_or(0, |details| details.retry_after_seconds).into())
 }
 
 #[cfg(test)]

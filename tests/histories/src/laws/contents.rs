@@ -3,7 +3,9 @@
 use nsclass_shared::api::get_condition;
 
 use super::{Past, Reconcile};
-use crate::model::{Classes, Definition, GUARDRAILS, Item, ROLE, SIZE, Things, defines, gives, parts};
+use crate::model::{
+    Classes, Definition, GUARDRAILS, Item, Mistake, ROLE, SIZE, Things, defines, gives, misnames, parts,
+};
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
     let Reconcile { model, name, before, after, .. } = reconcile;
@@ -17,7 +19,9 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
         let adopts = defined.get(thing).is_some_and(|it| it.spec.adopts);
         // Marks show that a restored object is ours (C44).
         let object = &reconcile.world.operator.servers[name].objects.get(&thing.identity(name));
-        let is_ours = !thing.is_field() && object.is_some_and(|it| it.is_marked()) && before.things[thing] != "theirs";
+        let is_ours = !thing.is_field()
+            && object.is_some_and(crate::server::Object::is_marked)
+            && before.things[thing] != "theirs";
         let is_same = after.things.get(thing) == before.things.get(thing);
         reconcile.law(is_same || adopts || is_ours, "what others made is not taken over (C33, C56)");
     }
@@ -66,15 +70,20 @@ pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
     }
     let is_new = after.revision.is_none() && ["", after.class()].contains(&&*after.bound);
     let is_held = [after.class(), &after.losing].iter().any(|class| model.is_suspended(class));
-    if is_new && !is_held && parts(&model.classes, after.class()).is_none() {
-        // During a rollout, a new namespace gets the revision before it (C70).
-        let accepted = status.rollout.map(|progress| progress.previous).or(status.revision);
+    if is_new && !is_held {
+        // During a rollout, a new namespace gets the revision before it (C70), or else the one that is left (C71).
+        let stored = world.operator.revisions.get(after.class());
+        let mut accepted = status.rollout.map(|progress| progress.previous).into_iter().chain(status.revision);
+        let accepted = accepted.find(|revision| stored.is_some_and(|stored| stored.contains_key(revision)));
         let Some(classes) = model.revision(after.class(), accepted) else { return };
         let wanted = gives(classes, name, &after.labels).unwrap().into_iter();
         let mut guardrails =
             wanted.filter(|(thing, _)| GUARDRAILS.contains(thing) && !is_blocked(reconcile, classes, *thing));
         let has_all = guardrails.all(|(thing, content)| after.managed.get(&thing) == Some(&content));
-        reconcile.law(has_all, "a broken class gives a new namespace its guardrails (C61)");
+        reconcile.law(
+            has_all,
+            "a new namespace gets guardrails, also if its class is broken or lacks a revision (C61, C71)",
+        );
     }
 }
 
@@ -84,8 +93,9 @@ fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Cl
         return false;
     };
     let has_source = world.operator.sources().keys().any(|source| source.namespace == spec.source());
-    // Others made it (C33, C56), its source does not exist (C64), or it has another role (C50).
+    // Others made it (C33, C56), its item is wrong (C36), its source does not exist (C64), or it has another role (C50).
     (after.has_unmanaged(thing) && !spec.adopts)
+        || spec.mistake_in(thing) == Some(Mistake::Field)
         || (thing == Item::Login && !has_source)
         || (thing == Item::Grant && after.role().is_some_and(|role| after.labels[ROLE] != role))
 }
@@ -107,12 +117,18 @@ pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
     }
     let has_last = after.revision == world.last_revision(after.class());
     reconcile.law(has_last || world.is_halted(after.class()), "only a halted rollout keeps an edit back (C05, C72)");
+    // Without its revision, a namespace keeps what it has until the rollout arrives (C71).
+    if world.lacks_revision(after) {
+        return;
+    }
     let classes = model.revision(after.class(), after.revision).unwrap();
     let (mut wanted, mut has): (Things, _) = (gives(classes, name, &after.labels).unwrap(), after.managed.clone());
     let blocked: Vec<Item> = wanted.keys().copied().filter(|thing| is_blocked(reconcile, classes, *thing)).collect();
     reconcile.law(blocked.is_empty() || after.says("Ready", "False"), "what cannot be applied is reported (C37)");
     // Old guardrails stay until the new ones are there (C36).
-    if blocked.iter().any(|thing| GUARDRAILS.contains(thing) && !thing.is_field()) {
+    let is_misnamed = |thing: &Item| misnames(classes, after.class(), *thing);
+    has.retain(|thing, _| wanted.contains_key(thing) || !is_misnamed(thing));
+    if blocked.iter().any(|thing| GUARDRAILS.contains(thing) && !thing.is_field()) || is_misnamed(&Item::Policy) {
         has.retain(|thing, _| wanted.contains_key(thing) || !GUARDRAILS.contains(thing));
     }
     wanted.retain(|thing, _| !blocked.contains(thing));

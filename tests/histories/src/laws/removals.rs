@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{Past, Reconcile};
-use crate::model::{GUARDRAILS, Item, defines, gives, parts};
+use crate::model::{GUARDRAILS, Item, defines, gives, misnames, parts};
 
 /// The class that defined a thing.
+#[derive(Clone)]
 pub(super) struct Origin {
     class: &'static str,
     /// Whether it said `Orphan` then.
@@ -40,7 +41,33 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     for thing in reconcile.removed() {
         reconcile.law(!must_stay(reconcile, thing, past.origins.get(&thing)), "orphans and sources stay (C51)");
     }
+    if let Some(classes) = model.revision(after.class(), after.revision).filter(|_| reconcile.applies) {
+        let is_understood = |thing| !misnames(classes, after.class(), thing);
+        reconcile.law(reconcile.lost().all(is_understood), "what is not understood replaces nothing (C36)");
+    }
     note_origins(reconcile, &mut past.origins);
+}
+
+/// What it no longer has, or no longer manages, is what it would lose with caches that are right.
+pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
+    let Reconcile { model, name, before, after, .. } = reconcile;
+    for thing in before.managed.keys().filter(|thing| !after.managed.contains_key(thing)) {
+        let is_held = model.is_suspended(before.class()) || model.is_suspended(&before.bound) || !before.is_in_scope();
+        let is_wanted = match parts(&model.classes, after.class()) {
+            Some(parts) => {
+                let classes = if parts[0].1.rolls() {
+                    model.revision(after.class(), after.revision)
+                } else {
+                    Some(&model.classes)
+                };
+                classes.and_then(|it| gives(it, name, &after.labels)).is_some_and(|wanted| wanted.contains_key(thing))
+            }
+            None => !after.class().is_empty() && model.classes.contains_key(&*before.bound),
+        };
+        // The binding of an earlier namespace with this name goes, also if the namespace is out of scope (C44).
+        let is_forgotten = after.bound.is_empty() && after.things.contains_key(thing);
+        reconcile.law(is_forgotten || !(is_held || is_wanted), "only the API server can justify a removal (C53)");
+    }
 }
 
 fn must_stay(Reconcile { model, name, after, .. }: &Reconcile<'_>, thing: Item, origin: Option<&Origin>) -> bool {
@@ -65,6 +92,7 @@ fn note_origins(reconcile: &Reconcile<'_>, origins: &mut BTreeMap<Item, Origin>)
     let defined = defines(classes, name, &after.labels).unwrap();
     for (thing, content) in &after.managed {
         match defined.get(thing).filter(|it| it.content.is_some()) {
+            None if misnames(classes, after.class(), *thing) => drop(origins.remove(thing)),
             Some(it) if it.content.as_ref() == Some(content) => {
                 origins.insert(*thing, Origin { class: it.class, orphaned: it.spec.orphans, is_taken_away: false });
             }

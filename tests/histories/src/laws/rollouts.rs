@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use nsclass_shared::api::{ClassStatus, get_condition};
+use nsclass_shared::api::{ClassStatus, Revision, get_condition};
 
 use super::{Past, Reconcile};
 use crate::World;
 use crate::model::{Rollout, parts};
+use crate::view::View;
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
@@ -18,6 +19,10 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Some(spec) = parts(&model.classes, after.class()).filter(|_| reconcile.applies).map(|parts| parts[0].1) else {
         return;
     };
+    // Only guardrails were applied, because the revision was deleted (C71).
+    if after.revision.is_none() {
+        return reconcile.law(world.lacks_revision(after), "a namespace gets a whole revision (C70)");
+    }
     let is_last = after.revision == world.last_revision(after.class());
     reconcile.law(is_last || spec.rolls(), "without a rollout, an edit reaches all namespaces at once (C73)");
     if before.bound == after.bound && before.revision.is_some() && before.revision != after.revision {
@@ -27,7 +32,16 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     }
 }
 
-pub(super) fn check_class(world: &World, class: &str, before: Option<&ClassStatus>, pasts: &BTreeMap<&str, Past>) {
+/// The revision of a halted rollout, and the namespaces that have failed with it and were not ready since.
+pub(super) type Halt = (Option<Revision>, Vec<&'static str>);
+
+pub(super) fn check_class(
+    world: &World,
+    class: &str,
+    before: Option<&ClassStatus>,
+    pasts: &BTreeMap<&'static str, Past>,
+    halts: &mut BTreeMap<String, Halt>,
+) {
     let model = &world.model;
     let Some((spec, after)) = model.classes.get(class).zip(world.status(class)) else { return };
     let law = |holds: bool, law: &str| assert!(holds, "{law}: {class}\nwas {before:?}\nand is {after:?}");
@@ -41,12 +55,22 @@ pub(super) fn check_class(world: &World, class: &str, before: Option<&ClassStatu
     }
     law(after.revision == world.last_revision(class), "the status names the last revision (C71)");
 
+    let halt =
+        halts.remove(class).filter(|(revision, _)| *revision == after.revision && spec.rollout == Rollout::Halts);
+    let mut failed = halt.map(|(_, failed)| failed).unwrap_or_default();
+    let has_it = |view: &View| view.bound == class && view.revision == after.revision;
+    failed.retain(|name| !(has_it(&pasts[name].view) && pasts[name].view.says("Ready", "True")));
+    law(failed.is_empty() || world.is_halted(class), "a rollout stays halted when its namespaces disappear (C72)");
+    if world.is_halted(class) {
+        let fails = |past: &Past| past.follows_class && has_it(&past.view) && past.fails_since == after.revision;
+        failed.extend(pasts.iter().filter(|(_, past)| fails(past)).map(|(name, _)| *name));
+        halts.insert(class.to_owned(), (after.revision, failed));
+    }
+
     let Some(before) = before.filter(|it| it.revision == after.revision && it.rollout.is_some()) else { return };
     let members = || pasts.values().filter(|past| past.view.is_in_scope() && past.view.class() == class);
     let fails = |past: &Past| past.follows_class && past.view.bound == class && past.fails_since == after.revision;
     if spec.rollout == Rollout::Halts && members().any(|past| past.view.revision == after.revision && fails(past)) {
-        // A rollout is over when it has reached every namespace (C70).
-        let is_over = members().all(|past| past.view.bound != class || past.view.revision == after.revision);
-        law(step(before) == step(&after) || is_over, "there is no further step while namespaces fail (C72)");
+        law(step(before) == step(&after), "there is no further step while namespaces fail (C72)");
     }
 }

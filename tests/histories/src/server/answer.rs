@@ -10,6 +10,7 @@ use nsclass_shared::reason::Reason;
 use serde_json::{Value, json};
 
 use super::{Object, Server, THEIRS};
+use crate::model::UNKNOWN_FIELD;
 
 /// The metadata that an apply does not change.
 const KEPT: [&str; 3] = ["uid", "finalizers", "deletionTimestamp"];
@@ -78,6 +79,8 @@ impl Server {
                 let there = server.objects.get_mut(&object.identity).unwrap();
                 if there.json["roleRef"] != manifest["roleRef"] {
                     return refused(Reason::ImmutableField, "roleRef");
+                } else if !manifest[UNKNOWN_FIELD].is_null() {
+                    return refused(Reason::InvalidManifest, "unknown field");
                 }
                 (there.json, there.extended) = (there.with(manifest), None);
                 Outcome::Applied { uid: uid.clone(), fields: there.fields.unwrap_or_default().into(), extended: false }
@@ -138,6 +141,9 @@ impl Server {
 
     fn apply(&mut self, identity: &ObjectIdentity, manifest: &Value, precondition: &Precondition) -> Outcome {
         self.ensure_recorded(identity);
+        if !manifest[UNKNOWN_FIELD].is_null() {
+            return refused(Reason::InvalidManifest, "unknown field");
+        }
         match (precondition, self.objects.get(identity)) {
             (Precondition::Absent, None) => {
                 if !self.create(identity.clone(), json!({})) {

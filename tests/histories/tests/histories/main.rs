@@ -14,7 +14,7 @@ use nsclass_histories::{World, play_random};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[test]
-fn c47_c51_c61_c70_c72_c113_c114_the_promises_hold_in_every_history() {
+fn c36_c47_c51_c53_c61_c70_c72_c113_c114_the_promises_hold_in_every_history() {
     play_random(200, &history(), |history| {
         let mut world = World::after(history);
         world.finish(CLASSES);

@@ -2,8 +2,8 @@
 
 use nsclass_histories::World;
 use nsclass_histories::events::{Event, Timing};
-use nsclass_histories::model::Item::{Account, Data, Early, Grant, Level, Map, Policy, Quota, UserA};
-use nsclass_histories::model::{CLASS, Item, NAMESPACES, Rollout, SIZE, Spec, USERS};
+use nsclass_histories::model::Item::{Account, Data, Early, Grant, Level, Map, Policy, Quota, UserA, UserB};
+use nsclass_histories::model::{CLASS, Item, Mistake, NAMESPACES, Rollout, SIZE, Spec, USERS};
 
 fn spec(items: &[Item]) -> Spec {
     Spec { items: items.to_vec(), ..Spec::default() }
@@ -83,4 +83,93 @@ fn c33_c72_an_object_of_others_halts_a_rollout_while_namespaces_come_and_go() {
     play(&mut world, [Event::Tidy(NAMESPACES.to_vec())]);
     world.rest();
     assert_eq!(having(&world, Policy), NAMESPACES);
+}
+
+#[test]
+fn c36_a_typo_in_a_kind_deletes_nothing_and_a_bad_element_keeps_no_other_grant() {
+    let mut world = world(spec(&[Policy, Map, Grant, UserA, Data]));
+    play(&mut world, [Event::Label(NAMESPACES.to_vec(), USERS, Some("A,/no/name"))]);
+    play(&mut world, [Event::Write("one", Spec { mistake: Some((Policy, Mistake::Kind)), ..spec(&[Policy, UserA]) })]);
+    world.rest();
+    let counts = [Policy, UserA, UserB, Grant, Map].map(|thing| having(&world, thing).len());
+    assert_eq!(counts, [5, 5, 0, 0, 0]);
+}
+
+#[test]
+fn c53_a_leader_with_caches_from_the_lost_future_deletes_nothing() {
+    let mut world = world(spec(&[Policy, Map]));
+    play(&mut world, [Event::Label(vec!["n0"], CLASS, None), Event::Write("one", spec(&[Map])), Event::Rewind(1)]);
+    assert_eq!(having(&world, Policy), NAMESPACES);
+}
+
+#[test]
+fn c47_a_new_leader_lets_no_waiting_namespace_go_early() {
+    let mut world = world(spec(&[Policy, Map]));
+    play(&mut world, [Event::Write("one", spec(&[Map])), Event::NewLeader, Event::Later(1), Event::NewLeader]);
+    assert_eq!(having(&world, Policy).len(), 2);
+    play(&mut world, [Event::Later(4)]);
+    assert_eq!(having(&world, Policy).len(), 1);
+}
+
+#[test]
+fn c71_c72_a_halted_rollout_stays_halted_without_its_namespace_and_after_a_restore() {
+    let mut world = world(rolling(&[Map]));
+    let wrong = Spec { mistake: Some((Policy, Mistake::Field)), ..rolling(&[Map, Policy, Quota]) };
+    play(&mut world, [Event::Write("one", wrong)]);
+    let first = having(&world, Quota);
+    play(&mut world, [Event::Remove(first), Event::Later(15), Event::Restore, Event::Later(15)]);
+    assert!(world.is_halted("one"));
+    assert!(having(&world, Quota).len() <= 1, "at most the first step has it");
+}
+
+#[test]
+fn c71_a_class_that_is_restored_without_status_finds_its_step() {
+    let mut world = world(rolling(&[Map]));
+    play(&mut world, [Event::Write("one", rolling(&[Map, Quota]))]);
+    for count in [1, 3, 5] {
+        let before = having(&world, Quota);
+        play(&mut world, [Event::Restore]);
+        assert_eq!((having(&world, Quota), before.len()), (before, count));
+        play(&mut world, [Event::Later(15)]);
+    }
+}
+
+#[test]
+fn c71_a_new_namespace_gets_guardrails_although_its_revision_was_deleted() {
+    let mut world = world(rolling(&[Policy, Map]));
+    play(&mut world, [Event::Write("one", rolling(&[Policy, Map, Early])), Event::LoseRevisions("one")]);
+    let others: Vec<_> =
+        NAMESPACES.into_iter().filter(|it| world.view(it).revision != world.last_revision("one")).collect();
+    play(&mut world, [Event::Remove(others.clone()), Event::Create(others, "one")]);
+    assert_eq!((having(&world, Policy).len(), having(&world, Map).len()), (5, 1));
+}
+
+#[test]
+fn c69_a_withdrawn_grant_is_deleted_when_a_class_with_orphan_is_created_again() {
+    let mut world = world(spec(&[UserA]));
+    let withdraw = Event::Label(vec!["n3"], USERS, None);
+    play(&mut world, [Event::Orphan("one"), Event::Delete("one"), withdraw, Event::Write("one", spec(&[UserA]))]);
+    assert!(world.view("n3").things.is_empty());
+}
+
+#[test]
+fn c45_c51_an_orphan_that_waits_outlives_the_loss_of_its_binding() {
+    let mut world = World::new([spec(&[Early]), spec(&[Data, Level, Account]), spec(&[Grant])]);
+    let restore = Event::Recreate { namespace: "n4", from_backup: true, with_binding: false };
+    play(
+        &mut world,
+        [Event::Label(NAMESPACES.to_vec(), CLASS, Some("two")), Event::Unseen(restore.into(), 0), Event::Later(15)],
+    );
+    assert!(world.view("n4").things.contains_key(&Data));
+}
+
+#[test]
+fn c47_a_restored_guardrail_that_cannot_be_updated_is_paced_too() {
+    let mut world = world(spec(&[Policy]));
+    let wrong = Spec { mistake: Some((Policy, Mistake::Field)), value: 1, ..spec(&[Policy]) };
+    play(
+        &mut world,
+        [Event::Write("one", wrong), Event::Restore, Event::Label(NAMESPACES.to_vec(), CLASS, None), Event::Later(1)],
+    );
+    assert_eq!(having(&world, Policy).len(), 2);
 }

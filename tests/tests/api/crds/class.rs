@@ -75,6 +75,7 @@ async fn the_status_of_a_class_is_a_subresource() -> Result<()> {
             "lastTransitionTime": "2026-11-29T12:00:00Z", "observedGeneration": 1,
         }],
         "rollout": null,
+        "haltedBy": null,
     } });
     let patched = classes.patch_status("status", &PatchParams::default(), &Patch::Merge(&status)).await?;
     let written = patched.status.map(serde_json::to_value).transpose()?;

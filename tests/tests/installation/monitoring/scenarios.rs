@@ -24,7 +24,10 @@ enum Wrong {
 use Wrong::{Gone, Is};
 
 /// Values for a day.
-const ALWAYS: [(&str, &str, &str); 18] = [
+const ALWAYS: [(&str, &str, &str); 20] = [
+    ("nsclass_definitions_missing", "pod=\"controller-a\"", "0x1500"),
+    // A watch ends with an error now and then.
+    ("nsclass_watch_errors_total", "pod=\"controller-a\",kind=\"drift\"", "0x10 2x10 4x1480"),
     ("nsclass_removals_waiting", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_rollouts_halted", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_leader", "pod=\"controller-a\"", "1x1500"),
@@ -88,6 +91,18 @@ pub(crate) const HEALTHY: Scenario =
 
 /// At least one for each alert.
 pub(crate) const SCENARIOS: &[Scenario] = &[
+    Scenario {
+        alert: "NsclassWatchFailing",
+        about: "the controller may not watch a kind from minute 10 to minute 30",
+        wrong: &[Is("nsclass_watch_errors_total", "pod=\"controller-a\",kind=\"drift\"", "0x10 4+4x20 84x100")],
+        at: &[("12m", false), ("20m", true), ("40m", false)],
+    },
+    Scenario {
+        alert: "NsclassDefinitionsMissing",
+        about: "a CRD is deleted in minute 10",
+        wrong: &[Is("nsclass_definitions_missing", "pod=\"controller-a\"", "0x9 1x100")],
+        at: &[("9m", false), ("12m", true)],
+    },
     Scenario {
         alert: "NsclassNoLeader",
         about: "the leader stops after ten minutes and the standby does not take over",

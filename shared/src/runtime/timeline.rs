@@ -1,0 +1,104 @@
+//! Notices that the cluster has gone back in time, because etcd was restored (scope.md S12).
+//!
+//! A watch that resumes at a resourceVersion from the lost future gets no error and no events. So each process compares
+//! consistent reads with what it has seen. If a read is older, the process exits, and starts again without its caches.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+
+use kube::api::{ApiResource, DynamicObject, ListParams};
+use kube::runtime::watcher::Event;
+use kube::{Api, Client, Resource};
+use thiserror::Error;
+use tokio_util::sync::CancellationToken;
+
+/// The time between two comparisons.
+const INTERVAL: Duration = Duration::from_secs(10);
+
+/// The same while there is no answer. A restore comes with an outage, and new writes soon hide how far time has gone back.
+const AFTER_FAILURE: Duration = Duration::from_secs(2);
+
+/// The highest resourceVersion that this process has seen of one resource. Clones share it.
+#[derive(Clone, Debug)]
+pub struct Timeline {
+    resource: ApiResource,
+    highest: Arc<AtomicU64>,
+}
+
+/// A consistent read was older than what the process had seen before.
+#[derive(Debug, Error)]
+#[error(
+    "the cluster has gone back in time, as after a restore of etcd: {what} had the resourceVersion {seen}, and now {now}; \
+     exiting, to start again without caches"
+)]
+pub struct WentBack {
+    what: String,
+    seen: u64,
+    now: u64,
+}
+
+impl WentBack {
+    /// Compares two resourceVersions of the same thing. Those that are not numbers cannot be compared.
+    ///
+    /// # Errors
+    /// The one of `now` is lower.
+    pub fn check(what: &str, seen: Option<&str>, now: Option<&str>) -> Result<(), Self> {
+        match seen.and_then(number).zip(now.and_then(number)) {
+            Some((seen, now)) if now < seen => Err(Self { what: what.to_owned(), seen, now }),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn number(version: &str) -> Option<u64> {
+    version.parse().ok()
+}
+
+impl Timeline {
+    /// The timeline of a cluster-scoped kind.
+    pub fn of<K: Resource<DynamicType = ()>>() -> Self {
+        Self { resource: ApiResource::erase::<K>(&()), highest: Arc::default() }
+    }
+
+    /// Takes note of an event of a watch.
+    pub fn note<K: Resource>(&self, event: &Event<K>) {
+        if let Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) = event {
+            self.saw(object.meta().resource_version.as_deref());
+        }
+    }
+
+    fn saw(&self, version: Option<&str>) {
+        self.highest.fetch_max(version.and_then(number).unwrap_or_default(), Relaxed);
+    }
+
+    /// Compares a consistent read with what was seen before it began. Returns whether there was an answer.
+    ///
+    /// # Errors
+    /// The read is older.
+    pub async fn check(&self, client: &Client) -> Result<bool, WentBack> {
+        let seen = self.highest.load(Relaxed).to_string();
+        let (api, one) =
+            (Api::<DynamicObject>::all_with(client.clone(), &self.resource), ListParams::default().limit(1));
+        let Ok(Ok(list)) = tokio::time::timeout(INTERVAL, api.list_metadata(&one)).await else { return Ok(false) };
+        let now = list.metadata.resource_version.as_deref();
+        WentBack::check(&self.resource.plural, Some(&seen), now)?;
+        self.saw(now);
+        Ok(true)
+    }
+
+    /// Checks now and then, until shutdown. A supervised task.
+    ///
+    /// # Errors
+    /// The cluster has gone back in time.
+    pub async fn follow(self, client: Client, shutdown: CancellationToken) -> anyhow::Result<()> {
+        let follow = async {
+            let mut is_answered = true;
+            loop {
+                tokio::time::sleep(if is_answered { INTERVAL } else { AFTER_FAILURE }).await;
+                is_answered = self.check(&client).await?;
+            }
+        };
+        shutdown.run_until_cancelled(follow).await.unwrap_or(Ok(()))
+    }
+}

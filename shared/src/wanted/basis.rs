@@ -1,0 +1,155 @@
+//! What a plan rests on (class.md C53). Caches may create, but only the API server may justify a removal.
+//!
+//! ```text
+//! caches ──Basis::cached──▶ plan ──▶ first removal ──▶ read a second Basis ──▶ the same: go on
+//!                                                                         └──▶ another: plan again, from that one
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use kube::ResourceExt;
+use kube::core::DynamicObject;
+use serde_json::{Value, json};
+
+use super::catalog::Catalog;
+use super::label::{class_label, class_of, selecting};
+use super::parsed::ParsedClass;
+use crate::api::{Host, NamespaceClassBinding};
+use crate::config::Settings;
+use crate::names::{ALLOW_REMOVALS_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION};
+use crate::scope::{Verdict, WatchedNamespace};
+
+/// The annotations that decide about removals. Those that templates use are never cached.
+const ANNOTATIONS: [&str; 3] = [SUSPEND_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, SELECTED_ANNOTATION];
+
+/// A namespace, its binding, and the classes that these name.
+#[derive(Clone, Debug)]
+pub struct Basis {
+    /// Nothing if it is gone.
+    pub namespace: Option<WatchedNamespace>,
+    /// Its binding.
+    pub binding: Option<Arc<NamespaceClassBinding>>,
+    classes: BTreeMap<String, Option<Arc<DynamicObject>>>,
+}
+
+impl Basis {
+    /// Has no classes yet. Add each [missing one](Self::missing_class).
+    pub fn new(namespace: Option<WatchedNamespace>, binding: Option<Arc<NamespaceClassBinding>>) -> Self {
+        Self { namespace, binding, classes: BTreeMap::new() }
+    }
+
+    /// Takes the classes from a cache.
+    pub fn cached(
+        catalog: &dyn Catalog,
+        namespace: Option<WatchedNamespace>,
+        binding: Option<Arc<NamespaceClassBinding>>,
+    ) -> Self {
+        Self::new(namespace, binding).completed(catalog)
+    }
+
+    /// Only a class, and from a cache those that it includes.
+    pub fn of_class(catalog: &dyn Catalog, class: Arc<DynamicObject>) -> Self {
+        Self { classes: [(class.name_any(), Some(class))].into(), ..Self::new(None, None) }.completed(catalog)
+    }
+
+    fn completed(mut self, catalog: &dyn Catalog) -> Self {
+        while let Some(name) = self.missing_class(None) {
+            let class = catalog.get(&name);
+            self.add_class(name, class);
+        }
+        self
+    }
+
+    /// A class that the namespace, the binding or another class names, or that `used` has, and that was not added yet.
+    pub fn missing_class(&self, used: Option<&Self>) -> Option<String> {
+        let of_binding = self.binding.iter().flat_map(|binding| {
+            let status = binding.status.iter();
+            let objects = status.clone().flat_map(|it| &it.inventory).map(|entry| entry.from.as_str());
+            let fields = status.flat_map(|it| &it.fields).map(|entry| entry.from.as_str());
+            binding.waiting_classes().chain([binding.spec.class_name.as_str()]).chain(objects).chain(fields)
+        });
+        let included = self.classes.values().flatten().filter_map(|class| class.data["spec"]["includes"].as_array());
+        let names = self.namespace.iter().filter_map(class_of).chain(of_binding);
+        let names = names.chain(included.flatten().filter_map(Value::as_str));
+        let mut names = names.chain(used.into_iter().flat_map(|used| used.classes.keys().map(String::as_str)));
+        names.find(|name| !name.is_empty() && !self.classes.contains_key(*name)).map(str::to_owned)
+    }
+
+    /// Adds a class, or that there is none with this name.
+    pub fn add_class(&mut self, name: String, class: Option<Arc<DynamicObject>>) {
+        self.classes.insert(name, class);
+    }
+
+    /// Whether a plan from this basis is also one from `live`. `binding` is the last one that the plan has written.
+    pub fn holds(&self, live: &Self, binding: Option<&NamespaceClassBinding>) -> bool {
+        let version = |binding: &NamespaceClassBinding| (binding.uid(), binding.resource_version());
+        let [used, read] = [self, live].map(|it| it.namespace.as_ref().map(|it| of_namespace(it, binding)));
+        let is_same = |(name, class): (&String, &Option<Arc<DynamicObject>>)| {
+            live.classes.get(name).is_some_and(|live| live.as_deref().map(of_class) == class.as_deref().map(of_class))
+        };
+        used == read && binding.map(version) == live.binding.as_deref().map(version) && self.classes.iter().all(is_same)
+    }
+
+    /// The value for a merge patch of the class label, if the selectors say that it changes.
+    pub fn class_label(&self, cached: &dyn Catalog, settings: &Settings, scope: Verdict) -> Option<Value> {
+        let catalog = self.over(cached);
+        let all: Vec<_> = catalog.all().iter().filter_map(|class| selecting(&catalog, settings, class)).collect();
+        class_label(&catalog, settings, self.namespace.as_ref()?, scope, &all).label()
+    }
+
+    /// These classes, and all others from a cache.
+    pub fn over<'a>(&'a self, cached: &'a dyn Catalog) -> impl Catalog + 'a {
+        Overlay { basis: self, cached }
+    }
+}
+
+/// What counts of a namespace. The labels that the plan itself sets do not.
+fn of_namespace(namespace: &WatchedNamespace, binding: Option<&NamespaceClassBinding>) -> Value {
+    let fields = binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.fields);
+    let mut labels = namespace.labels().clone();
+    for key in fields.filter(|it| it.id.kind == Host::Namespace).map(|it| &*it.id.key).chain([PROTECTED_LABEL]) {
+        labels.remove(key);
+    }
+    json!([labels, of_metadata(namespace)])
+}
+
+fn of_class(class: &DynamicObject) -> (&Value, Value) {
+    let (spec, status) = (&class.data["spec"], &class.data["status"]);
+    let progress = [&status["revision"], &status["rollout"]["previous"], &status["rollout"]["below"]];
+    (spec, json!([of_metadata(class), spec.get("rollout").map(|_| progress)]))
+}
+
+fn of_metadata(object: &impl ResourceExt) -> Value {
+    let annotations = ANNOTATIONS.map(|key| object.annotations().get(key));
+    json!([object.uid(), object.meta().deletion_timestamp.is_some(), annotations])
+}
+
+struct Overlay<'a> {
+    basis: &'a Basis,
+    cached: &'a dyn Catalog,
+}
+
+impl Catalog for Overlay<'_> {
+    fn get(&self, name: &str) -> Option<Arc<DynamicObject>> {
+        self.basis.classes.get(name).map_or_else(|| self.cached.get(name), Clone::clone)
+    }
+
+    fn all(&self) -> Vec<Arc<DynamicObject>> {
+        let others = self.cached.all().into_iter().filter(|it| !self.basis.classes.contains_key(&it.name_any()));
+        others.chain(self.basis.classes.values().flatten().cloned()).collect()
+    }
+
+    fn parsed(&self, class: &DynamicObject) -> ParsedClass {
+        let (name, generation) = (class.name_any(), class.metadata.generation);
+        // After a restore of etcd, one generation can have had two specs.
+        let is_same = |it: &Arc<DynamicObject>| {
+            it.metadata.generation == generation
+                && (std::ptr::eq(Arc::as_ptr(it), class) || it.data["spec"] == class.data["spec"])
+        };
+        match self.cached.get(&name).filter(is_same) {
+            Some(cached) => self.cached.parsed(&cached),
+            None => ParsedClass::of(&name, generation.unwrap_or_default(), &class.data["spec"]),
+        }
+    }
+}
