@@ -136,10 +136,14 @@ impl Laws {
         rollouts::check(&reconcile, past);
         let leader = past.removal_begun_by.take().unwrap_or(self.leader);
         if removals::is_large(&reconcile) {
-            let times = self.large_removals.entry((leader, before.losing.clone())).or_default();
+            // If what was waiting is wanted again, that removal was undone, and this is one of the class in the binding (C47).
+            let is_undone =
+                !before.waiting.is_empty() && before.waiting.keys().all(|it| after.managed.contains_key(it));
+            let class = if is_undone { &before.bound } else { &before.losing };
+            let times = self.large_removals.entry((leader, class.clone())).or_default();
             times.push(world.operator.now);
             removals::check_pace(&reconcile, times);
-            let is_due = before.waits_until().is_none_or(|until| until <= world.operator.now);
+            let is_due = is_undone || before.waits_until().is_none_or(|until| until <= world.operator.now);
             reconcile.law(is_due, "no namespace goes before the time that was announced, under any leader (C47)");
         }
         past.follows_class = applies;

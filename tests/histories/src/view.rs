@@ -20,6 +20,8 @@ pub struct View {
     pub revision: Option<Revision>,
     /// The class whose objects it loses next.
     pub losing: String,
+    /// The things that wait to be removed, with their class.
+    pub(crate) waiting: Things,
     pub(crate) leaves_since: Option<Timestamp>,
     pub(crate) fails_since: Option<Revision>,
     conditions: Vec<Condition>,
@@ -53,6 +55,14 @@ impl View {
                 json["roleRef"]["name"].as_str().map_or(content.to_owned(), |role| format!("{content}-{role}"));
             view.managed.extend(is_managed.then(|| (thing, content.clone())));
             view.things.insert(thing, content);
+            let field = |key: &str| server.status()?.fields.iter().find(|it| it.id.key == key).map(|it| &it.class);
+            let class = match thing {
+                Item::Level => field(ENFORCE),
+                Item::Account => field("content"),
+                Item::PullSecret => field("login"),
+                _ => server.entry(&identity).map(|it| &it.class),
+            };
+            view.waiting.extend(class.filter(|class| !class.is_empty()).map(|class| (thing, class.clone())));
         }
         view
     }

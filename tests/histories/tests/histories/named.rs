@@ -145,6 +145,13 @@ fn c71_a_new_namespace_gets_guardrails_although_its_revision_was_deleted() {
 }
 
 #[test]
+fn c47_a_namespace_that_returns_while_it_waits_keeps_to_the_time_that_it_is_told() {
+    let mut world = World::new([spec(&[Data]), spec(&[Quota]), spec(&[Account])]);
+    play(&mut world, [Event::Label(vec!["n3", "n4"], CLASS, Some("two")), Event::Rewind(0), Event::Later(15)]);
+    assert_eq!((having(&world, Quota).len(), having(&world, Account).len()), (5, 0));
+}
+
+#[test]
 fn c69_a_withdrawn_grant_is_deleted_when_a_class_with_orphan_is_created_again() {
     let mut world = world(spec(&[UserA]));
     let withdraw = Event::Label(vec!["n3"], USERS, None);
