@@ -80,21 +80,39 @@ impl Soak {
     }
 
     async fn play(&self) -> Result<Played> {
-        let cp = ControlPlane::start(Options::default()).await?;
+        let mut cp = ControlPlane::start(Options::default()).await?;
         let world = World::new(&cp, "soak");
         let mut rng = fastrand::Rng::with_seed(self.seed);
         let mut model = Model::new(self.namespaces);
-        let mut stage = Stage::set(&cp, world).await?;
-        let mark = cp.audit().mark().await?;
+        let audit = cp.audit();
+        let mut stage = Stage::set(&mut cp, world).await?;
+        let mark = audit.mark().await?;
 
         let start = Instant::now();
-        let (mut events, mut kills) = (0, 0);
-        while start.elapsed() < self.span {
-            let event = if self.kill_is_due(kills, start.elapsed()) { Event::Kill } else { model.draw(&mut rng) };
+        let (mut events, mut kills, mut outages) = (0, 0, Duration::ZERO);
+        let mut due = None;
+        while start.elapsed() < self.span + outages {
+            let began = Instant::now();
+            let event = match due.take() {
+                Some(event) => event,
+                None if self.kill_is_due(kills, start.elapsed().saturating_sub(outages)) => {
+                    // Of four kills, the second is followed by a snapshot, and the third by its restore.
+                    due = match kills % 4 {
+                        1 => Some(Event::Snapshot),
+                        2 => Some(Event::Rewind),
+                        _ => None,
+                    };
+                    Event::Kill
+                }
+                None => model.draw(&mut rng),
+            };
             if stage.perform(&event, &model).await.with_context(|| format!("event {events}: {event:?}"))? {
                 kills += u32::from(event == Event::Kill);
                 model.apply(&event);
                 events += 1;
+            }
+            if event == Event::Rewind {
+                outages += began.elapsed();
             }
             sleep(self.pause).await;
         }
@@ -111,6 +129,10 @@ impl Soak {
         let expected = model.expected(stage.world());
         eventually_within(SETTLING, "the cluster is in the model's state", async || {
             stage.ensure_running()?;
+            // As `nsclass rollout resume` does: the namespaces that have halted a rollout can be gone.
+            for class in 0..spec::CLASSES {
+                stage.patch_status(class, serde_json::json!({ "haltedBy": null })).await?;
+            }
             backup::delete_unwanted(stage.world(), &expected).await?;
             check::ensure_equal(stage.world(), &expected).await?;
             check::ensure_labels(stage.world(), &model).await?;
@@ -118,7 +140,7 @@ impl Soak {
         })
         .await?;
         let settled = last.elapsed();
-        let requests = cp.audit().since(mark).await?.writes().by_agent("nsclass-controller");
+        let requests = audit.since(mark).await?.writes().by_agent("nsclass-controller");
         check::ensure_nothing_kept_was_deleted(&requests)?;
         let counted = requests.filter(|r| !r.resource.starts_with("events") && !r.resource.starts_with("leases"));
         let allowed = model.allowed_writes(start.elapsed());

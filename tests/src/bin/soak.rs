@@ -8,7 +8,7 @@ use clap::Parser;
 use nsclass_tests::soak::Soak;
 
 /// Plays random changes of namespaces and classes, with all features of classes together, on a control plane of its own. Tenants edit
-/// objects, namespaces are restored, and the leader changes. Fails, and shows the seed, if the cluster does not reach the state of the model.
+/// objects, authors make typos, namespaces and etcd are restored, and the leader changes. Fails, and shows the seed, if the cluster does not reach the state of the model.
 #[derive(Parser)]
 #[command(name = "soak")]
 struct Args {

@@ -36,6 +36,16 @@ pub(super) enum Event {
     Destroy(usize, Item),
     /// The CRD of widgets is created or deleted.
     Widgets(bool),
+    /// The list of a namespace gets an element that cannot be in a name, or loses it.
+    BadElement(usize, bool),
+    /// All revisions of a class are deleted.
+    LoseRevisions(usize),
+    /// A class loses its status.
+    LoseStatus(usize),
+    /// The data of etcd is copied.
+    Snapshot,
+    /// That data is put back, while the controller runs.
+    Rewind,
     /// The controller is killed, and another started.
     Kill,
     /// The controller stops, and a standby becomes the leader.

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::event::Event;
 use super::pool::Item;
-use super::spec::{CLASSES, Spec, When};
+use super::spec::{CLASSES, Spec, Typo, When};
 use nsclass_testkit::World;
 
 /// The shortest time between two writes of a class's status.
@@ -26,7 +26,9 @@ struct Class {
 }
 
 #[derive(Debug, Clone, Copy, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 struct Namespace {
+    has_bad_element: bool,
     asks: Option<usize>,
     group: Option<usize>,
     large: bool,
@@ -35,8 +37,10 @@ struct Namespace {
 }
 
 /// The state that users have asked for.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Model {
+    /// The state in the snapshot of etcd.
+    snapshot: Option<Box<Model>>,
     most_namespaces: usize,
     namespaces: BTreeMap<usize, Namespace>,
     backups: BTreeMap<usize, Namespace>,
@@ -49,7 +53,7 @@ pub(super) struct Model {
 impl Model {
     pub(super) fn new(most_namespaces: usize) -> Self {
         let (namespaces, backups, classes) = (BTreeMap::new(), BTreeMap::new(), vec![Class::default(); CLASSES]);
-        Self { most_namespaces, namespaces, backups, classes, widgets: false, source: 0, writes: 0 }
+        Self { snapshot: None, most_namespaces, namespaces, backups, classes, widgets: false, source: 0, writes: 0 }
     }
 
     /// A random event. It may be impossible in the current state.
@@ -59,7 +63,7 @@ impl Model {
         let asks = (rng.u8(..10) > 2).then_some(class);
         // States in which nothing is applied end soon, so that most events have an effect.
         match &self.classes[class] {
-            Class { there: false, .. } if rng.u8(..4) == 0 => return self.edit(class, rng),
+            it if (!it.there || it.spec.typo.is_some()) && rng.u8(..4) == 0 => return self.edit(class, rng),
             Class { suspended: true, .. } if rng.u8(..4) == 0 => return Event::SuspendClass(class, false),
             _ => {}
         }
@@ -70,7 +74,7 @@ impl Model {
             Some(namespace) if namespace.suspended && rng.bool() => return Event::SuspendNamespace(number, false),
             Some(namespace) => namespace,
         };
-        match rng.u8(..200) {
+        match rng.u8(..220) {
             0..56 => Event::Label(number, asks),
             56..74 => Event::Large(number, !namespace.large),
             74..92 => Event::Group(number, asks),
@@ -84,6 +88,13 @@ impl Model {
             139..169 => Event::Tamper(number, rng.choice(Item::ALL).unwrap_or(Item::Settings)),
             169..195 => Event::Destroy(number, rng.choice(Item::ALL).unwrap_or(Item::Settings)),
             195..199 => Event::Widgets(!self.widgets),
+            199..205 if self.classes[class].there => {
+                let typo = rng.choice([Typo::Kind, Typo::Field, Typo::Name]);
+                Event::Edit(class, Spec { typo, ..self.classes[class].spec.clone() })
+            }
+            199..213 => Event::BadElement(number, !namespace.has_bad_element),
+            213..216 => Event::LoseRevisions(class),
+            216..219 => Event::LoseStatus(class),
             _ => Event::Handover,
         }
     }
@@ -110,7 +121,23 @@ impl Model {
             Event::SuspendClass(class, suspended) => self.classes[class].suspended = suspended,
             Event::Source(revision) => self.source = revision,
             Event::Widgets(there) => self.widgets = there,
-            Event::Tamper(..) | Event::Destroy(..) | Event::Kill | Event::Handover => {}
+            Event::BadElement(number, is_bad) => self.namespace(number).has_bad_element = is_bad,
+            Event::Snapshot => {
+                self.snapshot = None;
+                self.snapshot = Some(self.clone().into());
+            }
+            Event::Rewind => {
+                // The backups of namespaces are outside the cluster.
+                if let Some(then) = self.snapshot.take() {
+                    *self = Self { backups: self.backups.clone(), writes: self.writes, ..*then };
+                }
+            }
+            Event::Tamper(..)
+            | Event::Destroy(..)
+            | Event::Kill
+            | Event::Handover
+            | Event::LoseRevisions(_)
+            | Event::LoseStatus(_) => {}
         }
     }
 
@@ -127,11 +154,13 @@ impl Model {
             endings.extend(class.suspended.then_some(Event::SuspendClass(number, false)));
         }
         for (number, namespace) in &self.namespaces {
+            endings.extend(namespace.has_bad_element.then_some(Event::BadElement(*number, false)));
             endings.extend(namespace.unmanaged.then_some(Event::Unmanaged(*number, false)));
             endings.extend(namespace.suspended.then_some(Event::SuspendNamespace(*number, false)));
         }
         // These come last, because the deletion of a class can wait for a suspended one.
-        endings.extend((0..CLASSES).filter(|class| !self.classes[*class].there).map(|class| self.edit(class, rng)));
+        let is_wrong = |class: &usize| !self.classes[*class].there || self.classes[*class].spec.typo.is_some();
+        endings.extend((0..CLASSES).filter(is_wrong).map(|class| self.edit(class, rng)));
         endings
     }
 
@@ -201,6 +230,9 @@ impl Model {
             // Each class that includes it gets a revision and a status, and loses its oldest revision.
             Event::Edit(class, _) | Event::Delete(class) => 3 * CLASSES + self.namespaces_of(*class) * whole(2 * most),
             Event::SuspendClass(class, _) => 2 * self.namespaces_of(*class),
+            Event::BadElement(..) | Event::LoseRevisions(_) | Event::LoseStatus(_) => whole(2),
+            Event::Snapshot => 0,
+            Event::Rewind => self.most_namespaces * whole(most),
             Event::Tamper(..) | Event::Destroy(..) | Event::Unmanaged(..) | Event::SuspendNamespace(..) => 4,
             Event::Widgets(_) | Event::Source(_) => 4 * self.namespaces.len(),
             // It interrupts a pass of each worker at most, and each may repeat its writes.

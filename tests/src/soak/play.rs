@@ -1,36 +1,41 @@
 //! Applies events to the control plane.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
+use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
-use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams};
-use nsclass_shared::names::{ALLOW_REMOVALS_ANNOTATION, CLASS_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION};
+use kube::api::{DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
+use nsclass_shared::names::{
+    ALLOW_REMOVALS_ANNOTATION, CLASS_LABEL, REVISION_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
+};
 use serde_json::{Value, json};
 
 use super::backup::Backup;
 use super::check::{self, there};
 use super::event::Event;
 use super::model::{Model, namespace_name};
-use super::pool::{Item, SOURCE, WIDGETS};
+use super::pool::{Item, LIST, SOURCE, WIDGETS};
 use super::spec::{GROUP_LABEL, LARGE_LABEL, Spec, class_name};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World};
+use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, Operator, OperatorOptions, Revisions, Snapshot, World};
 
 /// The label that takes a namespace out of the scope.
 const UNMANAGED_LABEL: &str = "soak.example/unmanaged";
 
 /// The cluster with its controller.
 pub(super) struct Stage<'a> {
-    cp: &'a ControlPlane,
+    cp: &'a mut ControlPlane,
+    snapshot: Option<Snapshot>,
     world: World,
     operator: Operator,
     backups: BTreeMap<usize, Backup>,
 }
 
 impl<'a> Stage<'a> {
-    pub(super) async fn set(cp: &'a ControlPlane, world: World) -> Result<Self> {
-        Ok(Self { cp, world, operator: start(cp).await?, backups: BTreeMap::new() })
+    pub(super) async fn set(cp: &'a mut ControlPlane, world: World) -> Result<Self> {
+        Ok(Self { operator: start(cp).await?, cp, snapshot: None, world, backups: BTreeMap::new() })
     }
 
     pub(super) fn world(&self) -> &World {
@@ -51,7 +56,7 @@ impl<'a> Stage<'a> {
                 if world.namespaces().get_opt(&world.name(&short)).await?.is_some() {
                     return Ok(false);
                 }
-                let namespace = world.namespace(&short);
+                let namespace = world.namespace(&short).annotation(LIST[0], LIST[1]);
                 let namespace = match asks {
                     Some(class) => namespace.of_class(&class_name(*class)),
                     None => namespace,
@@ -117,6 +122,14 @@ impl<'a> Stage<'a> {
                 let gone = self.definitions().delete("widgets.soak.example", &DeleteParams::default()).await;
                 return there(gone);
             }
+            Event::BadElement(number, is_bad) => {
+                let list = format!("{}{}", LIST[1], if *is_bad { ",no/name" } else { "" });
+                self.patch(*number, json!({ "annotations": { LIST[0]: list } })).await?;
+            }
+            Event::LoseRevisions(number) => self.lose_revisions(*number).await?,
+            Event::LoseStatus(number) => return self.patch_status(*number, Value::Null).await,
+            Event::Snapshot => self.snapshot = Some(self.cp.snapshot()?),
+            Event::Rewind => self.rewind().await?,
             Event::Kill => self.kill().await?,
             Event::Handover => {
                 let standby = start(self.cp).await?;
@@ -159,6 +172,27 @@ impl<'a> Stage<'a> {
 
     fn definitions(&self) -> Api<CustomResourceDefinition> {
         Api::all(self.world.client())
+    }
+
+    /// Merges this into the status of a class.
+    pub(super) async fn patch_status(&self, number: usize, status: Value) -> Result<bool> {
+        let (name, patch) = (self.world.name(&class_name(number)), Patch::Merge(json!({ "status": status })));
+        there(self.world.classes().patch_status(&name, &PatchParams::default(), &patch).await)
+    }
+
+    async fn lose_revisions(&self, number: usize) -> Result<()> {
+        let revisions: Api<ControllerRevision> = Api::namespaced(self.world.client(), OPERATOR_NAMESPACE);
+        let of_class =
+            ListParams::default().labels(&format!("{REVISION_LABEL}={}", self.world.name(&class_name(number))));
+        revisions.delete_collection(&DeleteParams::default(), &of_class).await?;
+        Ok(())
+    }
+
+    /// The controller notices the restore and exits. It is then started again, as the kubelet would.
+    async fn rewind(&mut self) -> Result<()> {
+        self.cp.restore(&self.snapshot.take().context("no snapshot")?, Revisions::GoBack).await?;
+        self.operator.program().wait(Duration::from_secs(60)).await.context("after a restore of etcd")?;
+        self.kill().await
     }
 
     async fn kill(&mut self) -> Result<()> {

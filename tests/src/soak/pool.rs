@@ -25,6 +25,9 @@ spec:
 /// The name of the `ConfigMap` in the namespace `default` that classes copy.
 pub(super) const SOURCE: &str = "soak-source";
 
+/// The annotation of namespaces with the list for [`Item::Listed`], and the one good element of it.
+pub(super) const LIST: [&str; 2] = ["var.nsclass.io/teams", "blue"];
+
 /// One item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Item {
@@ -33,6 +36,8 @@ pub(super) enum Item {
     Extra,
     Widget,
     Grant,
+    /// A grant for each element of [`LIST`].
+    Listed,
     Reader,
     /// A copy of [`SOURCE`].
     Copy,
@@ -41,8 +46,17 @@ pub(super) enum Item {
 }
 
 impl Item {
-    pub(super) const ALL: [Self; 8] =
-        [Self::Policy, Self::Settings, Self::Extra, Self::Widget, Self::Grant, Self::Reader, Self::Copy, Self::Kept];
+    pub(super) const ALL: [Self; 9] = [
+        Self::Policy,
+        Self::Settings,
+        Self::Extra,
+        Self::Widget,
+        Self::Grant,
+        Self::Listed,
+        Self::Reader,
+        Self::Copy,
+        Self::Kept,
+    ];
     /// One item of each kind.
     pub(super) const KINDS: [Self; 5] = [Self::Policy, Self::Settings, Self::Widget, Self::Grant, Self::Reader];
 
@@ -52,7 +66,7 @@ impl Item {
             Self::Policy => ("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies"),
             Self::Settings | Self::Extra | Self::Copy | Self::Kept => ("", "v1", "ConfigMap", "configmaps"),
             Self::Widget => ("soak.example", "v1", "Widget", "widgets"),
-            Self::Grant => ("rbac.authorization.k8s.io", "v1", "RoleBinding", "rolebindings"),
+            Self::Grant | Self::Listed => ("rbac.authorization.k8s.io", "v1", "RoleBinding", "rolebindings"),
             Self::Reader => ("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles"),
         }
     }
@@ -76,6 +90,7 @@ impl Item {
             Self::Kept => "kept".into(),
             Self::Widget => "widget".into(),
             Self::Grant => "team".into(),
+            Self::Listed => format!("of-{}", LIST[1]),
             Self::Reader => format!("{namespace}-reader"),
         }
     }
@@ -88,7 +103,7 @@ impl Item {
             }
             Self::Settings | Self::Extra | Self::Copy | Self::Kept => json!({ "data": { "rev": rev } }),
             Self::Widget => json!({ "spec": { "rev": rev } }),
-            Self::Grant => json!({
+            Self::Grant | Self::Listed => json!({
                 "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view" },
                 "subjects": [{ "apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": rev }],
             }),
@@ -109,6 +124,10 @@ impl Item {
         } else if let (Value::Object(manifest), Value::Object(essence)) = (&mut manifest, self.essence(revision)) {
             manifest.extend(essence);
         }
+        if self == Self::Listed {
+            manifest["metadata"] =
+                json!({ "name": "of-{{ .Item }}", "annotations": { "nsclass.io/for-each": LIST[0] } });
+        }
         manifest
     }
 
@@ -128,7 +147,7 @@ impl Item {
             Self::Policy => json!({ "spec": { "ingress": [{}] } }),
             Self::Settings | Self::Extra | Self::Copy | Self::Kept => json!({ "data": { "rev": "tampered" } }),
             Self::Widget => json!({ "spec": { "rev": "tampered" } }),
-            Self::Grant => {
+            Self::Grant | Self::Listed => {
                 json!({ "subjects": [{ "apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "tampered" }] })
             }
             Self::Reader => json!({ "rules": [{ "apiGroups": [""], "resources": ["pods"], "verbs": ["get"] }] }),

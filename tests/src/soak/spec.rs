@@ -26,6 +26,14 @@ pub(super) enum When {
     Large,
 }
 
+/// A mistake in the first item of a class.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Typo {
+    Kind,
+    Field,
+    Name,
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Spec {
     pub(super) revision: u32,
@@ -35,7 +43,8 @@ pub(super) struct Spec {
     pub(super) includes: Option<usize>,
     pub(super) labels: BTreeMap<String, String>,
     pub(super) selects: bool,
-    has_rollout: bool,
+    pub(super) typo: Option<Typo>,
+    pub(super) has_rollout: bool,
 }
 
 impl Spec {
@@ -77,6 +86,13 @@ impl Spec {
             manifest
         };
         let mut spec = json!({ "resources": self.items.iter().map(manifest).collect::<Value>(), "optOutDelay": "1s" });
+        let first = &mut spec["resources"][0];
+        match self.typo {
+            Some(Typo::Kind) => first["kind"] = json!(first["kind"].as_str().map(str::to_uppercase)),
+            Some(Typo::Field) => first["spce"] = json!({}),
+            Some(Typo::Name) => first["metadata"]["name"] = json!("{{ .Namespace.Labels.var.nsclass.io/misspelt }}"),
+            None => {}
+        }
         if let Some(included) = self.includes {
             spec["includes"] = json!([world.name(&class_name(included))]);
         }
