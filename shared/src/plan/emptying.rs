@@ -45,7 +45,8 @@ pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String
     // What was waiting can be wanted again, and then its class has no say.
     let goes = |entry: &&InventoryEntry| tasks.prunes.iter().any(|task| entry.is(&task.entry().identity()));
     let waiting = inventory.iter().filter(goes).map(|entry| &*entry.class);
-    let waiting = waiting.chain(tasks.fields.removed().map(|field| &*field.class));
+    let fields = tasks.fields.entries.iter().filter(|field| tasks.fields.leaving.contains_key(&field.id));
+    let waiting = waiting.chain(fields.map(|field| &*field.class));
     let class = waiting.chain(observed.bound_class()).find(|class| !class.is_empty());
     (opens || waits || loses_most).then(|| class.unwrap_or(requested).to_owned())
 }

@@ -103,8 +103,8 @@ impl Pace {
         Self { interval, full_at: plus(first, interval * (AT_ONCE - 1)), waiting, last_turn: last, ..Self::default() }
     }
 
-    pub(super) fn is_waiting(&self, namespace: &str) -> bool {
-        self.waiting.contains_key(namespace)
+    pub(super) fn turn_of(&self, namespace: &str) -> Option<Timestamp> {
+        self.waiting.get(namespace).copied()
     }
 
     /// Returns the token, because nothing was removed.

@@ -52,6 +52,10 @@ impl Paces {
         now: Timestamp,
     ) -> Option<Timestamp> {
         if self.classes.get(namespace).is_some_and(|other| other != class) {
+            // The time that was announced holds, also if objects of a second class have begun to wait.
+            if let Some(turn) = self.turn_of(namespace).filter(|turn| *turn > now) {
+                return Some(turn);
+            }
             self.is_through(namespace);
         }
         self.classes.insert(namespace.to_owned(), class.to_owned());
@@ -61,13 +65,16 @@ impl Paces {
     /// Must be called after each pass. Returns the class whose status changes, because the namespace no longer waits.
     pub fn pass_ended(&mut self, namespace: &str, pass: &Pass) -> Option<String> {
         // A pass that broke off has not found out whether the namespace still waits.
-        let pace = self.classes.get(namespace).and_then(|class| self.paces.get(class));
-        if pass.waits_for_turn() || (!pass.has_ended() && pace.is_some_and(|pace| pace.is_waiting(namespace))) {
+        if pass.waits_for_turn() || (!pass.has_ended() && self.turn_of(namespace).is_some()) {
             return None;
         }
         // What is left of a removal that has begun needs no second turn.
         self.turn_ended(namespace, pass.removal_has_begun());
         self.is_through(namespace)
+    }
+
+    fn turn_of(&self, namespace: &str) -> Option<Timestamp> {
+        self.paces.get(self.classes.get(namespace)?)?.turn_of(namespace)
     }
 
     /// Ends a turn. If nothing was deleted in it, another namespace may go instead.

@@ -170,7 +170,8 @@ impl Pass {
                 matches!(self.tasks.intent, Intent::Collect)
                     && self.situation.observed.namespace != NamespaceState::Gone
             }
-            _ => self.stage == Stage::Fields && !self.tasks.fields.leaving.is_empty(),
+            // A field can be released by a write of the binding alone.
+            _ => matches!(self.stage, Stage::Fields | Stage::Settle) && !self.tasks.fields.leaving.is_empty(),
         }
     }
 

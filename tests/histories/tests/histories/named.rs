@@ -180,3 +180,21 @@ fn c47_a_restored_guardrail_that_cannot_be_updated_is_paced_too() {
     );
     assert_eq!(having(&world, Policy).len(), 2);
 }
+
+#[test]
+fn c47_a_removal_of_a_second_class_does_not_bring_the_turn_forward() {
+    let mut world = World::new([spec(&[UserA]), spec(&[Level]), spec(&[Data])]);
+    play(
+        &mut world,
+        [Event::Label(vec!["n1", "n2", "n3", "n4"], CLASS, Some("two")), Event::Write("two", spec(&[UserA]))],
+    );
+    assert_eq!(having(&world, Level), ["n0", "n4"]);
+}
+
+#[test]
+fn c53_a_field_is_not_released_for_an_edit_that_a_restore_has_undone() {
+    let (base, one) = (Spec { orphans: true, ..spec(&[Account]) }, Spec { includes: true, ..spec(&[Grant]) });
+    let mut world = World::new([base, one, spec(&[Early])]);
+    play(&mut world, [Event::Write("base", spec(&[Early])), Event::Rewind(0)]);
+    assert_eq!(having(&world, Account).len(), 5);
+}
