@@ -140,7 +140,9 @@ impl Laws {
             let is_undone =
                 !before.waiting.is_empty() && before.waiting.keys().all(|it| after.managed.contains_key(it));
             let class = if is_undone { &before.bound } else { &before.losing };
-            let times = self.large_removals.entry((leader, class.clone())).or_default();
+            // After a restore without bindings, only the label names a class (C45).
+            let class = if class.is_empty() { before.class() } else { class };
+            let times = self.large_removals.entry((leader, class.to_owned())).or_default();
             times.push(world.operator.now);
             removals::check_pace(&reconcile, times);
             let is_due = is_undone || before.waits_until().is_none_or(|until| until <= world.operator.now);
