@@ -111,7 +111,11 @@ fn check(effect: &Effect, states: &[View], servers: [&Server; 2], everywhere: &B
             let is_deleted = was.is_some() && is.is_none() && !thing.is_field();
             law(!is_deleted || all.contains(&Action::Delete), "the plan shows every deletion");
         }
-        let is_direct = direct.first().copied() == happened(thing, [(old, servers[0]), (new, servers[1])]);
+        let happened = happened(thing, [(old, servers[0]), (new, servers[1])]);
+        // The binding no longer says what is in an object that was about to go, so the plan shows it as changed (C80).
+        let is_unknown = servers[0].entry(&thing.identity(name)).is_some_and(|entry| entry.applied.is_empty());
+        let is_direct =
+            direct.first().copied() == happened || (is_unknown && direct == [Action::Update] && happened.is_none());
         // The rollout can arrive while a removal of the earlier revision waits for its turn (C47).
         let is_on_its_way = earlier.is_some_and(|earlier| {
             let actions = planned(earlier.changes.iter().chain(&earlier.then), thing);
