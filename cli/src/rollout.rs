@@ -204,16 +204,21 @@ async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> R
         if paused { "already" } else { "not" }
     );
     let (api, params, what) = (classes(client), PatchParams::default(), || format!("NamespaceClass {name}"));
-    if is_halted {
-        // The controller adds those again that still fail.
-        api.patch_status(name, &params, &Patch::Merge(json!({ "status": { "haltedBy": null } })))
-            .await
-            .with_context(what)?;
-        out.line(format!("{}: namespaces that still fail halt the rollout again", out.paint(Style::Warning, "Note")))?;
-    }
     if is_paused != paused {
         let patch = Patch::Merge(json!({ "spec": { "rollout": { "paused": paused } } }));
         api.patch(name, &params, &patch).await.with_context(what)?;
+    }
+    if is_halted {
+        // The controller adds those again that still fail.
+        let note = match api.patch_status(name, &params, &Patch::Merge(json!({ "status": { "haltedBy": null } }))).await
+        {
+            // Ending a pause needs no right on the status.
+            Err(kube::Error::Api(status)) if is_paused && status.code == 403 => {
+                "the rollout stays halted; to lift that, you need patch on namespaceclasses/status"
+            }
+            lifted => lifted.map(|_| "namespaces that still fail halt the rollout again").with_context(what)?,
+        };
+        out.line(format!("{}: {note}", out.paint(Style::Warning, "Note")))?;
     }
     out.data(&json!({ "class": name, "paused": paused }))?;
     out.line(format!("NamespaceClass {name} {word}"))?;

@@ -7,7 +7,7 @@ use kube::ResourceExt;
 use kube::api::{ListParams, Patch, PatchParams, PostParams};
 use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_shared::names::SUSPEND_ANNOTATION;
-use nsclass_testkit::{Identity, eventually, holds_for};
+use nsclass_testkit::{GENEROUS, Identity, Program, eventually, holds_for};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, maps, says};
@@ -116,6 +116,38 @@ async fn c70_c72_c74_a_failing_canary_halts_the_rollout_and_undo_takes_it_back()
     ensure!(class.data["spec"]["rollout"]["canary"] == canary["canary"], "the rollout was undone too");
     let (code, said) = rollout(&world, "status").await?;
     ensure!(code == 0, "{said}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c72_ending_the_pause_of_a_halted_rollout_needs_no_right_on_the_status() -> Result<()> {
+    let paused = json!({ "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "paused": true });
+    let world = open("c72-rights", &paused).await?;
+    let theirs = config_map("new", &json!({}));
+    maps(&world, "canary").create(&PostParams::default(), &serde_json::from_value(theirs.clone())?).await?;
+    world.class("std", spec("2", &[theirs], &paused)).await?;
+    health(&world, ["False", "False", "True"]).await?;
+
+    let (name, rbac) = (world.name("author"), "rbac.authorization.k8s.io");
+    let allowed = json!({ "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses"], "verbs": ["get", "patch"] });
+    let (api_version, metadata) = (format!("{rbac}/v1"), json!({ "name": name }));
+    let role = json!({ "apiVersion": api_version, "kind": "ClusterRole", "metadata": metadata, "rules": [allowed] });
+    let binding = json!({
+        "apiVersion": api_version, "kind": "ClusterRoleBinding", "metadata": metadata,
+        "roleRef": { "apiGroup": rbac, "kind": "ClusterRole", "name": name }, "subjects": [{ "kind": "User", "name": name }],
+    });
+    world.cp.apply_yaml(&format!("{role}\n---\n{binding}")).await?;
+    let author = Identity::user(&name, &[]);
+    let classes = nsclass_testkit::World::on(world.cp.client(&author), "author").classes();
+    eventually("the author has the rights", async || Ok(classes.get(&world.name("std")).await?)).await?;
+
+    let resume = Program::named("nsclass").args(["rollout", "resume", &world.name("std")]);
+    let resume = resume.env("KUBECONFIG", world.cp.kubeconfig(&name, &author)?).start().await?;
+    ensure!(resume.wait(GENEROUS).await?.success(), "{}", resume.stderr()?);
+    says(&resume.stdout()?, &["stays halted", "resumed"])?;
+    let class = world.classes().get(&world.name("std")).await?;
+    ensure!(class.data["spec"]["rollout"]["paused"] == false, "{}", class.data["spec"]);
+    ensure!(class.data["status"]["haltedBy"] == json!([world.name("canary")]), "{}", class.data["status"]);
     Ok(())
 }
 
