@@ -198,7 +198,7 @@ groups:
         A watch ({{ $labels.kind }}) has been failing for five minutes. The controller does not see changes of these objects, so
         it does not repair them.
       runbook: >-
-        The controller's log has a line "watch failed" with the kind and the cause. The kind drift stands for the objects of
+        The controller's log has a line "watch failed" with the kind and the cause. The kind "drift" means the objects of
         classes; their bindings say KindUnreachable. For a missing permission, run nsclass check. Otherwise repair the
         APIService or the conversion webhook of the kind.
       runbook_section: docs/monitoring.md#nsclasswatchfailing

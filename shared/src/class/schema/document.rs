@@ -92,7 +92,7 @@ impl From<Schema> for Shape {
             "integer" | "number" => Self::Number,
             "boolean" => Self::Bool,
             "array" => Self::List(Box::new(schema.items)),
-            // An object without any fields stands for embedded JSON.
+            // An object without any fields is embedded JSON.
             "object" if others.is_some() || !schema.properties.is_empty() => {
                 Self::Map { fields: schema.properties.into_iter().collect(), others: others.map(Box::new) }
             }
