@@ -17,6 +17,13 @@ pub enum Scope {
     Unknown,
 }
 
+impl Scope {
+    /// Whether the API server is known to serve the kind.
+    pub fn is_served(self) -> bool {
+        matches!(self, Self::Namespaced | Self::ClusterScoped)
+    }
+}
+
 /// Looks up kinds by discovery.
 ///
 /// A result can be outdated: a kind that was [`Scope::NotServed`] can be served a moment later.

@@ -176,12 +176,11 @@ impl Found {
     pub(super) fn changed_by_admission(&self, manifest: &Value) -> Option<String> {
         let live = self.live.as_ref().ok().filter(|live| !live.whole.is_null())?;
         let (own, mut changed) = (paths(&live.own.read(), usize::MAX), altered(manifest, &live.whole));
-        let others: Vec<String> = live.others.iter().map(|held| paths(&held.fields.read(), usize::MAX)).collect();
         changed.retain(|path| {
             let field = path.split('[').next().unwrap_or(path);
             // The API server does not store the first, and the second keeps the entries of others.
             let is_stored = ![".stringData", ".imagePullSecrets"].iter().any(|it| field.starts_with(it));
-            is_stored && own.contains(field) && !others.iter().any(|theirs| theirs.contains(field))
+            is_stored && own.contains(field) && !live.others_own(field)
         });
         let object = self.object.identity.readable();
         (!changed.is_empty()).then(|| format!("{object}: admission has changed {}", first_few(changed, ", ")))

@@ -66,14 +66,11 @@ async fn reconcile(context: &Context, name: &str) {
             let is_damaged = matches!(why, ObserveError::Damaged(_));
             let cause = if is_damaged { "unreadable binding" } else { "unknown state" };
             retry(context, name, cause);
-            match (context.retry_state.is_news(name, cause), is_damaged) {
-                (false, _) => {}
-                (_, true) => {
-                    tracing::error!(namespace = name, %why, "reconcile skipped: could not read the binding; retrying");
-                }
-                _ => {
-                    tracing::warn!(namespace = name, %why, "reconcile skipped: could not read the cluster state; retrying");
-                }
+            let is_news = context.retry_state.is_news(name, cause);
+            if is_news && is_damaged {
+                tracing::error!(namespace = name, %why, "reconcile skipped: could not read the binding; retrying");
+            } else if is_news {
+                tracing::warn!(namespace = name, %why, "reconcile skipped: could not read the cluster state; retrying");
             }
         }
     }

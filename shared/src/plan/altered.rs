@@ -4,7 +4,6 @@ use nsclass_manifests::live::nanos;
 use serde_json::Value;
 
 use super::content::content;
-use super::fields::paths;
 use super::{LiveObject, Refusal};
 use crate::reason::Reason;
 use crate::text::first_few;
@@ -25,8 +24,7 @@ const SET_BY_ABSENCE: [&str; 6] =
 pub fn opened(manifest: &Value, stored: &Value, live: &LiveObject) -> Vec<String> {
     let lacks = |object: &Value, field: &str| object.pointer(field).is_none_or(is_empty);
     let added = SET_BY_ABSENCE.iter().filter(|field| lacks(manifest, field) && !lacks(stored, field));
-    let is_theirs = |path: &str| live.others.iter().any(|held| paths(&held.fields.read(), usize::MAX).contains(path));
-    added.map(|field| field.replace('/', ".")).filter(|path| !is_theirs(path)).collect()
+    added.map(|field| field.replace('/', ".")).filter(|path| !live.others_own(path)).collect()
 }
 
 /// The failure, if admission has changed these paths.

@@ -86,13 +86,12 @@ impl HostFields {
         let recorded = self.entries.iter().position(|it| it.id == id).map(|at| self.entries.swap_remove(at));
         let value = host::value(&live.whole, &id);
         let conflict = || {
-            // If only we own it, admission has changed one of our writes.
-            let owner = match host::owners(live, &id)[..] {
-                [] => "another client".to_owned(),
-                ref owners => match owners.iter().find(|owner| **owner != FIELD_MANAGER) {
-                    Some(owner) => format!("{owner:?}"),
-                    None => "an admission webhook or policy".to_owned(),
-                },
+            let owners = host::owners(live, &id);
+            let owner = match owners.iter().find(|owner| **owner != FIELD_MANAGER) {
+                Some(owner) => format!("{owner:?}"),
+                None if owners.is_empty() => "another client".to_owned(),
+                // If only we own it, admission has changed one of our writes.
+                None => "an admission webhook or policy".to_owned(),
             };
             format!("{owner} owns {}", host::path(&id))
         };

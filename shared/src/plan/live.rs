@@ -90,6 +90,11 @@ impl LiveObject {
         }
     }
 
+    /// Whether another manager owns the field at a path such as `.spec.ingress`, or something in it.
+    pub fn others_own(&self, path: &str) -> bool {
+        self.others.iter().any(|held| fields::paths(&held.fields.read(), usize::MAX).contains(path))
+    }
+
     /// Fields that others added.
     pub fn beside(&self) -> Vec<Held> {
         self.of_others(fields::beside)

@@ -59,6 +59,11 @@ pub struct Waits {
     pub until: Timestamp,
 }
 
+/// The time between two turns.
+fn interval(bound: usize, percent: u8) -> SignedDuration {
+    WINDOW / i32::try_from(rate(bound, percent)).unwrap_or(i32::MAX)
+}
+
 impl Pace {
     /// Asks for permission to empty a namespace. Returns nothing if it can be emptied now, or the time to ask again.
     ///
@@ -75,8 +80,7 @@ impl Pace {
             return None;
         }
         if self.waiting.is_empty() {
-            let rate = i32::try_from(rate(bound(), percent)).unwrap_or(i32::MAX);
-            self.interval = WINDOW / rate;
+            self.interval = interval(bound(), percent);
         }
         let free_at = minus(self.full_at, self.interval * (AT_ONCE - 1));
         let turn = match self.waiting.get(namespace) {
@@ -98,7 +102,7 @@ impl Pace {
 
     /// The pace of a class in which these namespaces were waiting under an earlier leader.
     pub(super) fn resumed(waiting: BTreeMap<String, Timestamp>, bound: usize, percent: u8) -> Self {
-        let interval = WINDOW / i32::try_from(rate(bound, percent)).unwrap_or(i32::MAX);
+        let interval = interval(bound, percent);
         let [first, last] = [waiting.values().min(), waiting.values().max()].map(|at| *at.unwrap_or(&Timestamp::MIN));
         Self { interval, full_at: plus(first, interval * (AT_ONCE - 1)), waiting, last_turn: last, ..Self::default() }
     }

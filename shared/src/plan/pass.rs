@@ -144,7 +144,10 @@ impl Pass {
     pub fn record(&mut self, outcome: Outcome) {
         let outcome = if let Outcome::Busy { refusal, .. } = outcome { Outcome::Refused(refusal) } else { outcome };
         if outcome == Outcome::Stale && self.stage != Stage::Fields {
-            return self.abort();
+            // Wait before the next pass, because the watch that delivers the current state can be broken.
+            self.requeue = Some(Requeue::Backoff);
+            self.stage = Stage::Aborted;
+            return;
         }
         match self.stage {
             Stage::Pace => self.record_turn(&outcome),
@@ -173,13 +176,6 @@ impl Pass {
             // A field can be released by a write of the binding alone.
             _ => matches!(self.stage, Stage::Fields | Stage::Settle) && !self.tasks.fields.leaving.is_empty(),
         }
-    }
-
-    /// Ends the pass, because what it began with is outdated.
-    pub fn abort(&mut self) {
-        // Wait before the next pass, because the watch that delivers the current state can be broken.
-        self.requeue = Some(Requeue::Backoff);
-        self.stage = Stage::Aborted;
     }
 
     /// The report, after [`Self::next_step`] returned nothing.

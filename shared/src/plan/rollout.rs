@@ -3,6 +3,7 @@
 //! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and after
 //! every restart.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -126,11 +127,12 @@ impl RolloutState {
         let reached = |progress: &RolloutProgress| {
             namespaces.iter().filter(|it| progress.has_reached(class, &it.namespace, it.is_canary)).collect::<Vec<_>>()
         };
-        if reached(&progress).is_empty() && !rollout.paused {
+        let (mut there, places) = (reached(&progress), LazyCell::new(|| places(class, namespaces)));
+        if there.is_empty() && !rollout.paused {
             // The namespaces of the step are gone, so others take their place.
-            progress.below = below(class, rollout, progress.step, namespaces).max(progress.below);
+            progress.below = below(rollout, progress.step, &places).max(progress.below);
+            there = reached(&progress);
         }
-        let there = reached(&progress);
         let wait = hold(&mut progress, rollout, revision, &there, now);
         let takes_step = wait.is_none() || (there.is_empty() && !rollout.paused);
         if takes_step {
@@ -139,7 +141,7 @@ impl RolloutState {
                     return (over, Wait::Over);
                 }
                 progress.step += 1;
-                progress.below = below(class, rollout, progress.step, namespaces).max(progress.below);
+                progress.below = below(rollout, progress.step, &places).max(progress.below);
             }
             progress.ready_since = None;
         }
@@ -160,8 +162,12 @@ impl RolloutState {
         namespaces: &[NamespaceSummary],
     ) -> Self {
         let &Checkpoint { previous, step, .. } = checkpoint;
-        let stored =
-            RolloutProgress { previous, step, below: below(class, rollout, step, namespaces), ready_since: None };
+        let stored = RolloutProgress {
+            previous,
+            step,
+            below: below(rollout, step, &places(class, namespaces)),
+            ready_since: None,
+        };
         let is_open = !checkpoint.halted_by.is_empty() || namespaces.iter().any(|it| it.revision != Some(revision));
         let progress = recovered(class, rollout, revision, namespaces).or(is_open.then_some(stored));
         Self { revision: Some(revision), progress }
@@ -191,9 +197,10 @@ fn recovered(
         *counts.entry(has).or_default() += 1;
     }
     let (previous, _) = counts.into_iter().max_by_key(|(_, count)| *count)?;
+    let places = places(class, namespaces);
     let mut progress = RolloutProgress { previous, step: 0, below: 0, ready_since: None };
     for step in (1..).take(rollout.steps.len()) {
-        let next = RolloutProgress { step, below: below(class, rollout, step, namespaces), ..progress.clone() };
+        let next = RolloutProgress { step, below: below(rollout, step, &places), ..progress.clone() };
         if namespaces
             .iter()
             .any(|it| it.revision != Some(revision) && next.has_reached(class, &it.namespace, it.is_canary))
@@ -217,10 +224,9 @@ impl RolloutProgress {
 }
 
 /// The place after the namespaces that a rollout has reached at this step.
-fn below(class: &str, rollout: &Rollout, step: u32, namespaces: &[NamespaceSummary]) -> u32 {
-    let places = places(class, namespaces);
+fn below(rollout: &Rollout, step: u32, places: &[u32]) -> u32 {
     let taken = rollout.steps.iter().take(usize::try_from(step).unwrap_or(usize::MAX));
-    end_of(taken.map(|share| share.of(places.len())).max().unwrap_or_default(), places)
+    end_of(taken.map(|share| share.of(places.len())).max().unwrap_or_default(), places.to_vec())
 }
 
 /// The place after the first `count` of these.

@@ -10,9 +10,9 @@ use super::{
     look::{self, Found},
     prune::PruneTask,
 };
-use crate::class::rank::Rank;
 use crate::{
     api::{Host, InventoryEntry, MAX_INVENTORY, OnDelete},
+    class::rank::Rank,
     identity::ObjectIdentity,
     reason::Reason,
 };

@@ -17,7 +17,7 @@ use crate::class::variables::Variables;
 use crate::class::{CompiledClass, CompiledItem};
 use crate::config::Settings;
 use crate::identity::Gvk;
-use crate::kinds::{Kinds, Scope};
+use crate::kinds::Kinds;
 use crate::plan::marks::Owner;
 use crate::plan::rollout::RolloutState;
 use crate::plan::{ClassFacts, ClassState, Desired, Rendering, protection, rendering};
@@ -176,7 +176,6 @@ impl Version {
         let mut rendered = self.rendered(target, lookups, settings);
         rendered.copy(lookups.sources);
         let kinds = class.items().iter().map(CompiledItem::gvk);
-        let is_served = |kind: &Gvk| matches!(lookups.kinds.scope(kind), Scope::Namespaced | Scope::ClusterScoped);
         let included = |object: &RenderedObject| {
             let item = class.items().iter().find(|item| *item.item_ref() == object.item)?;
             let from = item.included_class().filter(|_| item.on_delete().is_none())?;
@@ -187,7 +186,7 @@ impl Version {
             namespace_metadata: class.namespace_metadata().clone(),
             included_keys: class.included_keys().clone(),
             partial,
-            unserved: kinds.filter(|kind| !is_served(kind)).map(Gvk::group_kind).collect(),
+            unserved: kinds.filter(|kind| !lookups.kinds.scope(kind).is_served()).map(Gvk::group_kind).collect(),
             ..rendering(rendered, &settings.policy, &target.owner(class))
         };
         ClassState::Accepted(*facts, Arc::new(rendering))

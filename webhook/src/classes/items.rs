@@ -7,7 +7,7 @@ use nsclass_shared::{
         path::FieldPath,
         schema::as_warnings,
     },
-    kinds::{Kinds, Scope},
+    kinds::Kinds,
 };
 
 use super::{revisions::StoredRevisions, schemas::ServedSchemas};
@@ -37,8 +37,7 @@ impl ItemChecks {
         for item in new.items() {
             let scope = kinds.scope(item.gvk());
             let mistakes = last.schemas.check(item, scope);
-            let is_served = matches!(scope, Scope::Namespaced | Scope::ClusterScoped);
-            if !mistakes.is_empty() || is_served != last.schemas.has(item.gvk()) {
+            if !mistakes.is_empty() || scope.is_served() != last.schemas.has(item.gvk()) {
                 self.schemas.read_again();
             }
             let refuses = mistakes.iter().any(Finding::is_error) && last.failure.is_none() && is_new(item);

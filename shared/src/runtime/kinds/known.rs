@@ -106,7 +106,7 @@ impl Known {
     pub(super) fn believed(&self, gvk: &Gvk, now: Instant) -> Option<Scope> {
         let (version, changed) = (self.current(gvk)?, self.changed.get(&gvk.group));
         let scope = version.scope(&gvk.kind);
-        let is_served = matches!(scope, Scope::Namespaced | Scope::ClusterScoped);
+        let is_served = scope.is_served();
         (is_served || now - version.asked < unknown_for(changed.map(|changed| now - *changed))).then_some(scope)
     }
 
