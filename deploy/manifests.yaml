@@ -1486,6 +1486,14 @@ spec:
                   `type`, `status`, `reason`, `message` and `lastTransitionTime`.'
                 maxItems: 16
                 x-kubernetes-preserve-unknown-fields: true
+              exceptions:
+                description: 'The objects that the annotation `nsclass.io/except`
+                  of the namespace names. Each entry has `object` and `state`. `Active`:
+                  the class does not manage the object here. `NoMatch`: the class
+                  has no such object for this namespace. `Ignored`: the namespace
+                  is claimed. `Ending`: the annotation no longer names it, and it
+                  is not taken back yet.'
+                x-kubernetes-preserve-unknown-fields: true
               failingSince:
                 description: The revision with which the namespace began to fail,
                   as long as it fails.
@@ -2031,6 +2039,28 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              exceptions:
+                default:
+                  active: 0
+                  unused: 0
+                description: How many objects the annotations `nsclass.io/except`
+                  of these namespaces name. Their bindings list them.
+                properties:
+                  active:
+                    description: Objects that the class does not manage in their namespace.
+                    format: int32
+                    minimum: 0
+                    type: integer
+                  unused:
+                    description: 'Exceptions without effect: they match no object
+                      of the class, or their namespace is claimed.'
+                    format: int32
+                    minimum: 0
+                    type: integer
+                required:
+                - active
+                - unused
+                type: object
               haltedBy:
                 description: The namespaces that have halted the rollout. They count
                   until they are ready with the revision, also if they are deleted.

@@ -42,6 +42,8 @@ pub struct Metrics {
     pub watch_errors: IntCounterVec,
     /// Bindings, by the reason of their `Ready` condition.
     pub bindings: IntGaugeVec,
+    /// The exceptions in bindings, by class and state.
+    pub exceptions: IntGaugeVec,
     /// Reconciles of namespaces that are out of scope.
     pub out_of_scope: IntCounter,
     /// Namespaces in our scope that another instance manages, by instance.
@@ -115,6 +117,11 @@ impl Metrics {
                 &["kind"],
             )?,
             bindings: gauges("nsclass_bindings", "Bindings, by the reason of their condition Ready.", &["reason"])?,
+            exceptions: gauges(
+                "nsclass_exceptions",
+                "Entries of the annotation nsclass.io/except, by class and by state: Active, NoMatch, Ignored or Ending.",
+                &["class", "state"],
+            )?,
             out_of_scope: IntCounter::new(
                 "nsclass_scope_out_of_scope_reconciles_total",
                 "Reconciles of namespaces that are out of scope.",
@@ -147,7 +154,7 @@ impl Metrics {
     }
 
     fn register(&self) -> prometheus::Result<()> {
-        let all: [Box<dyn Collector>; 19] = [
+        let all: [Box<dyn Collector>; 20] = [
             Box::new(self.passes.clone()),
             Box::new(self.pass_seconds.clone()),
             Box::new(self.requests.clone()),
@@ -162,6 +169,7 @@ impl Metrics {
             Box::new(self.drift_watches.clone()),
             Box::new(self.watch_errors.clone()),
             Box::new(self.bindings.clone()),
+            Box::new(self.exceptions.clone()),
             Box::new(self.out_of_scope.clone()),
             Box::new(self.other_instance.clone()),
             Box::new(self.usage_reports.clone()),

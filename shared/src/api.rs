@@ -11,6 +11,7 @@ mod condition;
 mod counts;
 mod crd;
 mod delay;
+mod exception;
 mod field;
 mod git_provider;
 mod git_target;
@@ -31,6 +32,7 @@ pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;
 pub use crd::{crds, namespace_class_binding_crd, namespace_class_crd, writeback_crds};
 pub use delay::{BadDelay, OptOutDelay};
+pub use exception::{Exception, ExceptionCounts, ExceptionState};
 pub use field::{FieldEntry, FieldId, Host};
 pub use git_provider::{CommitSpec, GitProvider, GitProviderSpec, GitProviderStatus};
 pub use git_target::{

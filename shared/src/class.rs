@@ -23,6 +23,7 @@ pub mod rank;
 mod read;
 mod recreate;
 pub mod render;
+mod repeat;
 pub mod rights;
 pub mod schema;
 pub mod selection;
@@ -41,6 +42,7 @@ pub use compose::{Find, compose};
 pub use item::{CompiledItem, Leaf};
 pub(crate) use item::{bad_name, too_large};
 pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
+pub use repeat::Repeat;
 pub use settings::{IncludedKeys, ItemSettings};
 
 use crate::api::{Adoption, NamespaceMetadata, OnDelete};
@@ -195,7 +197,7 @@ impl<'t> CompiledClass<'t> {
     pub fn reads_annotations(&self) -> bool {
         let leaves = self.items.iter().flat_map(CompiledItem::leaves);
         let mut variables =
-            leaves.flat_map(|leaf| leaf.template.variables()).chain(self.items.iter().flat_map(CompiledItem::list));
+            leaves.flat_map(|leaf| leaf.template.variables()).chain(self.items.iter().flat_map(CompiledItem::holders));
         variables.any(|variable| matches!(variable, Variable::NamespaceAnnotation(_)))
     }
 

@@ -54,7 +54,8 @@ pub const FROM_ANNOTATION: &str = "nsclass.io/from";
 
 /// Annotation on a copy: the keys that it takes from its source, as `KEY` or `KEY=NEW`, with commas (class.md C68).
 pub const KEYS_ANNOTATION: &str = "nsclass.io/keys";
-/// Annotation on an item: the guarded key with a list. Each element gives one object (class.md C69).
+/// Annotation on an item: the guarded key with a list. Each element gives one object (class.md C69). As a key in an element
+/// of a list, it repeats that element (C76).
 pub const FOR_EACH_ANNOTATION: &str = "nsclass.io/for-each";
 /// Annotations under `nsclass.io/` that an item can have. All others are refused (class.md C15).
 pub const ITEM_ANNOTATIONS: [&str; 7] = [
@@ -69,6 +70,8 @@ pub const ITEM_ANNOTATIONS: [&str; 7] = [
 
 /// Annotation on a class or a namespace: removals are not slowed down until this time (RFC 3339; class.md C47).
 pub const ALLOW_REMOVALS_ANNOTATION: &str = "nsclass.io/allow-removals-until";
+/// Annotation on a namespace: the objects that its class does not manage there, as `KIND/NAME` with commas (class.md C77).
+pub const EXCEPT_ANNOTATION: &str = "nsclass.io/except";
 /// Annotation on a class or a namespace: `"true"` suspends writes (class.md C39).
 pub const SUSPEND_ANNOTATION: &str = "nsclass.io/suspend";
 

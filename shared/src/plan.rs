@@ -22,6 +22,7 @@ pub mod class_status;
 pub mod content;
 mod drift;
 mod emptying;
+mod exceptions;
 pub mod fields;
 mod host;
 mod host_fields;
@@ -47,6 +48,7 @@ mod tasks;
 
 pub use altered::{admission_changed, altered, opened};
 pub use binding_status::is_doubtful;
+pub use exceptions::Exceptions;
 pub use host::with_fields;
 pub use intent::{Convergence, Departure, Intent, intent};
 pub use live::{Held, LiveObject, Ownership};

@@ -24,9 +24,10 @@ use kube::ResourceExt;
 use crate::api::NamespaceClassBinding;
 use crate::class::CompiledClass;
 use crate::config::Settings;
-use crate::names::HOME_LABEL;
+use crate::names::{EXCEPT_ANNOTATION, HOME_LABEL};
 use crate::plan::{
-    ClassState, Coverage, NamespaceFacts, NamespaceState, Observed, Situation, Suspended, allows_removals, is_suspended,
+    ClassState, Coverage, Exceptions, NamespaceFacts, NamespaceState, Observed, Situation, Suspended, allows_removals,
+    is_suspended,
 };
 use crate::scope::{Verdict, WatchedNamespace};
 pub use basis::Basis;
@@ -137,6 +138,12 @@ impl<'a> Wanted<'a> {
         });
         let is_claimed = subject.namespace.is_some_and(|it| it.labels().contains_key(HOME_LABEL));
         situation.guardrails_first = is_claimed || settings.config.controller.guardrails_first;
+        if let Some(namespace) = subject.namespace {
+            // What was looked up is newer. Keys that changed together with an exception must not reach its object.
+            let is_looked_up = lookups.annotations.contains_key(EXCEPT_ANNOTATION);
+            let annotations = if is_looked_up { lookups.annotations } else { namespace.annotations() };
+            situation.except(Exceptions::of(namespace.labels(), annotations));
+        }
         if let Some(target) = target {
             records::spare(&mut situation, catalog, settings, target);
             if let Some(class) = self.class() {

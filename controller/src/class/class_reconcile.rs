@@ -250,6 +250,20 @@ pub fn count_bindings(context: &Context) {
     }
 }
 
+/// Updates the gauge of exceptions.
+pub(crate) fn count_exceptions(context: &Context) {
+    let mut counts: HashMap<(String, &'static str), i64> = HashMap::new();
+    context.bindings.visit(|binding| {
+        for exception in binding.status.iter().flat_map(|status| &status.exceptions) {
+            *counts.entry((binding.spec.class_name.clone(), exception.state.as_str())).or_default() += 1;
+        }
+    });
+    context.metrics.exceptions.reset();
+    for ((class, state), count) in counts {
+        context.metrics.exceptions.with_label_values(&[&class, state]).set(count);
+    }
+}
+
 /// Updates the gauge of halted rollouts.
 pub fn count_halted(context: &Context) {
     let is_halted = |class: &DynamicObject| {

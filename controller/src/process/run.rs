@@ -257,6 +257,7 @@ async fn count(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Re
         gauges.with_label_values(&["classes"]).set(depth(context.class_queue.depth()));
         context.metrics.removals_waiting.set(depth(context.removals.waiting()));
         class_reconcile::count_bindings(&context);
+        class_reconcile::count_exceptions(&context);
         class_reconcile::count_halted(&context);
         scope::count_other_instances(&context);
         tokio::select! {

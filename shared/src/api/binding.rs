@@ -7,11 +7,11 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::{CustomResource, KubeSchema};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
 use super::condition::MAX_CONDITIONS;
-use super::{FieldEntry, Host, OnDelete, OptOutDelay, Revision};
+use super::{Exception, FieldEntry, Host, OnDelete, OptOutDelay, Revision};
 use crate::identity::{GroupKind, Gvk, ObjectIdentity};
 use crate::text;
 
@@ -128,9 +128,15 @@ pub struct BindingStatus {
     /// Every field that the operator set on the namespace itself or on its service account `default`, or is about to set.
     /// Each entry has `kind`, `field`, `key` and `value`. It can also have `pending`, until the value is known to be set;
     /// `found`, if the value was there before and therefore stays; and `onDelete`, `from`, `going` and `class` as in the inventory.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable_fields")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
     #[schemars(schema_with = "fields_schema")]
     pub fields: Vec<FieldEntry>,
+    /// The objects that the annotation `nsclass.io/except` of the namespace names. Each entry has `object` and `state`.
+    /// `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace.
+    /// `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
+    #[schemars(schema_with = "fields_schema")]
+    pub exceptions: Vec<Exception>,
     /// Set while a namespace with the label `nsclass.io/protected` changes its class, until it has the new guardrails or
     /// loses the label.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -211,7 +217,7 @@ fn fields_schema(_: &mut SchemaGenerator) -> Schema {
 }
 
 /// A damaged list counts as lost. The keys of a namespace are then read from the namespace again.
-fn readable_fields<'de, D: serde::Deserializer<'de>>(list: D) -> Result<Vec<FieldEntry>, D::Error> {
+fn readable<'de, D: serde::Deserializer<'de>, T: DeserializeOwned>(list: D) -> Result<Vec<T>, D::Error> {
     Ok(serde_json::from_value(Value::deserialize(list)?).unwrap_or_default())
 }
 

@@ -187,6 +187,9 @@ pub struct ClassStatus {
     /// lists them.
     #[serde(default)]
     pub namespaces: NamespaceCounts,
+    /// How many objects the annotations `nsclass.io/except` of these namespaces name. Their bindings list them.
+    #[serde(default)]
+    pub exceptions: super::ExceptionCounts,
     /// The revision that namespaces get. `nsclass rollout history` lists the revisions of a class.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<Revision>,

@@ -7,6 +7,7 @@ use super::{
     copy::{self, Source},
     leaves::{self, Found},
     list, metadata,
+    repeat::{self, Repeat},
 };
 use crate::api::OnDelete;
 use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
@@ -34,6 +35,7 @@ pub struct CompiledItem<'t> {
     leaves: Vec<Leaf>,
     when: Selector,
     list: Vec<Variable>,
+    repeats: Vec<Repeat>,
     /// The conditions of the items for the same object that come before this one.
     pub(super) yields_to: Vec<Selector>,
     pub(super) settings: ItemSettings,
@@ -57,6 +59,12 @@ pub struct Leaf {
     pub path: FieldPath,
     /// The parsed string.
     pub template: Template,
+}
+
+impl Leaf {
+    pub(super) fn uses_item(&self) -> bool {
+        self.template.variables().any(|variable| *variable == Variable::Item)
+    }
 }
 
 impl<'t> CompiledItem<'t> {
@@ -89,6 +97,16 @@ impl<'t> CompiledItem<'t> {
     /// The variables that can hold its list. Empty if it gives one object.
     pub(super) fn list(&self) -> &[Variable] {
         &self.list
+    }
+
+    /// The marked elements of its lists.
+    pub fn repeats(&self) -> &[Repeat] {
+        &self.repeats
+    }
+
+    /// The variables that can hold its own list, or that of a marked element.
+    pub(super) fn holders(&self) -> impl Iterator<Item = &Variable> {
+        self.list.iter().chain(self.repeats.iter().flat_map(|repeat| &repeat.holders))
     }
 
     /// The object that it copies, if it is a copy.
@@ -207,7 +225,13 @@ pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, r
     metadata::strip(&mut manifest);
     let found = if is_template { leaves::find(&item, &manifest, room) } else { Found::default() };
     let Found { leaves, findings: mistakes, uncounted } = found;
-    findings.extend(list::check(&item, &manifest, &leaves).filter(|_| mistakes.is_empty()));
+    let (repeats, misplaced) = repeat::find(&item, gvk.as_ref().map_or("", |gvk| &gvk.group), &manifest, &leaves);
+    let (list, wrong) = match list::holders(&item, &manifest) {
+        Ok(list) if list.is_empty() => (list, None),
+        Ok(list) => (list, list::check_name(&item, &leaves)),
+        Err(finding) => (Vec::new(), Some(finding)),
+    };
+    findings.extend(wrong.or(misplaced).filter(|_| mistakes.is_empty()));
     findings.extend(mistakes);
     let name = name.and_then(|name| Name::of(&name, is_template));
     let compiled = gvk.ok().map(|gvk| {
@@ -218,7 +242,8 @@ pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, r
             gvk,
             name,
             when: metadata::when(&manifest),
-            list: list::holders(&manifest),
+            list,
+            repeats,
             yields_to: Vec::new(),
             manifest,
             leaves,

@@ -17,54 +17,64 @@ use crate::validity::is_qualified_name;
 
 pub(super) const PATH: [&str; 3] = ["metadata", "annotations", FOR_EACH_ANNOTATION];
 
-/// The variables that can hold the list of an item. The first that the namespace has counts. Empty if it has no list.
-pub(super) fn holders(manifest: &Json<'_>) -> Vec<Variable> {
-    match manifest.text(&PATH) {
-        Some(key) if is_qualified_name(key) => {
-            vec![Variable::NamespaceAnnotation(key.to_owned()), Variable::NamespaceLabel(key.to_owned())]
-        }
-        Some(text) => Variable::parse(text).into_iter().filter(|it| it.key().is_some()).collect(),
-        None => Vec::new(),
-    }
+/// What to do about a list that cannot be read.
+pub(super) const REMEDY: &str = r#"write ["a", "b"] or a,b on the namespace"#;
+
+/// The variables that can hold the list of an item, or what is wrong with its annotation. There are none if it has no list.
+pub(super) fn holders(item: &ItemRef, manifest: &Json<'_>) -> Result<Vec<Variable>, Finding> {
+    manifest.text(&PATH).map_or(Ok(Vec::new()), |key| holders_of(item, &FieldPath::of(PATH), key))
 }
 
-/// Reports an item whose annotation and whose use of `.Item` do not fit together.
-pub(super) fn check(item: &ItemRef, manifest: &Json<'_>, leaves: &[Leaf]) -> Option<Finding> {
-    let mut users = leaves.iter().filter(|leaf| leaf.template.variables().any(|it| *it == Variable::Item));
-    let Some(text) = manifest.text(&PATH) else {
-        let remedy = "add the annotation nsclass.io/for-each";
-        return Some(item.error(Reason::RenderFailed, &users.next()?.path, ".Item needs a list", remedy));
-    };
-    if holders(manifest).is_empty() {
-        let message = format!("{} does not name a label or an annotation", excerpt(text));
-        let remedy = "write its key without braces, such as var.nsclass.io/admins";
-        return Some(item.error(Reason::InvalidManifest, &FieldPath::of(PATH), message, remedy));
+/// The variables that the text at `path` names. The first that the namespace has counts.
+pub(super) fn holders_of(item: &ItemRef, path: &FieldPath, text: &str) -> Result<Vec<Variable>, Finding> {
+    if is_qualified_name(text) {
+        return Ok(vec![Variable::NamespaceAnnotation(text.to_owned()), Variable::NamespaceLabel(text.to_owned())]);
     }
+    Variable::parse(text).ok().filter(|it| it.key().is_some()).map(|it| vec![it]).ok_or_else(|| {
+        let message = format!("{} does not name a label or an annotation", excerpt(text));
+        item.error(
+            Reason::InvalidManifest,
+            path,
+            message,
+            "write its key without braces, such as var.nsclass.io/admins",
+        )
+    })
+}
+
+/// Reports an item with a list whose name does not use `.Item`.
+pub(super) fn check_name(item: &ItemRef, leaves: &[Leaf]) -> Option<Finding> {
     let name = FieldPath::of(["metadata", "name"]);
     let (message, remedy) = ("all elements of the list would give the same object", "add {{ .Item }} to the name");
-    (!users.any(|leaf| leaf.path == name)).then(|| item.error(Reason::InvalidManifest, &name, message, remedy))
+    let is_named = leaves.iter().any(|leaf| leaf.path == name && leaf.uses_item());
+    (!is_named).then(|| item.error(Reason::InvalidManifest, &name, message, remedy))
 }
 
-/// The elements, without empty ones. A namespace that lacks the key has none.
+/// The elements of [`in_order`], sorted.
+pub(super) fn elements(holders: &[Variable], variables: &Variables<'_>) -> Result<BTreeSet<String>, String> {
+    in_order(holders, variables).map(BTreeSet::from_iter)
+}
+
+/// The elements as they are written, without empty and repeated ones. A namespace that lacks the key has none.
 ///
 /// # Errors
 /// Why the list cannot be read.
-pub(super) fn elements(holders: &[Variable], variables: &Variables<'_>) -> Result<BTreeSet<String>, String> {
+pub(super) fn in_order(holders: &[Variable], variables: &Variables<'_>) -> Result<Vec<String>, String> {
     let Some((holder, text)) = holders.iter().find_map(|it| Some((it, variables.get(it)?.trim()))) else {
-        return Ok(BTreeSet::new());
+        return Ok(Vec::new());
     };
     let element = |value| match value {
         Value::String(text) => Some(text),
         Value::Number(number) if !number.is_f64() => Some(number.to_string()),
         _ => None,
     };
-    let all: Option<BTreeSet<String>> = if text.starts_with(['[', '{', '"']) {
+    let all: Option<Vec<String>> = if text.starts_with(['[', '{', '"']) {
         serde_json::from_str::<Vec<Value>>(text).ok().and_then(|list| list.into_iter().map(element).collect())
     } else {
         Some(text.split([',', '\n']).map(|element| element.trim().to_owned()).collect())
     };
     let mut all = all.ok_or_else(|| format!("{holder} is not a JSON array of strings"))?;
-    all.remove("");
+    let mut seen = BTreeSet::from([String::new()]);
+    all.retain(|element| seen.insert(element.clone()));
     Ok(all)
 }
 

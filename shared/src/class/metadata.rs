@@ -83,7 +83,7 @@ fn entry(item: &ItemRef, field: &str, key: &str, value: &Json<'_>) -> Option<Fin
             let remedy = "write a label selector as for kubectl, such as var.nsclass.io/size in (small, large)";
             return invalid(error.to_string(), remedy.to_owned());
         }
-        // `copy::check` and `list::check` check these together with the rest of the item.
+        // `copy` and `list` check these together with the rest of the item.
         FROM_ANNOTATION | KEYS_ANNOTATION | FOR_EACH_ANNOTATION if field == "annotations" => return None,
         _ => {
             let known = ITEM_ANNOTATIONS.join(", ");

@@ -13,6 +13,16 @@ pub enum Step {
     Index(usize),
 }
 
+impl Step {
+    /// The value that these steps lead to, if there is one.
+    pub(super) fn find_mut<'v>(steps: &[Self], root: &'v mut Value) -> Option<&'v mut Value> {
+        steps.iter().try_fold(root, |value, step| match step {
+            Self::Key(key) => value.get_mut(key),
+            Self::Index(index) => value.get_mut(index),
+        })
+    }
+}
+
 /// The path from the root of a manifest to a value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FieldPath(Vec<Step>);
@@ -79,10 +89,12 @@ impl FieldPath {
 
     /// The value at this path, mutable, if there is one.
     pub fn find_mut<'v>(&self, root: &'v mut Value) -> Option<&'v mut Value> {
-        self.0.iter().try_fold(root, |value, step| match step {
-            Step::Key(key) => value.get_mut(key),
-            Step::Index(index) => value.get_mut(index),
-        })
+        Step::find_mut(&self.0, root)
+    }
+
+    /// The steps after `above`, if this path begins with it.
+    pub fn below(&self, above: &Self) -> Option<&[Step]> {
+        self.0.strip_prefix(&above.0[..])
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod copies;
 mod lists;
+mod object;
 mod unnamed;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,10 +19,11 @@ use crate::class::path::FieldPath;
 use crate::class::placement;
 use crate::class::policy::Policy;
 use crate::class::rank::Rank;
-use crate::class::template::{EvaluateError, Template};
+use crate::class::rights::RBAC_GROUP;
+use crate::class::template::Variable;
 use crate::class::trust;
 use crate::class::variables::Variables;
-use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name, list, too_large};
+use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name, list};
 use crate::identity::{GroupKind, Gvk, ObjectIdentity};
 use crate::kinds::{Kinds, Scope};
 
@@ -44,6 +46,8 @@ pub struct Rendered {
     pub revoked: BTreeSet<(GroupKind, String)>,
     /// The grants that can be those of a withheld item without a name: the kind, and a name in which `*` is any text.
     pub unnamed_grants: BTreeSet<(GroupKind, String)>,
+    /// The grants in `objects` that lack a subject or a rule, because an element of a list is not valid.
+    pub left_out: Vec<Withheld>,
 }
 
 /// An item as rendered for a namespace, without the operator's labels and annotations.
@@ -103,6 +107,9 @@ impl CompiledClass<'_> {
         let items: Vec<_> = self.items().iter().filter(|item| trust::applies(item, variables, guarded)).collect();
         let mut all = Rendered { faults: self.faults(guarded), values: self.values(variables), ..Rendered::default() };
         let (mut objects, mut room) = (Vec::with_capacity(items.len()), None);
+        for repeat in items.iter().flat_map(|item| item.repeats()) {
+            all.record_list(&repeat.holders, variables, last);
+        }
         for item in &items {
             let (now, last) = (item.variables(variables), last.map(|last| item.variables(last)));
             let scope = kinds.scope(item.gvk());
@@ -131,12 +138,11 @@ impl CompiledClass<'_> {
             let made = elements.iter().filter_map(|element| attempt.make(element.as_deref(), &mut all));
             objects.extend(made.map(|object| (Precedence::of(item), object)));
         }
-        // The next rendering compares each list with the last one that could be read.
-        for holders in items.iter().map(|item| item.list()).filter(|holders| !holders.is_empty()) {
-            let readable = if list::elements(holders, variables).is_ok() { Some(variables) } else { last };
-            for holder in holders {
-                all.values.remove(&holder.to_string());
-                all.values.extend(readable.and_then(|it| Some((holder.to_string(), it.get(holder)?.to_owned()))));
+        for item in &items {
+            // What fails keeps its last values, but a grant follows its lists.
+            let repeats = item.repeats().iter().filter(|_| item.gvk().group == RBAC_GROUP);
+            for holders in repeats.map(|repeat| &repeat.holders[..]).chain([item.list()]) {
+                all.record_list(holders, variables, last);
             }
         }
         all.objects = within_budget(objects, &mut all.withheld);
@@ -187,13 +193,19 @@ impl Attempt<'_> {
         let Self { item, scope, is_sound, .. } = *self;
         let (now, last, mut findings) =
             (self.now.at(element), self.last.map(|last| last.at(element)), self.findings.clone());
-        match is_sound.then(|| object(item, scope, &now)) {
-            Some(Ok(object)) if findings.is_empty() => return Some(object).filter(|it| !it.is_source()),
-            Some(Err(errors)) => findings.extend(errors),
-            _ => {}
+        let made = if is_sound { object::make(item, scope, &now, &[now]) } else { object::Made::default() };
+        if let Some(object) = made.object.filter(|_| findings.is_empty()) {
+            all.left_out.extend((!made.left_out.is_empty()).then(|| object.withheld(most_of(made.left_out))));
+            return Some(object).filter(|it| !it.is_source());
         }
-        let withdrawn = trust::is_withdrawn(item, &now, last.as_ref());
-        let before = last.filter(|_| is_sound).and_then(|last| object(item, scope, &last).ok());
+        let is_grant = item.gvk().group == RBAC_GROUP;
+        // An existing grant is updated to this object, so its recorded values must not be a tenant's.
+        let last_of_item = last.filter(|_| is_sound && (!is_grant || findings.is_empty()));
+        let earlier =
+            last_of_item.map(|last| object::make(item, scope, &last, &[if is_grant { now } else { last }, last]));
+        let object::Made { object: before, is_emptied, .. } = earlier.unwrap_or_default();
+        let withdrawn = trust::is_withdrawn(item, &now, last.as_ref()) || (is_grant && (made.is_emptied || is_emptied));
+        findings.extend(made.errors);
         if let Some(last) = self.last.filter(|_| before.is_some()) {
             all.values.extend(values(std::slice::from_ref(item), &last));
         }
@@ -215,6 +227,15 @@ impl Attempt<'_> {
 }
 
 impl Rendered {
+    /// Records the last value of a list that could be read. The next rendering compares the list with that.
+    fn record_list(&mut self, holders: &[Variable], now: &Variables<'_>, last: Option<&Variables<'_>>) {
+        let readable = if list::in_order(holders, now).is_ok() { Some(now) } else { last };
+        for holder in holders {
+            self.values.remove(&holder.to_string());
+            self.values.extend(readable.and_then(|it| Some((holder.to_string(), it.get(holder)?.to_owned()))));
+        }
+    }
+
     /// The objects that the policy denies (class.md C23).
     pub fn denials(&self, policy: &Policy) -> Vec<Finding> {
         self.objects.iter().filter_map(|object| object.denial(policy)).collect()
@@ -222,6 +243,11 @@ impl Rendered {
 }
 
 impl RenderedObject {
+    fn withheld(&self, findings: Vec<Finding>) -> Withheld {
+        let (item, gvk, name) = (self.item.clone(), self.gvk.clone(), Some(self.name.clone()));
+        Withheld { item, gvk, name, findings, withdrawn: false, last: None }
+    }
+
     /// Whether it would be its own source, which is not copied.
     fn is_source(&self) -> bool {
         let (source, identity) = (self.source.as_ref(), self.identity.as_ref());
@@ -275,14 +301,9 @@ fn within_budget(mut objects: Vec<(Precedence, RenderedObject)>, withheld: &mut 
             let remedy = "shorten the values on the namespace, or split the class";
             object.item.error(Reason::RenderFailed, &FieldPath::default(), message, remedy)
         };
-        withheld.push(Withheld {
-            item: object.item.clone(),
-            gvk: object.gvk.clone(),
-            name: Some(object.name.clone()),
-            findings: vec![finding],
-            withdrawn: false,
-            last: None,
-        });
+        // Otherwise a tenant could keep a subject by making other objects large.
+        let follows = object.gvk.group == RBAC_GROUP && finding.reason == Reason::RenderFailed;
+        withheld.push(Withheld { last: follows.then(|| object.clone()), ..object.withheld(vec![finding]) });
     }
     kept.sort_by_key(|object| object.item.index);
     kept
@@ -291,8 +312,9 @@ fn within_budget(mut objects: Vec<(Precedence, RenderedObject)>, withheld: &mut 
 /// The values of the variables that these items use, without missing ones.
 fn values(items: &[CompiledItem<'_>], variables: &Variables<'_>) -> BTreeMap<String, String> {
     let used = items.iter().flat_map(CompiledItem::leaves).flat_map(|leaf| leaf.template.variables().cloned());
-    let used =
-        used.chain(items.iter().flat_map(trust::conditions)).chain(items.iter().flat_map(CompiledItem::list).cloned());
+    let used = used
+        .chain(items.iter().flat_map(trust::conditions))
+        .chain(items.iter().flat_map(CompiledItem::holders).cloned());
     used.filter_map(|variable| Some((variable.to_string(), variables.get(&variable)?.to_owned()))).collect()
 }
 
@@ -308,96 +330,6 @@ fn name(item: &CompiledItem<'_>, variables: &Variables<'_>) -> Option<String> {
         None => item.manifest().at(&NAME)?.as_text()?.to_string(),
     };
     bad_name(item.item_ref(), item.gvk(), &name).is_none().then_some(name)
-}
-
-/// Renders an item with these values, or returns all errors.
-fn object(item: &CompiledItem<'_>, scope: Scope, variables: &Variables<'_>) -> Result<RenderedObject, Vec<Finding>> {
-    let manifest = manifest(item, variables)?;
-    let mut findings: Vec<Finding> = too_large(item.item_ref(), budget::json_bytes(&manifest)).into_iter().collect();
-    findings.extend(judge(item, &manifest, variables.namespace()));
-    if findings.is_empty() { Ok(place(item, scope, manifest, variables.namespace())) } else { Err(findings) }
-}
-
-/// Replaces each template in the manifest with its value.
-fn manifest(item: &CompiledItem<'_>, variables: &Variables<'_>) -> Result<Value, Vec<Finding>> {
-    let mut manifest = item.manifest().to_value();
-    let mut findings = Vec::new();
-    // Sizes are checked before values are built, because a long annotation that is used a thousand times could fill the
-    // memory.
-    let mut left = MAX_OBJECT_BYTES;
-    for leaf in item.leaves() {
-        match leaf.template.evaluate(left, |variable| variables.get(variable)) {
-            Ok(value) => {
-                left -= value.as_str().map_or(0, str::len);
-                // The path is always found: it comes from this manifest, and templates do not contain each other.
-                if let Some(place) = leaf.path.find_mut(&mut manifest) {
-                    *place = value;
-                }
-            }
-            Err(errors) => {
-                let stop = errors.iter().any(|error| matches!(error, EvaluateError::TooLong { .. }));
-                findings.extend(errors.iter().map(|error| refused(item, &leaf.path, &leaf.template, error)));
-                if stop {
-                    break;
-                }
-            }
-        }
-    }
-    if findings.is_empty() { Ok(manifest) } else { Err(findings) }
-}
-
-fn refused(item: &CompiledItem<'_>, path: &FieldPath, template: &Template, error: &EvaluateError) -> Finding {
-    let (message, remedy) = match error {
-        EvaluateError::Missing(variable) => (
-            format!("the namespace has no {variable}"),
-            format!("set it on the namespace, or give a default: {{{{ {variable} | default \"…\" }}}}"),
-        ),
-        EvaluateError::NotInt(_) | EvaluateError::NotBool(_) => {
-            let names: Vec<String> = template.variables().map(ToString::to_string).collect();
-            (format!("{error} (from {})", names.join(", ")), "correct it on the namespace".to_owned())
-        }
-        EvaluateError::TooLong { .. } => (
-            format!("the rendered object has more than {MAX_OBJECT_BYTES} bytes"),
-            "shorten the values on the namespace, or use them less often".to_owned(),
-        ),
-    };
-    item.item_ref().error(Reason::RenderFailed, path, message, remedy)
-}
-
-/// Errors that can only be found in the rendered manifest.
-fn judge(item: &CompiledItem<'_>, manifest: &Value, target: &str) -> Vec<Finding> {
-    let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
-    let mut findings = trust::system_names(item, manifest);
-    findings.extend(bad_name(item.item_ref(), item.gvk(), name));
-    findings.extend(placement::check_rendered(item, manifest, target));
-    findings
-}
-
-fn place(item: &CompiledItem<'_>, scope: Scope, mut manifest: Value, target: &str) -> RenderedObject {
-    let name = manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-    let kind = item.gvk().group_kind();
-    let identity = match scope {
-        Scope::Namespaced => {
-            // Metadata is a map, because compiling refuses all other items.
-            manifest["metadata"]["namespace"] = Value::from(target);
-            Some(ObjectIdentity::new(&kind, Some(target), &name))
-        }
-        Scope::ClusterScoped => Some(ObjectIdentity::new(&kind, None, &name)),
-        Scope::NotServed | Scope::Unreachable | Scope::Unknown => None,
-    };
-    let (settings, gvk) = (item.settings(), item.gvk().clone());
-    let source = item.source();
-    RenderedObject {
-        item: item.item_ref().clone(),
-        gvk,
-        scope,
-        name,
-        identity,
-        settings,
-        manifest,
-        source,
-        content: None,
-    }
 }
 
 #[cfg(test)]

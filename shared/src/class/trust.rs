@@ -4,8 +4,6 @@
 //! therefore built only from values that tenants cannot set. A variable can never produce the name of a `system:` user
 //! or group, even if its key is guarded. For the same reason, tenants cannot choose which items their namespaces get.
 
-use serde_json::Value;
-
 use crate::class::finding::{Finding, Reason};
 use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
@@ -13,7 +11,7 @@ use crate::class::template::{EvaluateError, Variable};
 use crate::class::variables::Variables;
 use crate::class::{CompiledItem, Leaf, list};
 use crate::kinds::Scope;
-use crate::names::{GUARDED_PREFIX, WHEN_ANNOTATION};
+use crate::names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX, WHEN_ANNOTATION};
 use crate::scope::Selector;
 use crate::text::excerpt;
 
@@ -30,14 +28,13 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, guarded: &GuardedKeys
         let message = format!("an item can depend only on guarded keys, not on {variable}");
         findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(&variable)));
     }
-    if let Some(variable) = item.list().iter().find(|variable| !guarded.trusts(variable)) {
-        let message = format!("a list can come only from a guarded key, not from {variable}");
-        findings.push(item.item_ref().error(
-            Reason::RenderFailed,
-            &FieldPath::of(list::PATH),
-            message,
-            remedy(variable),
-        ));
+    let repeats = item.repeats().iter().map(|repeat| (Some(&repeat.path), &repeat.holders[..]));
+    for (element, holders) in [(None, item.list())].into_iter().chain(repeats) {
+        if let Some(variable) = holders.iter().find(|variable| !guarded.trusts(variable)) {
+            let path = element.map_or_else(|| FieldPath::of(list::PATH), |path| path.key(FOR_EACH_ANNOTATION));
+            let message = format!("a list can come only from a guarded key, not from {variable}");
+            findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(variable)));
+        }
     }
     for leaf in item.leaves() {
         if let Some(place) = trusted_place(item, scope, leaf) {
@@ -68,12 +65,6 @@ pub(crate) fn conditions(item: &CompiledItem<'_>) -> impl Iterator<Item = Variab
 pub(crate) fn system_prefixes(item: &CompiledItem<'_>) -> Vec<Finding> {
     let named = |leaf: &Leaf| system_name(item, leaf, &leaf.template.constant_prefix());
     item.leaves().iter().filter_map(named).collect()
-}
-
-/// Reports templates that were rendered to a `system:` name.
-pub(crate) fn system_names(item: &CompiledItem<'_>, rendered: &Value) -> Vec<Finding> {
-    let text = |leaf: &Leaf| leaf.path.find(rendered).and_then(Value::as_str).unwrap_or_default().to_owned();
-    item.leaves().iter().filter_map(|leaf| system_name(item, leaf, &text(leaf))).collect()
 }
 
 /// Whether a variable in the subjects, role or rules of a grant is missing, or has changed since it was `last` rendered. Only
@@ -115,7 +106,7 @@ fn trusted_place(item: &CompiledItem<'_>, scope: Scope, leaf: &Leaf) -> Option<&
 }
 
 /// Reports a `system:` user or group, as a subject or as a name that a rule allows to impersonate.
-fn system_name(item: &CompiledItem<'_>, leaf: &Leaf, text: &str) -> Option<Finding> {
+pub(crate) fn system_name(item: &CompiledItem<'_>, leaf: &Leaf, text: &str) -> Option<Finding> {
     let names_somebody = item.gvk().group == RBAC_GROUP
         && (leaf.path.matches(&["subjects", "*", "name"]) || leaf.path.matches(&["rules", "*", "resourceNames", "*"]));
     // Constant text comes from the author of the class, who is trusted.

@@ -129,6 +129,14 @@ impl ApplyTask {
         }
     }
 
+    /// Takes the object over whoever has it now, because its exception has ended (class.md C77).
+    pub(super) fn take_back(&mut self) {
+        self.desired.settings.adoption = Adoption::Adopt;
+        self.is_usurped = self.desired.rank().is_exact() || self.desired.is_copy();
+        // Others could write it, and hide what they added.
+        (self.force, self.is_suspect) = (true, true);
+    }
+
     /// Whether the inventory had an object of ours with this name.
     fn was_recorded(&self) -> bool {
         !(self.entry.uid.is_empty() && self.entry.applied.is_empty())

@@ -143,7 +143,7 @@ pub(super) fn settled(
     note_intent(status, observed, intent, failures);
     let seen = seen(observed, inventory, failures);
     let failures: Vec<Failure> = failures.iter().cloned().chain(seen).collect();
-    let verdict = match quiet_verdict(intent, &binding.spec.class_name, turn) {
+    let mut verdict = match quiet_verdict(intent, &binding.spec.class_name, turn) {
         Some((reason, message)) if failures.is_empty() => Assessment {
             status: Some(false),
             reason: reason.to_string(),
@@ -156,6 +156,9 @@ pub(super) fn settled(
             &binding.spec.class_name,
         ),
     };
+    if verdict.status == Some(true) && !status.exceptions.is_empty() {
+        verdict.message = format!("{}; exceptions: {}", verdict.message, first_few(&status.exceptions, ", "));
+    }
     status.failing_since = match verdict.status {
         Some(true) => None,
         Some(false) => status.failing_since.or(status.revision),
@@ -204,6 +207,7 @@ pub(super) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceC
         && before.objects_go == after.objects_go
         && before.observed_namespace_uid == after.observed_namespace_uid
         && before.values == after.values
+        && before.exceptions == after.exceptions
         && before.switching == after.switching
         && before.fields.iter().map(|it| FieldEntry { pending: false, ..it.clone() }).eq(after.fields.iter().cloned())
         && before.inventory.iter().map(|entry| &entry.class).eq(after.inventory.iter().map(|entry| &entry.class))
@@ -219,7 +223,8 @@ fn seen<'a>(
     let is_told = |failure: &Failure| {
         failures.iter().any(|told| told.object == failure.object || told.phrase() == failure.phrase())
     };
-    let contested = observed.contested.iter().map(|(object, what)| {
+    let contested = observed.contested.iter().filter(|(object, _)| inventory.iter().any(|entry| entry.is(object)));
+    let contested = contested.map(|(object, what)| {
         Failure::of(object, Reason::Drifted, format!("{what} repeatedly; it is repaired each time"))
     });
     let unreachable = inventory
@@ -292,7 +297,9 @@ fn quiet_verdict(intent: &Intent, class: &str, turn: Option<Timestamp>) -> Optio
     }
 }
 
-fn set_records(status: &mut BindingStatus, Tasks { inventory, fields, .. }: &Tasks) {
+fn set_records(status: &mut BindingStatus, tasks: &Tasks) {
+    let Tasks { inventory, fields, .. } = tasks;
+    status.exceptions = tasks.open_exceptions();
     status.inventory.clone_from(inventory);
     status.fields.clone_from(&fields.entries);
     // invariant: an inventory has at most MAX_INVENTORY entries.

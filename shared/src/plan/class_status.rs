@@ -66,6 +66,7 @@ pub fn class_status(
     (status.revision, status.rollout) = (*revision, progress.clone());
     status.namespaces =
         NamespaceCounts { total: count(namespaces.len()), ready: count(ready_ones), failing: count(failing.len()) };
+    status.exceptions = namespaces.iter().map(|namespace| namespace.exceptions).sum();
     let rolled_out = rolled_out(class, progress.as_ref(), wait);
     let health::Health { ready, reconciling, stalled } = health::of(class, namespaces, &failing, &rolled_out);
     // The other conditions are added only when they are first needed. The type can contain the name of the

@@ -21,10 +21,14 @@ pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String
         Intent::Converge(goal) => (&goal.rendering.desired[..], goal.class.as_str()),
         _ => return None,
     };
-    let inventory = observed.status().map_or(&[][..], |status| &status.inventory);
+    let is_exception = |entry: &InventoryEntry| {
+        tasks.prunes.iter().any(|task| task.is_exception() && entry.is(&task.entry().identity()))
+    };
+    let recorded = observed.status().into_iter().flat_map(|status| &status.inventory);
+    let inventory: Vec<&InventoryEntry> = recorded.filter(|entry| !is_exception(entry)).collect();
     let removed = || tasks.removed();
     let new = desired.iter().map(|it| &it.identity).filter(|object| !inventory.iter().any(|entry| entry.is(object)));
-    let had = count(inventory.iter().filter(|entry| entry.was_created()).map(InventoryEntry::group_kind));
+    let had = count(inventory.iter().filter(|entry| entry.was_created()).map(|entry| entry.group_kind()));
     let (goes, comes) = (count(removed().map(InventoryEntry::group_kind)), count(new.map(ObjectIdentity::group_kind)));
     let of = |counts: &BTreeMap<GroupKind, usize>, kind: &GroupKind| counts.get(kind).copied().unwrap_or_default();
     let is_last = |(kind, goes): (&GroupKind, &usize)| {
@@ -44,7 +48,7 @@ pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String
     let loses_most = 2 * lost > had || 2 * (lost + lost_fields) > had + tasks.fields.entries.len() - new_fields;
     // What was waiting can be wanted again, and then its class has no say.
     let goes = |entry: &&InventoryEntry| tasks.prunes.iter().any(|task| entry.is(&task.entry().identity()));
-    let waiting = inventory.iter().filter(goes).map(|entry| &*entry.class);
+    let waiting = inventory.into_iter().filter(goes).map(|entry| &*entry.class);
     let fields = tasks.fields.entries.iter().filter(|field| tasks.fields.leaving.contains_key(&field.id));
     let waiting = waiting.chain(fields.map(|field| &*field.class));
     let class = waiting.chain(observed.bound_class()).find(|class| !class.is_empty());

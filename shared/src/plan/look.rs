@@ -37,6 +37,7 @@ pub(super) fn unrecorded<'a>(situation: &'a Situation, intent: &Intent) -> Vec<&
     let is_known = |object: &ObjectIdentity| {
         let rendering = &goal.rendering;
         rendering.partial.is_some()
+            || situation.exceptions.covers(&object.group_kind(), &object.name)
             || situation.observed.status().is_some_and(|status| status.inventory.iter().any(|entry| entry.is(object)))
             || rendering.desired.iter().any(|desired| desired.identity == *object)
             || rendering

@@ -227,6 +227,10 @@ pub struct Rendering {
     pub unnamed_grants: BTreeSet<(GroupKind, String)>,
     /// The kinds of items that the API server is not known to serve.
     pub unserved: BTreeSet<GroupKind>,
+    /// The grants in `desired` that lack a subject or a rule, because an element of a list is not valid.
+    pub left_out: Vec<Waiting>,
+    /// Kind and name of the objects that were taken out of this rendering, because they are exceptions.
+    pub excepted: Vec<(GroupKind, String)>,
 }
 
 impl Rendering {

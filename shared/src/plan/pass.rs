@@ -166,6 +166,8 @@ impl Pass {
     /// [confirm](crate::wanted::Basis) what the pass began with (class.md C53).
     pub fn takes_away(&self, step: &Step) -> bool {
         match step {
+            // It overwrites what others have made of the object.
+            _ if self.tasks.ends_exception() => true,
             Step::Delete { .. } | Step::Disown { .. } | Step::Revoke { .. } => true,
             Step::MarkProtected { protected, .. } => !protected,
             // The record of a namespace that is said to be another one.
@@ -261,7 +263,8 @@ impl Pass {
         };
         let fields = self.stored.as_ref().and_then(|b| b.status.as_ref()).map_or(&[][..], |s| &s.fields);
         let grows = self.tasks.inventory.iter().any(|entry| !is_recorded(entry))
-            || self.tasks.fields.entries.iter().any(|entry| entry.pending && !fields.contains(entry));
+            || self.tasks.fields.entries.iter().any(|entry| entry.pending && !fields.contains(entry))
+            || self.tasks.begins_exception(self.stored.as_ref().and_then(|b| b.status.as_ref()));
         match &self.tasks.intent {
             Intent::Converge(goal) => (grows || self.stored.is_none())
                 .then(|| binding_status::reserved(&self.situation.observed, self.stored.as_deref(), goal, &self.tasks)),

@@ -24,6 +24,8 @@ pub(super) struct PruneTask {
     deleting: bool,
     /// Its rules or subjects were removed.
     revoked: bool,
+    /// It is released because it is an exception.
+    is_exception: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -60,7 +62,16 @@ fn grants(live: &LiveObject) -> bool {
 impl PruneTask {
     pub(super) fn begin(entry: InventoryEntry, class: OnDelete) -> Self {
         let departing = entry.on_delete(class);
-        Self { departing, entry, state: State::Read, reads: 0, deleting: false, revoked: false }
+        Self { departing, entry, state: State::Read, reads: 0, deleting: false, revoked: false, is_exception: false }
+    }
+
+    /// Takes our marks off an exception, if it has them.
+    pub(super) fn release(entry: InventoryEntry) -> Self {
+        Self { departing: OnDelete::Orphan, is_exception: true, ..Self::begin(entry, OnDelete::Orphan) }
+    }
+
+    pub(super) fn is_exception(&self) -> bool {
+        self.is_exception
     }
 
     pub(super) fn entry(&self) -> &InventoryEntry {
@@ -122,7 +133,12 @@ impl PruneTask {
 
     fn found(&self, live: &LiveObject, owner: Owner<'_>) -> State {
         let identity = self.entry.identity();
-        if live.ownership(&identity, owner.namespace, owner.uid) != Ownership::Ours {
+        let is_ours = live.ownership(&identity, owner.namespace, owner.uid) == Ownership::Ours;
+        if self.is_exception {
+            // A restored object has another UID, and must be unlocked too.
+            return if is_ours { State::Disown(live.uid.clone()) } else { State::Over(Pruned::Gone) };
+        }
+        if !is_ours {
             return State::Over(Pruned::Dropped(format!(
                 "{identity} was not deleted: its nsclass.io labels and annotations no longer identify it as an \
                  object of this namespace's class"

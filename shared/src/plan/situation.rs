@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{ObjectRef, Observed};
+use super::{Exceptions, ObjectRef, Observed};
 use crate::api::{BindingStatus, FieldId};
 use crate::identity::ObjectIdentity;
 
@@ -22,6 +22,8 @@ pub struct Situation {
     pub unrecorded: Vec<ObjectRef>,
     /// Whether its first grants wait for its guardrails (class.md C79).
     pub guardrails_first: bool,
+    /// The objects that the class does not manage here (class.md C77).
+    pub(super) exceptions: Exceptions,
 }
 
 impl From<Observed> for Situation {
@@ -33,6 +35,7 @@ impl From<Observed> for Situation {
             regranted: BTreeSet::new(),
             unrecorded: Vec::new(),
             guardrails_first: false,
+            exceptions: Exceptions::default(),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! What a class needs to know about each of its namespaces.
 
-use crate::api::{NamespaceClassBinding, Revision, get_condition};
+use crate::api::{ExceptionCounts, NamespaceClassBinding, Revision, get_condition};
 use crate::reason::{Reason, Remark};
 
 /// The state of one namespace that requests the class.
@@ -20,6 +20,8 @@ pub struct NamespaceSummary {
     pub is_losing: bool,
     /// Whether the class gives it an edit first.
     pub is_canary: bool,
+    /// Its exceptions.
+    pub exceptions: ExceptionCounts,
 }
 
 impl NamespaceSummary {
@@ -35,6 +37,7 @@ impl NamespaceSummary {
             failing_since: status.and_then(|status| status.failing_since),
             is_losing: binding.is_losing(),
             is_canary: false,
+            exceptions: status.into_iter().flat_map(|status| &status.exceptions).map(ExceptionCounts::of).sum(),
             namespace: binding.spec.namespace_name.clone(),
             ready: ready.and_then(|c| match c.status.as_str() {
                 "True" => Some(true),

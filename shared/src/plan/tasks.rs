@@ -11,7 +11,7 @@ use super::{
     prune::PruneTask,
 };
 use crate::{
-    api::{Host, InventoryEntry, MAX_INVENTORY, OnDelete},
+    api::{Exception, Host, InventoryEntry, MAX_INVENTORY, OnDelete},
     class::rank::Rank,
     identity::ObjectIdentity,
     reason::Reason,
@@ -62,6 +62,7 @@ pub(super) struct Tasks {
     /// The inventory to write ahead.
     pub(super) inventory: Vec<InventoryEntry>,
     pub(super) fields: HostFields,
+    pub(super) exceptions: Vec<Exception>,
     pub(super) applies: VecDeque<ApplyTask>,
     pub(super) prunes: VecDeque<PruneTask>,
     pub(super) failures: Vec<Failure>,
@@ -85,6 +86,7 @@ pub(super) fn tasks(situation: &Situation, intent: Intent, found: &Found, stale:
         ..Tasks::none(intent)
     };
     plan.set_going(false);
+    let excepted = plan.set_exceptions_aside(situation);
     plan.update_records(situation);
     match plan.intent.clone() {
         Intent::Nothing | Intent::OtherInstance(_) | Intent::AwaitProtection => plan.first = Stage::Over,
@@ -131,6 +133,7 @@ pub(super) fn tasks(situation: &Situation, intent: Intent, found: &Found, stale:
         }
         Intent::Converge(goal) => plan.converge(observed, &goal, stale),
     }
+    plan.plan_exceptions(situation, excepted);
     plan
 }
 
@@ -142,6 +145,7 @@ impl Tasks {
             intent,
             inventory: Vec::new(),
             fields: HostFields::default(),
+            exceptions: Vec::new(),
             applies: VecDeque::new(),
             prunes: VecDeque::new(),
             failures: Vec::new(),
@@ -205,7 +209,7 @@ impl Tasks {
             return;
         }
         self.first = Stage::Reserve;
-        self.failures.extend(goal.rendering.waiting.iter().map(Waiting::failure));
+        self.failures.extend(goal.rendering.waiting.iter().chain(&goal.rendering.left_out).map(Waiting::failure));
         let stored = |d: &Desired| self.inventory.iter().find(|e| e.is(&d.identity));
         let apply = |d: &Desired| {
             let (refused, suspect) = (observed.refused.get(&d.identity), observed.suspects.get(&d.identity));

@@ -17,11 +17,13 @@ use super::label::{class_label, class_of, selecting};
 use super::parsed::ParsedClass;
 use crate::api::{Host, NamespaceClassBinding};
 use crate::config::Settings;
-use crate::names::{ALLOW_REMOVALS_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION};
+use crate::names::{
+    ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
+};
 use crate::scope::{Verdict, WatchedNamespace};
 
 /// The annotations that decide about removals. Those that templates use are never cached.
-const ANNOTATIONS: [&str; 3] = [SUSPEND_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, SELECTED_ANNOTATION];
+const ANNOTATIONS: [&str; 4] = [SUSPEND_ANNOTATION, EXCEPT_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, SELECTED_ANNOTATION];
 
 /// A namespace, its binding, and the classes that these name.
 #[derive(Clone, Debug)]

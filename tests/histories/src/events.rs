@@ -4,7 +4,9 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 
 use crate::claims;
-use crate::model::{CLASS, CLASSES, ITEMS, Item, Mistake, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, USERS};
+use crate::model::{
+    CLASS, CLASSES, ITEMS, Item, Mistake, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, THINGS, USERS,
+};
 
 /// A list of namespaces is a script that changes them at once.
 #[derive(Clone, Debug)]
@@ -18,6 +20,10 @@ pub enum Event {
     Label(Vec<&'static str>, &'static str, Option<&'static str>),
     /// People create an object or a label of their own, where a class may want one.
     Occupy(Vec<&'static str>, Item),
+    /// These things become the exceptions of the namespaces.
+    Except(Vec<&'static str>, Vec<Item>),
+    /// People change their exceptions, and give a grant another role.
+    Customise(Vec<&'static str>),
     /// People delete what the operator does not manage.
     Tidy(Vec<&'static str>),
     /// Namespaces that do not exist are created, with a class.
@@ -106,7 +112,12 @@ fn of_people() -> impl Strategy<Value = Event> {
         (namespaces(all), select(values)).prop_map(move |(namespaces, value)| Event::Label(namespaces, key, value))
     };
     let occupied = select(vec![Item::Quota, Item::Policy, Item::Map, Item::Grant, Item::Level]);
+    let objects: Vec<Item> =
+        THINGS.into_iter().filter(|thing| ![Item::Level, Item::PullSecret].contains(thing)).collect();
+    let exceptions = prop_oneof![Just(Vec::new()), subsequence(objects.clone(), 1..=3), subsequence(objects, 6..=11)];
     prop_oneof![
+        5 => (namespaces(all), exceptions).prop_map(|(namespaces, things)| Event::Except(namespaces, things)),
+        2 => namespaces(all).prop_map(Event::Customise),
         8 => (select(vec!["base", "one", "one", "two"]), spec()).prop_map(|(class, spec)| Event::Write(class, spec)),
         2 => class().prop_map(Event::Orphan),
         1 => class().prop_map(Event::GoOn),

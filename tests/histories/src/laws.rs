@@ -3,6 +3,7 @@
 //! Each law and each exception names its promise. Loosen one only if a promise allows that. The server checks single requests.
 
 mod contents;
+mod exceptions;
 mod removals;
 mod rollouts;
 
@@ -96,14 +97,9 @@ impl Laws {
         let past = self.pasts.get_mut(name).unwrap();
         let (before, after) = (std::mem::take(past), View::of(&world.operator.servers[name]));
         let model = &world.model;
-        removals::check_confirmed(&Reconcile {
-            world,
-            model,
-            name,
-            before: &before.view,
-            after: &after,
-            applies: false,
-        });
+        let reconcile = Reconcile { world, model, name, before: &before.view, after: &after, applies: false };
+        removals::check_confirmed(&reconcile);
+        exceptions::check_confirmed(&reconcile);
         let leaves_since = after.leaves_since.or(before.leaves_since);
         *past = Past { fails_since: after.fails_since, view: after, leaves_since, ..Past::default() };
     }
@@ -131,6 +127,7 @@ impl Laws {
         if model.is_suspended(&before.bound) {
             reconcile.law(before.things == after.things, "the objects of a suspended class stay as they are (C39)");
         }
+        exceptions::check(&reconcile);
         removals::check(&reconcile, past);
         contents::check(&reconcile, past);
         rollouts::check(&reconcile, past);

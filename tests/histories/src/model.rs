@@ -14,6 +14,8 @@ pub const SIZE: &str = "var.nsclass.io/size";
 pub const ROLE: &str = "var.nsclass.io/role";
 /// A list of users.
 pub const USERS: &str = "var.nsclass.io/users";
+/// The annotation with exceptions. A view has it among the labels.
+pub const EXCEPT: &str = "nsclass.io/except";
 /// Takes a namespace out of the scope.
 pub const OUTSIDE: &str = "outside";
 pub const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
@@ -46,14 +48,16 @@ pub enum Item {
     UserB,
     /// For the names that match a pattern.
     Early,
+    /// One binding with a subject for each user, and a fixed one.
+    Crew,
 }
 
-use Item::{Account, BigQuota, Data, Early, Grant, Level, Login, Map, Policy, PullSecret, Quota, UserA, UserB};
+use Item::{Account, BigQuota, Crew, Data, Early, Grant, Level, Login, Map, Policy, PullSecret, Quota, UserA, UserB};
 /// What a class can list.
-pub const ITEMS: [Item; 11] = [BigQuota, Quota, Policy, Map, Data, Login, Grant, Level, Account, UserA, Early];
+pub const ITEMS: [Item; 12] = [BigQuota, Quota, Policy, Map, Data, Login, Grant, Level, Account, UserA, Early, Crew];
 /// What a namespace can have.
-pub const THINGS: [Item; 12] =
-    [Quota, Policy, Map, Data, Login, Grant, Level, Account, PullSecret, UserA, UserB, Early];
+pub const THINGS: [Item; 13] =
+    [Quota, Policy, Map, Data, Login, Grant, Level, Account, PullSecret, UserA, UserB, Early, Crew];
 pub const GUARDRAILS: [Item; 3] = [Quota, Policy, Level];
 
 /// Objects and fields with their content.
@@ -75,6 +79,7 @@ impl Item {
             UserA => [RBAC, "RoleBinding", "user-a"],
             UserB => [RBAC, "RoleBinding", "user-b"],
             Early => ["", "ConfigMap", "early"],
+            Crew => [RBAC, "RoleBinding", "crew"],
         }
     }
 
@@ -103,6 +108,15 @@ impl Item {
             UserA => vec![UserA, UserB],
             item => vec![item],
         }
+    }
+
+    /// The entry of the annotation that makes it an exception.
+    pub fn exception(self) -> String {
+        format!("{}/{}", self.kind(), self.object()[2])
+    }
+
+    pub fn is_excepted(self, labels: &Value) -> bool {
+        labels[EXCEPT].as_str().is_some_and(|all| all.split(',').any(|entry| entry == self.exception()))
     }
 
     /// Whether it is a grant whose guarded key, or whose element of a list, the namespace lacks.
@@ -211,12 +225,17 @@ impl Spec {
                 json!({ "nsclass.io/when": "kubernetes.io/metadata.name=n?,kubernetes.io/metadata.name notin (*3,*4)" })
             }
             Level | PullSecret | UserB => return None,
-            Quota | Policy | Map | Grant | Account => json!({}),
+            Quota | Policy | Map | Grant | Account | Crew => json!({}),
         };
         object["metadata"]["annotations"] = annotations;
         match item {
             UserA => object["metadata"]["name"] = json!("user-{{ .Item | lower }}"),
             Account => object["imagePullSecrets"] = json!([{ "name": "login" }]),
+            Crew => {
+                let each =
+                    json!({ "nsclass.io/for-each": USERS, "kind": "ServiceAccount", "name": "{{ .Item | lower }}" });
+                object["subjects"] = json!([each, { "kind": "Group", "name": "ops" }]);
+            }
             Grant => {
                 let role = format!("{{{{ .Namespace.Labels.{ROLE} }}}}");
                 object["roleRef"] = json!({ "kind": "ClusterRole", "name": role });
@@ -292,7 +311,8 @@ pub fn defines<'c>(classes: &'c Classes, namespace: &str, labels: &Value) -> Opt
             for thing in item.things() {
                 let content = spec.content(class, item);
                 let content = match thing {
-                    _ if thing.is_withdrawn(labels) => None,
+                    _ if thing.is_withdrawn(labels) || thing.is_excepted(labels) => None,
+                    Crew => Some(format!("{content}:{}", crew(labels))),
                     Login if spec.source() == namespace => None,
                     Early if namespace > "n2" => None,
                     Grant => Some(format!("{content}-{}", labels[ROLE].as_str()?)),
@@ -304,6 +324,12 @@ pub fn defines<'c>(classes: &'c Classes, namespace: &str, labels: &Value) -> Opt
         }
     }
     Some(first)
+}
+
+/// The subjects of [`Item::Crew`], in the order of the list and without the bad one.
+pub fn crew(labels: &Value) -> String {
+    let users = labels[USERS].as_str().unwrap_or_default().chars().filter(char::is_ascii_uppercase);
+    users.flat_map(|user| [user.to_ascii_lowercase(), ',']).collect::<String>() + "ops"
 }
 
 /// What such a namespace gets.

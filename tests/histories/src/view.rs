@@ -2,10 +2,10 @@
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use nsclass_shared::api::{Host, Revision, get_condition};
+use nsclass_shared::api::{ExceptionState, Host, Revision, get_condition};
 use serde_json::Value;
 
-use crate::model::{CLASS, ENFORCE, Item, OUTSIDE, THINGS, Things};
+use crate::model::{CLASS, ENFORCE, EXCEPT, Item, OUTSIDE, THINGS, Things};
 use crate::server::Server;
 
 #[derive(Clone, Debug, Default)]
@@ -22,6 +22,8 @@ pub struct View {
     pub losing: String,
     /// The things that wait to be removed, with their class.
     pub(crate) waiting: Things,
+    /// The exceptions that the binding shows as active or ending.
+    pub(crate) released: Vec<String>,
     pub(crate) leaves_since: Option<Timestamp>,
     pub(crate) fails_since: Option<Revision>,
     conditions: Vec<Condition>,
@@ -31,9 +33,19 @@ impl View {
     pub fn of(server: &Server) -> Self {
         let labels = server.host(Host::Namespace).map(|it| it.json["metadata"]["labels"].clone()).unwrap_or_default();
         let mut view = Self { labels, ..Self::default() };
+        if let Some(exceptions) =
+            server.host(Host::Namespace).and_then(|it| it.json["metadata"]["annotations"].get(EXCEPT))
+        {
+            view.labels[EXCEPT] = exceptions.clone();
+        }
         if let Some((binding, status)) = server.binding.as_ref().zip(server.status()) {
             (view.bound, view.losing) = (binding.spec.class_name.clone(), binding.losing_class().to_owned());
             (view.revision, view.conditions) = (status.revision, status.conditions.clone());
+            let released = status
+                .exceptions
+                .iter()
+                .filter(|it| matches!(it.state, ExceptionState::Active | ExceptionState::Ending));
+            view.released = released.map(|exception| exception.object.clone()).collect();
             (view.leaves_since, view.fails_since) =
                 (status.objects_go.as_ref().map(|it| it.since.0), status.failing_since);
         }
@@ -53,6 +65,9 @@ impl View {
             let Some(content) = content.as_str() else { continue };
             let content =
                 json["roleRef"]["name"].as_str().map_or(content.to_owned(), |role| format!("{content}-{role}"));
+            let subjects = json["subjects"].as_array().map(|all| all.iter().filter_map(|it| it["name"].as_str()));
+            let content =
+                subjects.map_or(content.clone(), |names| format!("{content}:{}", names.collect::<Vec<_>>().join(",")));
             view.managed.extend(is_managed.then(|| (thing, content.clone())));
             view.things.insert(thing, content);
             let field = |key: &str| server.status()?.fields.iter().find(|it| it.id.key == key).map(|it| &it.class);

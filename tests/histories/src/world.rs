@@ -13,7 +13,9 @@ use serde_json::{Value, json};
 use crate::claims::Team;
 use crate::events::{Event, History, Timing};
 use crate::laws::Laws;
-use crate::model::{CLASS, CLASSES, ENFORCE, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, Spec, THINGS, USERS};
+use crate::model::{
+    CLASS, CLASSES, ENFORCE, EXCEPT, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, Spec, THINGS, USERS,
+};
 use crate::operator::{Input, Operator};
 use crate::server::Server;
 use crate::view::View;
@@ -215,6 +217,8 @@ impl World {
             Event::Suspend(..) => {}
             Event::Label(namespaces, key, value) => self.each(namespaces, |server| label(server, key, *value)),
             Event::Occupy(namespaces, thing) => self.each(namespaces, |server| occupy(server, *thing)),
+            Event::Except(namespaces, things) => self.each(namespaces, |server| except(server, things)),
+            Event::Customise(namespaces) => self.each(namespaces, customise),
             Event::Tidy(namespaces) => self.each(namespaces, tidy),
             Event::Create(namespaces, class) => {
                 self.each(namespaces, |it| it.create_namespace(&json!({ CLASS: class, ROLE: "view", USERS: "A,B" })));
@@ -292,6 +296,22 @@ fn occupy(server: &mut Server, thing: Item) {
     }
 }
 
+fn except(server: &mut Server, things: &[Item]) {
+    let text = (!things.is_empty()).then(|| things.iter().map(|it| it.exception()).collect::<Vec<_>>().join(","));
+    server.patch(&Host::Namespace.identity(server.name), &json!({ "metadata": { "annotations": { EXCEPT: text } } }));
+}
+
+fn customise(server: &mut Server) {
+    let view = View::of(server);
+    for thing in THINGS.into_iter().filter(|it| view.has_unmanaged(*it) && it.is_excepted(&view.labels)) {
+        let mut patch = json!({ "metadata": { "labels": { "content": "theirs" } } });
+        if thing == Item::Grant {
+            patch["roleRef"] = json!({ "name": "admin" });
+        }
+        server.patch(&thing.identity(server.name), &patch);
+    }
+}
+
 fn tidy(server: &mut Server) {
     let view = View::of(server);
     for thing in THINGS.into_iter().filter(|thing| view.has_unmanaged(*thing)) {
@@ -312,6 +332,7 @@ fn recreate(server: &mut Server, from_backup: bool, with_binding: bool) {
         server.restore();
     } else {
         keys.remove(ENFORCE);
+        keys.remove(EXCEPT);
         server.delete(&Host::Namespace.identity(server.name));
         server.create_namespace(&labels);
     }

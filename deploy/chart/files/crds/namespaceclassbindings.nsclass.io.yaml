@@ -91,6 +91,9 @@ spec:
                 description: "`Ready` tells whether the namespace has everything that its class defines; if not, reason and message say what is missing and what to do. `InScope` tells whether the operator manages this namespace; if not, existing objects are kept as they are. `RemovalsWaiting` says what waits to be removed, and until when. Each condition has `type`, `status`, `reason`, `message` and `lastTransitionTime`."
                 maxItems: 16
                 x-kubernetes-preserve-unknown-fields: true
+              exceptions:
+                description: "The objects that the annotation `nsclass.io/except` of the namespace names. Each entry has `object` and `state`. `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace. `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet."
+                x-kubernetes-preserve-unknown-fields: true
               failingSince:
                 description: The revision with which the namespace began to fail, as long as it fails.
                 type: string

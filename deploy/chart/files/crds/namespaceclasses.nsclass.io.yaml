@@ -414,6 +414,28 @@ spec:
                       - "True"
                       - "False"
                       - Unknown
+              exceptions:
+                description: >-
+                  How many objects the annotations `nsclass.io/except` of these namespaces name.
+                  Their bindings list them.
+                type: object
+                default:
+                  active: 0
+                  unused: 0
+                required:
+                - active
+                - unused
+                properties:
+                  active:
+                    description: Objects that the class does not manage in their namespace.
+                    type: integer
+                    format: int32
+                    minimum: 0
+                  unused:
+                    description: "Exceptions without effect: they match no object of the class, or their namespace is claimed."
+                    type: integer
+                    format: int32
+                    minimum: 0
               haltedBy:
                 description: >-
                   The namespaces that have halted the rollout. They count until they are ready

@@ -55,12 +55,5 @@ fn copied(mut object: RenderedObject, sources: &Sources) -> Result<RenderedObjec
         }
         Err(finding) => finding,
     };
-    Err(Box::new(Withheld {
-        item: object.item,
-        gvk: object.gvk,
-        name: Some(object.name),
-        findings: vec![finding],
-        withdrawn: false,
-        last: None,
-    }))
+    Err(Box::new(object.withheld(vec![finding])))
 }

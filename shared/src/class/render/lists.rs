@@ -34,8 +34,7 @@ impl Room {
         let error = |message: String, remedy: &str| {
             vec![item.item_ref().error(Reason::RenderFailed, &FieldPath::of(list::PATH), message, remedy)]
         };
-        let elements = list::elements(item.list(), variables)
-            .map_err(|why| error(why, r#"write ["a", "b"] or a,b on the namespace"#))?;
+        let elements = list::elements(item.list(), variables).map_err(|why| error(why, list::REMEDY))?;
         let (length, each) = (elements.len(), count(item.manifest()));
         let most = self.objects.min(self.values / each);
         if length > most {

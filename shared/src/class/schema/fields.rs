@@ -4,8 +4,9 @@ use super::distance;
 use super::document::{Document, Shape};
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::{FieldPath, Step};
-use crate::class::{CompiledItem, leaves, metadata};
+use crate::class::{CompiledItem, Repeat, leaves, metadata};
 use crate::json::Json;
+use crate::names::FOR_EACH_ANNOTATION;
 
 /// The most mistakes of one item. The search for the nearest word is too slow for thousands.
 const MOST: usize = 10;
@@ -20,7 +21,7 @@ pub(super) fn check(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding
         return Vec::new();
     };
     let is_template = metadata::is_template(item.manifest());
-    let mut walk = Walk { document, is_template, path: Vec::new(), mistakes: Vec::new() };
+    let mut walk = Walk { document, is_template, repeats: item.repeats(), path: Vec::new(), mistakes: Vec::new() };
     for (key, value) in manifest.iter().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
         walk.entry(key, value, fields, others.as_deref());
     }
@@ -39,6 +40,7 @@ struct Mistake {
 struct Walk<'a> {
     document: &'a Document,
     is_template: bool,
+    repeats: &'a [Repeat],
     /// Borrowed, because few paths are reported.
     path: Vec<At<'a>>,
     mistakes: Vec<Mistake>,
@@ -51,9 +53,15 @@ enum At<'a> {
 
 impl<'a> Walk<'a> {
     fn entry(&mut self, key: &'a str, value: &'a Json<'_>, fields: &[(String, Shape)], others: Option<&Shape>) {
+        if key == FOR_EACH_ANNOTATION && self.repeats.iter().any(|repeat| repeat.path == self.here()) {
+            return;
+        }
         self.path.push(At::Key(key));
         match fields.iter().find(|(name, _)| name == key).map(|(_, shape)| shape).or(others) {
             Some(shape) => self.value(value, shape),
+            None if key == FOR_EACH_ANNOTATION => self.report("use {{ .Item }}, or remove the key", || {
+                "repeats only an element of a list that uses .Item".to_owned()
+            }),
             None => self.report("correct or remove the field", || {
                 let near = fields.iter().filter_map(|(name, _)| Some((distance(key, name)?, name)));
                 let hint = near.min().map(|(_, name)| format!(" (did you mean {name}?)"));
@@ -105,11 +113,14 @@ impl<'a> Walk<'a> {
 
     fn report(&mut self, remedy: &'static str, message: impl FnOnce() -> String) {
         if self.mistakes.len() < MOST {
-            let path = self.path.iter().fold(FieldPath::default(), |path, at| match at {
-                At::Key(key) => path.key(key),
-                At::Index(index) => path.then(Step::Index(*index)),
-            });
-            self.mistakes.push(Mistake { path, message: message(), remedy });
+            self.mistakes.push(Mistake { path: self.here(), message: message(), remedy });
         }
+    }
+
+    fn here(&self) -> FieldPath {
+        self.path.iter().fold(FieldPath::default(), |path, at| match at {
+            At::Key(key) => path.key(key),
+            At::Index(index) => path.then(Step::Index(*index)),
+        })
     }
 }

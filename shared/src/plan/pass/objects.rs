@@ -27,7 +27,7 @@ impl Pass {
         if !restricted {
             let prunes = std::mem::take(&mut self.tasks.prunes).into_iter();
             let (kept, others): (Vec<PruneTask>, Vec<PruneTask>) =
-                prunes.partition(|task| task.rank() == Rank::Restriction);
+                prunes.partition(|task| task.rank() == Rank::Restriction && !task.is_exception());
             self.tasks.prunes = others.into();
             self.kept.extend(kept.iter().map(|task| task.entry().identity()));
             self.tasks.fields.leaving.retain(|field, _| !field.is_guardrail());

@@ -18,7 +18,8 @@ use tokio_util::sync::CancellationToken;
 use super::Scope;
 use crate::{
     names::{
-        ALLOW_REMOVALS_ANNOTATION, FINALIZER, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
+        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, FINALIZER, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION,
+        SUSPEND_ANNOTATION,
     },
     runtime::{FailureLog, watch_cluster},
     scope::{Index, WatchedNamespace},
@@ -32,7 +33,7 @@ const BATCH: usize = 1024;
 /// How often to check for slow subscribers.
 const SLOW_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The annotations that the operator reads.
+/// The short annotations that the operator reads.
 const KEPT: [&str; 4] =
     [SUSPEND_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION];
 
@@ -129,8 +130,9 @@ impl ScopeTask {
 fn slim(namespace: &mut WatchedNamespace) {
     let metadata = &mut namespace.metadata;
     if let Some(annotations) = &mut metadata.annotations {
-        // Valid values, `true`, times, hashes and names of classes, are shorter.
-        annotations.retain(|key, value| KEPT.contains(&key.as_str()) && value.len() <= 64);
+        // Valid values, `true`, times, hashes and names of classes, are shorter. To drop a long list of exceptions would end them.
+        annotations
+            .retain(|key, value| key == EXCEPT_ANNOTATION || (KEPT.contains(&key.as_str()) && value.len() <= 64));
     }
     if let Some(finalizers) = &mut metadata.finalizers {
         finalizers.retain(|finalizer| finalizer == FINALIZER);

@@ -4,7 +4,7 @@ use nsclass_shared::api::get_condition;
 
 use super::{Past, Reconcile};
 use crate::model::{
-    Classes, Definition, GUARDRAILS, Item, Mistake, ROLE, SIZE, Things, defines, gives, misnames, parts,
+    Classes, Definition, GUARDRAILS, Item, Mistake, ROLE, SIZE, Things, crew, defines, gives, misnames, parts,
 };
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
@@ -16,7 +16,9 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
     }
     let Some(defined) = classes.and_then(|classes| defines(classes, name, &after.labels)) else { return };
     for thing in before.things.keys().filter(|thing| before.has_unmanaged(**thing)) {
-        let adopts = defined.get(thing).is_some_and(|it| it.spec.adopts);
+        // An exception is taken back under every `adoption` (C77).
+        let adopts =
+            defined.get(thing).is_some_and(|it| it.spec.adopts) || before.released.contains(&thing.exception());
         // Marks show that a restored object is ours (C44).
         let object = &reconcile.world.operator.servers[name].objects.get(&thing.identity(name));
         let is_ours = !thing.is_field()
@@ -26,18 +28,27 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
         reconcile.law(is_same || adopts || is_ours, "what others made is not taken over (C33, C56)");
     }
     check_whole(reconcile);
+    if let Some(subjects) =
+        after.managed.get(&Item::Crew).filter(|_| defined.get(&Item::Crew).is_some_and(|it| it.content.is_some()))
+    {
+        reconcile
+            .law(subjects.ends_with(&format!(":{}", crew(&after.labels))), "subjects follow their list at once (C76)");
+    }
 
     // A key that changes together with the class is part of the switch (C04).
     let Some(last) = past.applied.as_ref().filter(|last| last.class() == after.class()) else { return };
     for thing in defined.keys().filter(|thing| thing.is_withdrawn(&after.labels) && !thing.is_withdrawn(&last.labels)) {
         let had = model.revision(last.class(), last.revision).and_then(|it| gives(it, name, &last.labels));
         let was_given = had.is_some_and(|had| had.contains_key(thing)) && before.managed.contains_key(thing);
+        // An exception is never revoked (C77).
+        let was_given = was_given && !thing.is_excepted(&after.labels);
         reconcile
             .law(!was_given || !after.things.contains_key(thing), "a grant goes with its key or element (C50, C69)");
     }
     // If the class was edited too, its setting `immutable` decides (C50).
     let had_role = before.managed.contains_key(&Item::Grant) && before.role() == last.labels[ROLE].as_str();
-    if had_role && last.revision == after.revision && defined.contains_key(&Item::Grant) {
+    let has_item = defined.contains_key(&Item::Grant) && !Item::Grant.is_excepted(&after.labels);
+    if had_role && last.revision == after.revision && has_item {
         reconcile.law(after.role() == after.labels[ROLE].as_str(), "a grant follows its guarded key at once (C50)");
     }
 }

@@ -198,3 +198,30 @@ fn c53_a_field_is_not_released_for_an_edit_that_a_restore_has_undone() {
     play(&mut world, [Event::Write("base", spec(&[Early])), Event::Rewind(0)]);
     assert_eq!(having(&world, Account).len(), 5);
 }
+
+#[test]
+fn c77_an_exception_is_taken_back_wherever_its_release_was_interrupted() {
+    let things = [Quota, Map, Grant, Account, Item::Crew];
+    for cut in 0..14 {
+        let mut world = world(spec(&things));
+        let before = world.view("n0").managed;
+        let timing = Timing { cut: Some(cut), killed: true, ..Timing::default() };
+        world.play(&Event::Except(vec!["n0"], things.to_vec()), timing);
+        play(&mut world, [Event::Customise(vec!["n0"])]);
+        assert!(world.view("n0").managed.is_empty() && world.view("n0").says("Ready", "True"));
+        assert_eq!(world.status("one").unwrap().exceptions.active, 5);
+        world.play(&Event::Except(vec!["n0"], Vec::new()), timing);
+        assert_eq!(world.view("n0").managed, before, "interrupted after {cut} requests");
+    }
+}
+
+#[test]
+fn c77_an_exception_outlives_its_key_and_its_class() {
+    let mut world = world(spec(&[Policy, UserA, Item::Crew]));
+    let before = world.view("n0").things;
+    let except = Event::Except(vec!["n0"], vec![Policy, UserA, UserB, Item::Crew]);
+    play(&mut world, [Event::Suspend("one", true), except, Event::Label(vec!["n0"], USERS, None)]);
+    play(&mut world, [Event::Suspend("one", false), Event::Delete("one")]);
+    world.rest();
+    assert_eq!((world.view("n0").things, world.view("n1").things.len()), (before, 0));
+}

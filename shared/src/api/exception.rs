@@ -1,0 +1,82 @@
+//! Exceptions in the status of a binding and of a class (class.md C77).
+
+use std::fmt;
+use std::iter::Sum;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// An entry of the annotation `nsclass.io/except`.
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
+pub struct Exception {
+    /// `KIND/NAME`, as it was written.
+    pub object: String,
+    /// What it does.
+    pub state: ExceptionState,
+}
+
+/// What an exception does.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExceptionState {
+    /// The class does not manage the object.
+    Active,
+    /// The class has no such object for this namespace.
+    NoMatch,
+    /// It has no effect, because the namespace is claimed.
+    Ignored,
+    /// The annotation no longer has it, and the object is not taken back yet.
+    Ending,
+}
+
+impl ExceptionState {
+    /// The word in bindings and metrics.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Active => "Active",
+            Self::NoMatch => "NoMatch",
+            Self::Ignored => "Ignored",
+            Self::Ending => "Ending",
+        }
+    }
+
+    /// The meaning, for people.
+    pub fn meaning(self) -> &'static str {
+        match self {
+            Self::Active => "not managed here",
+            Self::NoMatch => "matches no object of the class",
+            Self::Ignored => "has no effect in a claimed namespace",
+            Self::Ending => "has ended, and the object is not taken back yet",
+        }
+    }
+}
+
+impl fmt::Display for Exception {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", self.object, self.state.meaning())
+    }
+}
+
+/// The exceptions of some namespaces.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ExceptionCounts {
+    /// Objects that the class does not manage in their namespace.
+    #[schemars(with = "i32", range(min = 0))]
+    pub active: u32,
+    /// Exceptions without effect: they match no object of the class, or their namespace is claimed.
+    #[schemars(with = "i32", range(min = 0))]
+    pub unused: u32,
+}
+
+impl ExceptionCounts {
+    /// Counts one exception.
+    pub fn of(exception: &Exception) -> Self {
+        let is_unused = matches!(exception.state, ExceptionState::NoMatch | ExceptionState::Ignored);
+        Self { active: (exception.state == ExceptionState::Active).into(), unused: is_unused.into() }
+    }
+}
+
+impl Sum for ExceptionCounts {
+    fn sum<I: Iterator<Item = Self>>(counts: I) -> Self {
+        counts.fold(Self::default(), |a, b| Self { active: a.active + b.active, unused: a.unused + b.unused })
+    }
+}

@@ -1,0 +1,191 @@
+//! Makes one object of an item: fills in its templates, and repeats the marked elements of its lists (class.md C76).
+
+use serde_json::Value;
+
+use super::RenderedObject;
+use crate::class::budget::{self, MAX_OBJECT_BYTES};
+use crate::class::finding::{Finding, Reason};
+use crate::class::path::{FieldPath, Step};
+use crate::class::rights::RBAC_GROUP;
+use crate::class::template::{EvaluateError, Template};
+use crate::class::variables::Variables;
+use crate::class::{CompiledItem, Leaf, Repeat, bad_name, list, placement, too_large, trust};
+use crate::identity::ObjectIdentity;
+use crate::kinds::Scope;
+use crate::names::FOR_EACH_ANNOTATION;
+use crate::text::excerpt;
+use crate::validity::is_dns_subdomain;
+
+/// The result for one object.
+#[derive(Default)]
+pub(super) struct Made {
+    /// Nothing if there are errors.
+    pub(super) object: Option<RenderedObject>,
+    pub(super) errors: Vec<Finding>,
+    /// Why subjects or rules are left out.
+    pub(super) left_out: Vec<Finding>,
+    /// Whether a list has ended up empty that must not.
+    pub(super) is_emptied: bool,
+}
+
+/// Renders an item with these values. Each list comes from the first of `lists` in which it can be read.
+pub(super) fn make(item: &CompiledItem<'_>, scope: Scope, variables: &Variables<'_>, lists: &[Variables<'_>]) -> Made {
+    let mut manifest = item.manifest().to_value();
+    let mut filler = Filler { item, left: Some(MAX_OBJECT_BYTES), made: Made::default() };
+    let is_fixed = |leaf: &&Leaf| item.repeats().iter().all(|repeat| leaf.path.below(&repeat.path).is_none());
+    filler.made.errors = filler.fill(&mut manifest, 0, item.leaves().iter().filter(is_fixed), variables);
+    // From the end, so that the paths of the others stay right.
+    for repeat in item.repeats().iter().rev() {
+        filler.repeat(&mut manifest, repeat, variables, lists);
+    }
+    let mut made = filler.made;
+    if made.errors.is_empty() {
+        let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
+        made.errors.extend(too_large(item.item_ref(), budget::json_bytes(&manifest)));
+        made.errors.extend(bad_name(item.item_ref(), item.gvk(), name));
+        made.errors.extend(placement::check_rendered(item, &manifest, variables.namespace()));
+    }
+    made.object = made.errors.is_empty().then(|| place(item, scope, manifest, variables.namespace()));
+    made
+}
+
+struct Filler<'a> {
+    item: &'a CompiledItem<'a>,
+    /// The bytes that values can still take; nothing once they were too many. Sizes are checked before values are built,
+    /// because a long annotation that is used a thousand times could fill the memory.
+    left: Option<usize>,
+    made: Made,
+}
+
+impl Filler<'_> {
+    /// Replaces templates with their values, in the part of the manifest that is `depth` steps below its root.
+    fn fill<'l>(
+        &mut self,
+        part: &mut Value,
+        depth: usize,
+        leaves: impl Iterator<Item = &'l Leaf>,
+        variables: &Variables<'_>,
+    ) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for leaf in leaves {
+            let Some(left) = self.left else { break };
+            match leaf.template.evaluate(left, |variable| variables.get(variable)) {
+                Ok(value) => {
+                    let text = value.as_str().unwrap_or_default();
+                    self.left = Some(left - text.len());
+                    findings.extend(trust::system_name(self.item, leaf, text));
+                    // The path is always found: it comes from this manifest, and templates do not contain each other.
+                    if let Some(place) = Step::find_mut(&leaf.path.steps()[depth..], part) {
+                        *place = value;
+                    }
+                }
+                Err(errors) => {
+                    self.left = self.left.filter(|_| !matches!(errors[..], [EvaluateError::TooLong { .. }]));
+                    findings.extend(errors.iter().map(|error| refused(self.item, &leaf.path, &leaf.template, error)));
+                }
+            }
+        }
+        findings
+    }
+
+    /// Replaces a marked element with one copy for each element of its list.
+    fn repeat(&mut self, manifest: &mut Value, repeat: &Repeat, variables: &Variables<'_>, lists: &[Variables<'_>]) {
+        let (item, Repeat { path, holders }) = (self.item, repeat);
+        let error = |message: String, remedy: &str| item.item_ref().error(Reason::RenderFailed, path, message, remedy);
+        let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
+        let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
+        let elements = match lists.iter().map(|from| list::in_order(holders, from)).reduce(Result::or) {
+            Some(Err(why)) => return self.made.errors.push(error(why, list::REMEDY)),
+            elements => elements.and_then(Result::ok).unwrap_or_default(),
+        };
+        let mut marked = siblings[*index].take();
+        marked.as_object_mut().map(|fields| fields.remove(FOR_EACH_ANNOTATION));
+        let leaves: Vec<&Leaf> = item.leaves().iter().filter(|leaf| leaf.path.below(path).is_some()).collect();
+        let is_in = |list: &str| item.gvk().group == RBAC_GROUP && path.matches(&[list, "*"]);
+        let (size, mut copies) = (budget::json_bytes(&marked), Vec::new());
+        for element in &elements {
+            let mut copy = marked.clone();
+            self.left = self.left.and_then(|left| left.checked_sub(size));
+            let mut findings =
+                self.fill(&mut copy, above.len() + 1, leaves.iter().copied(), &variables.at(Some(element)));
+            if self.left.is_none() {
+                let message = format!("with this list, the object has more than {MAX_OBJECT_BYTES} bytes");
+                return self.made.errors.push(error(message, "shorten the list"));
+            }
+            if findings.is_empty() && is_in("subjects") {
+                findings.extend(bad_subject(&copy).map(|why| error(why, "correct the list on the namespace")));
+            }
+            if findings.is_empty() {
+                copies.push(copy);
+            } else if is_in("subjects") || is_in("rules") {
+                // A grant gives less without it, and the rest must still follow its key.
+                self.made.left_out.append(&mut findings);
+            } else {
+                return self.made.errors.append(&mut findings);
+            }
+        }
+        siblings.splice(*index..=*index, copies);
+        if siblings.is_empty() && !is_in("subjects") {
+            let key = holders.iter().find_map(|holder| holder.key()).unwrap_or_default();
+            let message = format!("the list would be empty, which can mean everything, because {key} gives no element");
+            self.made.errors.push(error(message, "set it on the namespace, or add a fixed element"));
+            self.made.is_emptied = true;
+        }
+    }
+}
+
+/// Why the API server would refuse a subject, and its whole binding with it.
+fn bad_subject(subject: &Value) -> Option<String> {
+    let [kind, name] = ["kind", "name"].map(|field| subject[field].as_str().unwrap_or_default());
+    match kind {
+        "User" | "Group" if !name.is_empty() => None,
+        "ServiceAccount" if is_dns_subdomain(name) => None,
+        "User" | "Group" | "ServiceAccount" => Some(format!("{} is not a valid name for a {kind}", excerpt(name))),
+        _ => Some(format!("{} is not a kind of subject", excerpt(kind))),
+    }
+}
+
+fn refused(item: &CompiledItem<'_>, path: &FieldPath, template: &Template, error: &EvaluateError) -> Finding {
+    let (message, remedy) = match error {
+        EvaluateError::Missing(variable) => (
+            format!("the namespace has no {variable}"),
+            format!("set it on the namespace, or give a default: {{{{ {variable} | default \"…\" }}}}"),
+        ),
+        EvaluateError::NotInt(_) | EvaluateError::NotBool(_) => {
+            let names: Vec<String> = template.variables().map(ToString::to_string).collect();
+            (format!("{error} (from {})", names.join(", ")), "correct it on the namespace".to_owned())
+        }
+        EvaluateError::TooLong { .. } => (
+            format!("the rendered object has more than {MAX_OBJECT_BYTES} bytes"),
+            "shorten the values on the namespace, or use them less often".to_owned(),
+        ),
+    };
+    item.item_ref().error(Reason::RenderFailed, path, message, remedy)
+}
+
+fn place(item: &CompiledItem<'_>, scope: Scope, mut manifest: Value, target: &str) -> RenderedObject {
+    let name = manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
+    let kind = item.gvk().group_kind();
+    let identity = match scope {
+        Scope::Namespaced => {
+            // Metadata is a map, because compiling refuses all other items.
+            manifest["metadata"]["namespace"] = Value::from(target);
+            Some(ObjectIdentity::new(&kind, Some(target), &name))
+        }
+        Scope::ClusterScoped => Some(ObjectIdentity::new(&kind, None, &name)),
+        Scope::NotServed | Scope::Unreachable | Scope::Unknown => None,
+    };
+    let (settings, gvk) = (item.settings(), item.gvk().clone());
+    let source = item.source();
+    RenderedObject {
+        item: item.item_ref().clone(),
+        gvk,
+        scope,
+        name,
+        identity,
+        settings,
+        manifest,
+        source,
+        content: None,
+    }
+}

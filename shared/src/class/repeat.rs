@@ -1,0 +1,79 @@
+//! Finds the elements of lists in a manifest that repeat for the list in a guarded key (class.md C76).
+//!
+//! An element is marked only if it also uses `.Item`. In every other place, `nsclass.io/for-each` is a key like any other.
+
+use super::{Leaf, list, schema};
+use crate::class::finding::{Finding, ItemRef, Reason};
+use crate::class::path::{FieldPath, Step};
+use crate::class::template::Variable;
+use crate::json::Json;
+use crate::manifest::Manifest;
+use crate::names::FOR_EACH_ANNOTATION;
+
+/// A marked element of a list.
+#[derive(Debug, Clone)]
+pub struct Repeat {
+    /// Its path in the manifest.
+    pub path: FieldPath,
+    /// The variables that can hold its list. The first that the namespace has counts.
+    pub holders: Vec<Variable>,
+}
+
+/// The marked elements in the order of their paths, and the first wrong use of `.Item`.
+pub(super) fn find(
+    item: &ItemRef,
+    group: &str,
+    manifest: &Json<'_>,
+    leaves: &[Leaf],
+) -> (Vec<Repeat>, Option<Finding>) {
+    let is_list = manifest.text(&list::PATH).is_some();
+    let mut repeats: Vec<Repeat> = Vec::new();
+    for leaf in leaves.iter().filter(|leaf| leaf.uses_item()) {
+        let wrong = match (&marks_above(manifest, &leaf.path)[..], is_list) {
+            ([], true) => continue,
+            ([], false) => {
+                let remedy = "add nsclass.io/for-each to the annotations of the item, or to an element of a list";
+                item.error(Reason::RenderFailed, &leaf.path, ".Item needs a list", remedy)
+            }
+            ([(path, _)], false) if repeats.last().is_some_and(|last| last.path == *path) => continue,
+            ([(path, key)], false) => match list::holders_of(item, &path.key(FOR_EACH_ANNOTATION), key) {
+                Ok(holders) => {
+                    repeats.push(Repeat { path: path.clone(), holders });
+                    continue;
+                }
+                Err(finding) => finding,
+            },
+            ([.., (path, _)], _) => {
+                let (message, remedy) = ("a list cannot repeat within another one", "remove one nsclass.io/for-each");
+                // A custom kind can have a field with this name, and such a class has always been valid.
+                let finding = if is_list && !schema::is_built_in(group) { ItemRef::warning } else { ItemRef::error };
+                finding(item, Reason::InvalidManifest, &path.key(FOR_EACH_ANNOTATION), message, remedy)
+            }
+        };
+        return (Vec::new(), Some(wrong));
+    }
+    repeats.sort_by(|a, b| a.path.cmp(&b.path));
+    (repeats, None)
+}
+
+/// The elements of lists on a path that have the key `nsclass.io/for-each`, each with its text.
+fn marks_above<'m>(mut value: &'m Json<'_>, path: &FieldPath) -> Vec<(FieldPath, &'m str)> {
+    let (mut marks, mut here) = (Vec::new(), FieldPath::default());
+    for step in path.steps() {
+        let inner = match (step, value) {
+            (Step::Index(index), Json::List(list)) => list.get(*index),
+            (Step::Key(key), _) => value.get(key),
+            (Step::Index(_), _) => None,
+        };
+        let Some(inner) = inner else { break };
+        value = inner;
+        here.push(step.clone());
+        if let (Step::Index(_), Some(key)) = (step, value.get(FOR_EACH_ANNOTATION)) {
+            marks.push((here.clone(), key.as_text().map_or("", |key| key)));
+        }
+    }
+    marks
+}
+
+#[cfg(test)]
+mod tests;

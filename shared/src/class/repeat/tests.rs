@@ -1,0 +1,152 @@
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use super::*;
+use crate::class::CompiledClass;
+use crate::class::guarded::GuardedKeys;
+use crate::class::render::{Rendered, RenderedObject};
+use crate::class::variables::Variables;
+use crate::testing::{Blue, group, role_binding, scope, verdict};
+
+const ADMINS: &str = "var.nsclass.io/admins";
+const ROBOTS: &str = "var.nsclass.io/robots";
+
+fn each(key: &str, mut element: Value) -> Value {
+    element[FOR_EACH_ANNOTATION] = json!(key);
+    element
+}
+
+/// Groups, a fixed group, and accounts. It also needs the ordinary annotation `note`.
+fn binding() -> Value {
+    let robot = json!({ "kind": "ServiceAccount", "name": "{{ .Item }}" });
+    let mut item = role_binding(json!([each(ADMINS, group("{{ .Item }}")), group("on-call"), each(ROBOTS, robot)]));
+    item["metadata"]["annotations"] = json!({ "note": "{{ .Namespace.Annotations.note }}" });
+    item
+}
+
+fn policy(from: &Value) -> Value {
+    let spec = json!({ "ingress": [{ "from": from }] });
+    json!({ "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "p" }, "spec": spec })
+}
+
+fn peer() -> Value {
+    each(ADMINS, json!({ "podSelector": { "matchLabels": { "app": "{{ .Item }}" } } }))
+}
+
+/// The last of several renderings, each with the values that the one before recorded. A state is the two lists, and
+/// whether the namespace has the note.
+fn after(item: Value, states: &[(&str, &str, bool)]) -> Rendered {
+    let class = CompiledClass::compile("standard", &[item]);
+    states.iter().fold(Rendered::default(), |last, (admins, robots, has_note)| {
+        let last = Variables::recorded("blue", "u-1", &last.values, "standard");
+        let blue = Blue::annotated([(ADMINS, *admins), (ROBOTS, *robots), (if *has_note { "note" } else { "x" }, "")]);
+        class.render(&blue.variables(), Some(&last), &scope, &GuardedKeys::default())
+    })
+}
+
+/// The object that is applied, or else the one that the existing object follows.
+fn current(rendered: &Rendered) -> &RenderedObject {
+    rendered.objects.first().or_else(|| rendered.withheld[0].last.as_ref()).unwrap()
+}
+
+fn subjects(rendered: &Rendered) -> String {
+    let subjects = current(rendered).manifest["subjects"].as_array().unwrap();
+    assert!(subjects.iter().all(|subject| subject[FOR_EACH_ANNOTATION].is_null()));
+    subjects.iter().map(|subject| subject["name"].as_str().unwrap()).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn c76_an_element_repeats_in_the_order_that_was_written_and_a_bad_subject_is_left_out() {
+    for (admins, robots, expected, error) in [
+        ("web, api,web", "ci", "web api on-call ci", ""),
+        (r#"["cn=b,ou=a"]"#, "", "cn=b,ou=a on-call", ""),
+        ("a,system:masters,b", "", "a b on-call", "system user or group"),
+        ("a", "Not_A_Name,ci", "a on-call ci", "is not a valid name for a ServiceAccount"),
+    ] {
+        let rendered = after(binding(), &[(admins, robots, true)]);
+        let errors: String = rendered.left_out.iter().flat_map(|it| &it.findings).map(ToString::to_string).collect();
+        assert_eq!((subjects(&rendered).as_str(), rendered.withheld.len()), (expected, 0));
+        assert!(errors.contains(error) && errors.is_empty() == error.is_empty(), "{errors}");
+    }
+}
+
+#[test]
+fn c76_only_subjects_can_end_up_empty() {
+    let only = role_binding(json!([each(ADMINS, group("{{ .Item }}"))]));
+    assert_eq!(Blue::default().render(&[only]).unwrap().objects[0].manifest["subjects"], json!([]));
+
+    let rendered = after(policy(&json!([peer()])), &[("shop", "", true), ("", "", true), ("", "", true)]);
+    assert!(rendered.objects.is_empty() && rendered.withheld[0].findings[0].message.contains("would be empty"));
+    let kept = json!([{ "podSelector": { "matchLabels": { "app": "shop" } } }]);
+    assert_eq!(current(&rendered).manifest["spec"]["ingress"][0]["from"], kept);
+    let beside = after(policy(&json!([peer(), { "podSelector": {} }])), &[("", "", true)]);
+    assert_eq!(beside.objects[0].manifest["spec"]["ingress"][0]["from"], json!([{ "podSelector": {} }]));
+
+    let rule = each(ADMINS, json!({ "apiGroups": [""], "resources": ["{{ .Item }}"], "verbs": ["get"] }));
+    let role = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": { "name": "r" }, "rules": [rule],
+    });
+    assert!(after(role.clone(), &[("pods", "", true), ("", "", true), ("", "", true)]).withheld[0].withdrawn);
+    assert!(!after(role, &[("pods", "", true), ("[", "", true)]).withheld[0].withdrawn);
+}
+
+#[test]
+fn c18_c76_a_long_list_fails_its_item() {
+    let list = (0..30_000).map(|number| number.to_string()).collect::<Vec<_>>().join(",");
+    let rendered = after(policy(&json!([peer()])), &[(&list, "", true)]);
+    assert!(rendered.objects.is_empty() && rendered.withheld[0].findings[0].message.contains("262144 bytes"));
+}
+
+#[test]
+fn c19_c76_a_list_is_guarded_and_not_nested() {
+    let mut whole = role_binding(json!([each(ADMINS, group("{{ .Item }}"))]));
+    whole["metadata"] = json!({ "name": "{{ .Item }}", "annotations": { FOR_EACH_ANNOTATION: ROBOTS } });
+    let mut outer = policy(&json!([peer()]));
+    outer["spec"]["ingress"][0][FOR_EACH_ANNOTATION] = json!(ROBOTS);
+    for (item, words) in [
+        (role_binding(json!([each("admins", group("{{ .Item }}"))])), "only from a guarded key"),
+        (role_binding(json!([each("{{ .Item }}", group("a"))])), "does not name a label"),
+        (role_binding(json!([each(ADMINS, group("{{ .Item }}{{ .Namespace.Labels.a }}"))])), "guarded keys, not"),
+        (role_binding(json!([each(ADMINS, group("system:{{ .Item }}"))])), "system user or group"),
+        (role_binding(json!([each(ADMINS, group("{{ .Item }}")), group("{{ .Item }}")])), ".Item needs a list"),
+        (whole, "within another one"),
+        (outer, "within another one"),
+    ] {
+        assert!(verdict(&[item]).contains(words), "{words}");
+    }
+    assert_eq!(verdict(&[binding()]), "");
+}
+
+#[test]
+fn c19_a_grant_with_a_key_that_is_not_guarded_follows_no_value() {
+    for subject in [each("note", group("{{ .Item }}")), group("{{ .Namespace.Annotations.note }}")] {
+        let rendered = after(role_binding(json!([subject])), &[("", "", true); 2]);
+        assert!(rendered.objects.is_empty() && rendered.withheld[0].last.is_none());
+    }
+}
+
+#[test]
+fn c76_the_key_is_an_ordinary_one_without_item() {
+    let mut plain = policy(&json!([peer()]));
+    plain["metadata"]["annotations"] = json!({ "nsclass.io/template": "false" });
+    for item in [policy(&json!([each(ADMINS, json!({ "a": "b" }))])), plain] {
+        assert_eq!(after(item.clone(), &[("a,b", "", true)]).objects[0].manifest["spec"], item["spec"]);
+    }
+}
+
+proptest! {
+    #[test]
+    fn c76_a_binding_has_the_last_readable_lists_whatever_else_fails(
+        states in prop::collection::vec(("[abc]?(,[abc])?|\\[", "[xy]?|\\[", any::<bool>()), 0..5),
+    ) {
+        let later = states.iter().map(|(admins, robots, has_note)| (admins.as_str(), robots.as_str(), *has_note));
+        let states: Vec<_> = [("a,b", "x", true)].into_iter().chain(later).collect();
+        let admins = states.iter().rev().map(|state| state.0).find(|list| *list != "[").unwrap();
+        let robots = states.iter().rev().map(|state| state.1).find(|list| *list != "[").unwrap();
+        let mut expected: Vec<&str> = admins.split(',').chain(["on-call", robots]).filter(|it| !it.is_empty()).collect();
+        expected.dedup();
+        let rendered = after(binding(), &states);
+        prop_assert_eq!(subjects(&rendered), expected.join(" "));
+        prop_assert!(rendered.withheld.iter().all(|withheld| !withheld.withdrawn));
+    }
+}

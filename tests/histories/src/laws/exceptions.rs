@@ -1,0 +1,34 @@
+//! What happens to exceptions (C77).
+
+use super::Reconcile;
+use crate::model::{Item, Mistake, THINGS, defines};
+
+pub(super) fn check(reconcile: &Reconcile<'_>) {
+    let Reconcile { world, model, name, before, after, .. } = reconcile;
+    for thing in THINGS.into_iter().filter(|thing| thing.is_excepted(&after.labels)) {
+        let is_same = before.things.get(&thing) == after.things.get(&thing);
+        reconcile.law(is_same, "an exception is not created, changed or deleted (C77)");
+        reconcile.law(!reconcile.applies || !after.managed.contains_key(&thing), "an exception is unlocked (C77)");
+    }
+    let classes = model.revision(after.class(), after.revision).filter(|_| reconcile.applies);
+    for (thing, definition) in classes.and_then(|it| defines(it, name, &after.labels)).unwrap_or_default() {
+        // Its item is wrong (C36), or its source does not exist (C64).
+        let is_blocked = definition.spec.mistake_in(thing) == Some(Mistake::Field)
+            || (thing == Item::Login
+                && !world.operator.sources().keys().any(|it| it.namespace == definition.spec.source()));
+        if before.released.contains(&thing.exception()) && definition.content.is_some() && !is_blocked {
+            let is_back = after.managed.get(&thing) == definition.content.as_ref();
+            reconcile.law(is_back, "when an exception ends, the object is taken back (C77)");
+        }
+    }
+}
+
+/// Caches that do not know an exception yet can update an object that is still locked, and create one.
+pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
+    let Reconcile { before, after, .. } = reconcile;
+    for (thing, content) in before.things.iter().filter(|(thing, _)| thing.is_excepted(&after.labels)) {
+        let is_released = before.released.contains(&thing.exception()) && before.has_unmanaged(*thing);
+        let stays = after.things.get(thing).is_some_and(|now| now == content || !is_released);
+        reconcile.law(stays, "only the API server can end an exception (C53, C77)");
+    }
+}
