@@ -67,7 +67,7 @@ pub(crate) enum Command {
     },
     /// Render the objects of a class for a namespace, without a cluster
     Render(Render),
-    /// Show what a change of classes would do in each namespace, without changing anything
+    /// Show what a change of classes or namespaces would do, without changing anything
     Plan(Plan),
     /// Explain why a namespace has its objects, and what is wrong with them
     Explain(Explain),
@@ -83,7 +83,7 @@ pub(crate) enum Command {
         #[command(subcommand)]
         command: Claim,
     },
-    /// Turn the policies of another tool into classes
+    /// Turn existing namespaces, or the policies of another tool, into classes
     Import {
         #[command(subcommand)]
         command: Import,

@@ -129,6 +129,12 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
         let object = object.as_ref().map(|object| format!("{}: ", object.readable())).unwrap_or_default();
         out.line(format!("  {} {object}{message}\n       Remedy: {}", out.paint(Style::Bad, "!!"), reason.remedy()))?;
     }
+    if !explanation.exceptions.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Exceptions")))?;
+    }
+    for exception in &explanation.exceptions {
+        out.line(format!("  {}: {}", one_line(&exception.object), exception.state.meaning()))?;
+    }
     if !explanation.claims.lines.is_empty() {
         out.line(format!("\n{}", out.paint(Style::Strong, "Claims")))?;
     }

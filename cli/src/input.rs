@@ -12,11 +12,12 @@ use nsclass_manifests::kinds::KindTable;
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::deprecated::config_warnings;
 
-use crate::output::print_warning;
+use crate::output::{print_warning, progress};
 pub(crate) use documents::{Document, parse};
 
 /// The largest file, in MiB.
 const MOST_MEBIBYTES: u64 = 128;
+const FILES_BETWEEN_PROGRESS: usize = 200;
 
 /// Whether `-f` reads the directories within a directory.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
@@ -83,8 +84,14 @@ pub(crate) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Vec<Docume
         }
     }
     let mut all = Vec::new();
-    for file in files {
-        all.extend(parse(&shown(&file), &text(&file)?)?);
+    for (done, file) in files.iter().enumerate() {
+        if done % FILES_BETWEEN_PROGRESS == FILES_BETWEEN_PROGRESS - 1 {
+            progress(&format!("reading file {} of {}", done + 1, files.len()));
+        }
+        all.extend(parse(&shown(file), &text(file)?)?);
+    }
+    if files.len() >= FILES_BETWEEN_PROGRESS {
+        progress("");
     }
     for document in all.iter().filter(|document| !document.value["kind"].is_string()) {
         print_warning(&format!("{}: this document has no kind, so it is not an object", document.place("")));

@@ -2,6 +2,7 @@
 //! list, from CRDs in the folder, from a file, or from the cluster.
 
 mod allow_removals;
+mod applier;
 mod args;
 mod check;
 mod claim;

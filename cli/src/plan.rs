@@ -1,4 +1,4 @@
-//! `nsclass plan`: shows what a change of classes would do in each namespace (class.md C80).
+//! `nsclass plan`: shows what a change of classes or namespaces would do (class.md C80).
 //!
 //! It runs the code of the operator over lists of the namespaces, the bindings and the classes:
 //!
@@ -7,6 +7,7 @@
 //!   └─────▶ Classes (next) ─┴─▶ a Simulation of each namespace ──▶ Effect ──▶ Report
 //! ```
 
+mod access;
 mod adopt;
 pub(crate) mod check;
 pub(crate) mod classes;
@@ -15,10 +16,12 @@ mod effect;
 pub(crate) mod existing;
 mod files;
 mod items;
+mod manifests;
 mod print;
 mod report;
 mod schema;
 pub(crate) mod simulation;
+mod summary;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::num::NonZero;
@@ -34,6 +37,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
+use nsclass_shared::names::EXCEPT_ANNOTATION;
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
 use nsclass_shared::wanted::suspension;
 use serde::Deserialize;
@@ -48,7 +52,7 @@ use classes::{Classes, Environment, class_of, with_class};
 use cluster::{Operator, Reader};
 use effect::Comparison;
 use existing::ExistingObjects;
-use files::{ClassFiles, InvalidClasses};
+use files::{Files, InvalidClasses};
 use report::{Groups, Report};
 
 /// How many namespaces are checked at the same time.
@@ -58,6 +62,7 @@ const CHECKED_AT_ONCE: usize = 16;
 #[command(after_help = "\
 Examples:
   nsclass plan -f team-standard.yaml                    # new or changed classes; also a directory
+  nsclass plan -f namespaces/payments.yaml              # new labels and keys: who gains and loses a role
   nsclass plan -f classes/ --check                      # also ask the API server about one namespace of each kind
   nsclass plan -f classes/ --adopt                      # which existing objects are taken over
   nsclass plan --delete team-standard
@@ -75,7 +80,7 @@ classes would create, and sends dry runs for those that differ.
 Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
 With --fail-on, 0: nothing that it names was found; 3: something was.")]
 pub(crate) struct Plan {
-    /// Files, directories or URLs with new or changed classes, which can contain other objects too; - for standard input
+    /// Files, directories or URLs with new or changed classes and Namespaces, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present_any = ["delete", "namespace", "adopt"])]
     files: Vec<PathBuf>,
     #[command(flatten)]
@@ -98,6 +103,9 @@ pub(crate) struct Plan {
     /// Exit with 3 if the plan has one of these, and with 0 for other changes
     #[arg(long, value_enum, value_name = "WHAT", value_delimiter = ',')]
     fail_on: Vec<FailOn>,
+    /// Show all groups of a large plan, and whole differences
+    #[arg(long)]
+    all: bool,
     #[command(flatten)]
     operator: Operator,
     /// The output format
@@ -132,8 +140,8 @@ enum FailOn {
 pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     let report = block_on(plan(command))?;
     match command.output {
-        Format::Text => out.line(print::readable(&report, false, out))?,
-        Format::Markdown => out.line(print::readable(&report, true, &Output::stdout(Color::Never)))?,
+        Format::Text => out.line(print::readable(&report, false, command.all, out))?,
+        Format::Markdown => out.line(print::readable(&report, true, command.all, &Output::stdout(Color::Never)))?,
         Format::Json | Format::Yaml => out.data(&report)?,
     }
     if command.fail_on.is_empty() {
@@ -152,11 +160,11 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
 }
 
 async fn plan(command: &Plan) -> Result<Report> {
-    let files = ClassFiles::read(&command.files, command.recursion)?;
+    let files = Files::read(&command.files, command.recursion)?;
     let mut changed = files.objects()?;
     let mut reader = Reader::new(connect().await?);
     // One namespace is enough if no class changes.
-    let only = command.namespace.as_deref().filter(|_| changed.is_empty() && command.delete.is_empty());
+    let only = command.namespace.as_deref().filter(|_| command.files.is_empty() && command.delete.is_empty());
     let classes = reader.classes().await?;
     let mut refusing = Vec::new();
     if command.adopt {
@@ -166,24 +174,34 @@ async fn plan(command: &Plan) -> Result<Report> {
         }
         refusing = adopt::set_adoption(&mut changed);
     }
-    let (namespaces, (bindings, notes)) = tokio::try_join!(reader.namespaces(only), reader.bindings(only))?;
+    let (mut namespaces, (bindings, notes)) = tokio::try_join!(reader.namespaces(only), reader.bindings(only))?;
     reader.notes.extend(notes);
     let environment = reader.environment(&command.operator, classes.values().chain(changed.values())).await?;
+    let written = files.namespaces()?;
     let edit = Edit {
         changed,
         deleted: command.delete.clone(),
+        namespaces: manifests::apply(&reader.client, written, &mut namespaces, &environment.settings.guarded).await?,
         labelled: command.namespace.clone().zip(command.class.clone()),
     };
     let cluster = Cluster { classes, namespaces, bindings };
     let server = Server { client: reader.client.clone(), kinds: reader.kinds.clone() };
-    let existing =
-        if command.adopt { adopt::find(&server, &cluster, &edit, &environment).await? } else { ExistingObjects::new() };
+    let adopt::Found { existing, warnings } = if command.adopt {
+        adopt::find(&server, &cluster, &edit, &environment).await?
+    } else {
+        adopt::Found::default()
+    };
     let (mut report, next) = compare(&cluster, &edit, &environment, &existing).map_err(|error| files.locate(error))?;
     report.blocked_items =
         items::check(&server.client, &*environment.kinds, &cluster.classes, &edit.changed, &mut report.notes).await;
     if command.adopt {
         report.adoption = Some(report.adoption());
+    } else if cluster.namespaces.iter().any(|namespace| edit.may_adopt(namespace)) {
+        let why = "namespaces get a class, or their exceptions change";
+        report.notes.push(format!("{why}. An object that is shown as new may exist; to compare it, add --adopt"));
     }
+    report.notes.extend(warnings);
+    report.skipped = files.skipped.clone();
     if !refusing.is_empty() {
         report.notes.push(format!("to take the objects over, set adoption: Adopt on {}", refusing.join(", ")));
     }
@@ -207,6 +225,8 @@ struct Cluster {
 struct Edit {
     changed: BTreeMap<String, DynamicObject>,
     deleted: Vec<String>,
+    /// The namespaces whose labels or annotations change, as they are afterwards.
+    namespaces: HashMap<String, WatchedNamespace>,
     /// A namespace and its new class.
     labelled: Option<(String, String)>,
 }
@@ -246,8 +266,22 @@ impl Edit {
 
     /// The namespace after the change, if it is changed itself.
     fn relabel(&self, namespace: &WatchedNamespace) -> Option<WatchedNamespace> {
-        let (_, class) = self.labelled.as_ref().filter(|(name, _)| *name == namespace.name_any())?;
-        Some(with_class(namespace, class))
+        let written = self.namespaces.get(&namespace.name_any());
+        match self.labelled.as_ref().filter(|(name, _)| *name == namespace.name_any()) {
+            Some((_, class)) => Some(with_class(written.unwrap_or(namespace), class)),
+            None => written.cloned(),
+        }
+    }
+
+    /// Whether the manifest of an existing namespace can make a class take objects over.
+    fn may_adopt(&self, namespace: &WatchedNamespace) -> bool {
+        self.namespaces.get(&namespace.name_any()).filter(|_| namespace.creation_timestamp().is_some()).is_some_and(
+            |after| {
+                let exceptions = [namespace, after].map(|it| it.annotations().get(EXCEPT_ANNOTATION));
+                (class_of(namespace).is_none() && class_of(after).is_some())
+                    || (exceptions[0].is_some() && exceptions[0] != exceptions[1])
+            },
+        )
     }
 }
 
@@ -285,7 +319,11 @@ fn compare<'a>(
             let bound = binding.map(|binding| binding.spec.class_name.as_str());
             let mut classes = class_of(&old).into_iter().chain(bound);
             let is_concerned = |class| now.has_part(class, &edited) || next.has_part(class, &edited);
-            if class_of(&old) != class_of(&new) || classes.any(is_concerned) {
+            let is_written = edit.namespaces.contains_key(&name) && (class_of(&new).is_some() || bound.is_some());
+            for class in next.selecting_in_vain(&new).filter(|class| edit.changed.contains_key(*class)) {
+                groups.other_class.entry(class.to_owned()).or_default().push(name.clone());
+            }
+            if is_written || class_of(&old) != class_of(&new) || classes.any(is_concerned) {
                 if environment.scope(after) != Verdict::InScope {
                     groups.out_of_scope.push(name.clone());
                 } else if suspension(&next.catalog, &new, binding.map(Arc::as_ref)).is_some() {

@@ -2,7 +2,7 @@
 
 mod input;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -21,6 +21,7 @@ use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
 use nsclass_shared::names::NAMESPACE_NAME_LABEL;
+use nsclass_shared::plan::Exceptions;
 use nsclass_shared::wanted::{Catalog, ClassSnapshot, Lookups, Target, Version};
 use serde_json::json;
 
@@ -98,7 +99,10 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
         definition_is_going: false,
     };
     let Ok(version) = Version::of::<Infallible>(&catalog, &|_, _| Ok(None), &settings, &class_name, target);
-    let rendered = version.rendered(target, &lookups, &settings);
+    let mut rendered = version.rendered(target, &lookups, &settings);
+    for object in take_exceptions(&mut rendered, &Exceptions::of(&namespace.labels, &namespace.annotations)) {
+        out.complain(Style::Quiet, "note", &format!("{object} is an exception in this namespace"));
+    }
     add_missing(&mut findings, &rendered, &settings);
     add_mistakes(&mut findings, mistakes(&class, &kinds));
     for finding in &findings {
@@ -106,6 +110,9 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
     }
     if findings.iter().any(Finding::is_error) {
         return Ok(ExitCode::from(1));
+    }
+    for finding in rendered.left_out.iter().flat_map(|grant| &grant.findings) {
+        out.complain(Style::Bad, "error", &format!("left out of the object: {finding} ({})", finding.reason));
     }
     let metadata = class.compiled.namespace_metadata();
     let own = (!metadata.is_empty()).then(|| metadata.manifest(&namespace.name));
@@ -119,7 +126,22 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
         out.line(comment(&object.item.label))?;
         out.line(nsclass_manifests::edit::new_file(&object.manifest).trim_end())?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(ExitCode::from(u8::from(!rendered.left_out.is_empty())))
+}
+
+/// Removes the objects that the class does not manage in the namespace, and returns their names.
+fn take_exceptions(rendered: &mut Rendered, exceptions: &Exceptions) -> BTreeSet<String> {
+    let mut taken = BTreeSet::new();
+    let mut stays = |gvk: &Gvk, name: &str| {
+        let is_excepted = exceptions.covers(&gvk.group_kind(), name);
+        taken.extend(is_excepted.then(|| format!("{} {name}", gvk.kind)));
+        !is_excepted
+    };
+    rendered.objects.retain(|object| stays(&object.gvk, &object.name));
+    for items in [&mut rendered.withheld, &mut rendered.left_out] {
+        items.retain(|item| item.name.as_ref().is_none_or(|name| stays(&item.gvk, name)));
+    }
+    taken
 }
 
 /// Adds the errors that only occur with the values of this namespace. Errors of the class itself are found again, but

@@ -11,6 +11,7 @@ mod fill;
 mod late_kind;
 mod leave;
 pub mod licence;
+mod move_in;
 mod operator;
 mod protected;
 mod rollout;
@@ -62,6 +63,7 @@ async fn classes(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
         copies::play(demo, plane).await?;
         protected::play(demo, plane).await?;
         claims::play(demo, plane).await?;
+        move_in::play(demo, plane).await?;
     }
     scope::play(demo, stage).await?;
     agree::play(demo, stage).await?;

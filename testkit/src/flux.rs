@@ -33,7 +33,7 @@ impl Flux {
             format!("--storage-addr=127.0.0.1:{}", storage.number),
             format!("--storage-adv-addr=127.0.0.1:{}", storage.number),
         ];
-        let kustomize = vec!["--no-remote-bases".to_owned()];
+        let kustomize = ["--no-remote-bases", "--requeue-dependency=3s"].map(str::to_owned).to_vec();
         let mut controllers = Vec::new();
         for (name, mut args) in [("source-controller", source), ("kustomize-controller", kustomize)] {
             for file in fs::read_dir(definitions(name)?)? {

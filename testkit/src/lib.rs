@@ -16,6 +16,7 @@ mod eventually;
 mod flux;
 pub mod git_server;
 mod gitea;
+pub mod hand_kept;
 pub mod helm;
 mod http;
 pub mod install;

@@ -61,6 +61,17 @@ async fn c101_pages_show_what_is_wrong_and_what_to_do() -> Result<()> {
 }
 
 #[tokio::test]
+async fn c77_the_pages_of_a_class_and_a_namespace_show_exceptions() -> Result<()> {
+    let stage = Stage::shared().await?;
+    stage
+        .dashboard
+        .says("/classes/team-standard", &["Exceptions", "1 active · 1 without effect · 1 namespace"])
+        .await?;
+    let words = ["NetworkPolicy/allow-dns", "not managed here", "Role/gone", "matches no object of the class"];
+    stage.dashboard.says("/namespaces/search", &words).await
+}
+
+#[tokio::test]
 async fn c102_a_page_follows_the_cluster_without_a_reload_or_other_servers() -> Result<()> {
     let stage = Stage::shared().await?;
     let browser = stage.browser("/namespaces?q=late-").await?;

@@ -22,7 +22,7 @@ use serde_json::json;
 const DEADLINE: Duration = Duration::from_secs(600);
 
 /// The headline of each step.
-const HEADLINES: [&str; 18] = [
+const HEADLINES: [&str; 19] = [
     "A control plane",
     "The operator",
     "Labelled namespaces get their objects",
@@ -38,6 +38,7 @@ const HEADLINES: [&str; 18] = [
     "A password is changed once, for 50 namespaces",
     "No pod before its guardrails",
     "A team claims its own namespaces",
+    "Namespaces that were kept by hand move in",
     "A namespace leaves the scope and comes back",
     "All processes agree",
     "The leader is killed",
@@ -64,13 +65,14 @@ const WRITEBACK_HEADLINES: [&str; 6] = [
 ];
 
 /// Steps that run only on a control plane of the demo's own, because they need a webhook or policies.
-const ONLY_ON_OWN_CONTROL_PLANE: [&str; 6] = [
+const ONLY_ON_OWN_CONTROL_PLANE: [&str; 7] = [
     "A tenant asks for a class",
     "A class with five errors",
     "An edit is planned, tried in one namespace, and taken back",
     "A password is changed once, for 50 namespaces",
     "No pod before its guardrails",
     "A team claims its own namespaces",
+    "Namespaces that were kept by hand move in",
 ];
 
 /// An existing cluster for the demo.

@@ -6,6 +6,7 @@ mod drift;
 mod fail_safe;
 mod kyverno;
 mod mistakes;
+mod move_in;
 mod plan;
 mod recovery;
 mod removals;

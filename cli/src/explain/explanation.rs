@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt;
-use nsclass_shared::api::{Revision, get_condition};
+use nsclass_shared::api::{Exception, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
 use nsclass_shared::plan::Failure;
@@ -29,6 +29,7 @@ pub(crate) struct Explanation {
     /// When all objects are removed.
     pub(crate) removal: Option<Timestamp>,
     pub(crate) objects: Vec<Explained>,
+    pub(crate) exceptions: Vec<Exception>,
     /// What the operator could not do now.
     pub(crate) failures: Vec<Failure>,
     pub(crate) claims: Claims,
@@ -67,7 +68,7 @@ impl Explanation {
         json!({
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
             "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": self.notes,
-            "claims": self.claims,
+            "claims": self.claims, "exceptions": self.exceptions,
             "objects": self.objects.iter().map(object).collect::<Value>(),
             "failures": self.failures.iter().map(failure).collect::<Value>(),
             "events": self.events.iter().map(|it| json!({ "reason": it.reason, "message": it.message })).collect::<Value>(),
@@ -93,6 +94,8 @@ impl Seen {
             .as_deref()
             .filter(is_known)
             .map(|it| classes.simulation(it, binding.as_ref()).run(&ExistingObjects::new()));
+        let next = simulation.as_ref().and_then(|simulation| simulation.binding()).or(binding.as_ref());
+        let exceptions = next.and_then(|it| it.status.as_ref()).map(|it| it.exceptions.clone()).unwrap_or_default();
         let (changes, failures) =
             simulation.map(|simulation| (simulation.changes, simulation.failures)).unwrap_or_default();
         let requested = namespace.as_ref().and_then(|it| Some((class_of(it)?, it)));
@@ -137,6 +140,7 @@ impl Seen {
             ready: status.and_then(|status| get_condition(&status.conditions, "Ready")).cloned(),
             removal: status.and_then(|status| status.objects_go.as_ref()).map(|gone| gone.at.0),
             objects,
+            exceptions,
             failures,
             events,
             claims: Claims::of(namespace.as_ref(), home.as_ref(), classes.rules()),

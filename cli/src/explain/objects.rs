@@ -214,7 +214,7 @@ pub(super) fn fields(
             let mut all = Vec::new();
             leaves(&origin.manifest, &mut FieldPath::default(), &mut all);
             for (path, value) in all {
-                let template = origin.templates.get(&path);
+                let template = origin.template(&path);
                 fields.push(json!({ "path": path.to_string(), "value": value, "template": template }));
                 let from = template.map(|template| format!("   from {template}"));
                 out.line(format!("  {path}: {value}{}", out.paint(Style::Quiet, &from.unwrap_or_default())))?;

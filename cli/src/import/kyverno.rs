@@ -1,4 +1,4 @@
-//! `nsclass import`: turns the policies of another tool into classes (class.md C90).
+//! `nsclass import kyverno`: turns generate rules into classes (class.md C90).
 //!
 //! ```text
 //! policies ──▶ Rule ──▶ namespaces + items ──(the rules of the operator)──▶ Imported ──▶ classes as YAML
@@ -23,7 +23,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
-use clap::{Args as ClapArgs, Subcommand};
+use clap::Args as ClapArgs;
 use nsclass_manifests::kinds::KindTable;
 use nsclass_shared::class::ReadClass;
 use nsclass_shared::class::budget::MAX_ITEMS;
@@ -44,10 +44,8 @@ use items::{Items, List};
 use policy::title;
 use rules::Rule;
 
-#[derive(Debug, Subcommand)]
-pub(crate) enum Import {
-    /// Turn the generate rules of Kyverno into classes
-    #[command(after_help = "\
+#[derive(Debug, ClapArgs)]
+#[command(after_help = "\
 Examples:
   kubectl get clusterpolicies -o yaml | nsclass import kyverno -f - > classes.yaml
   nsclass import kyverno -f policies/ --name team-standard --guarded-key example.com/tenant
@@ -56,10 +54,6 @@ The classes are printed to standard output. Rules that no class can replace are 
 error, each with the reason, and what to do next. The guide has all steps in \"From Kyverno\".
 
 Exit code 0: all generate rules are in the classes; 1: some are not; 2: the import failed.")]
-    Kyverno(Kyverno),
-}
-
-#[derive(Debug, ClapArgs)]
 pub(crate) struct Kyverno {
     /// Files, directories or URLs with the policies, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
@@ -78,8 +72,7 @@ pub(crate) struct Kyverno {
 }
 
 /// Prints the classes, and what to do next.
-pub(crate) fn run(command: &Import, out: &mut Output) -> Result<ExitCode> {
-    let Import::Kyverno(command) = command;
+pub(crate) fn run(command: &Kyverno, out: &mut Output) -> Result<ExitCode> {
     let objects: Vec<Value> = input::read(&command.files, command.recursion)?.into_iter().map(|it| it.value).collect();
     if command.cluster {
         // A cluster that cannot be reached is an error of the command, not of one rule.

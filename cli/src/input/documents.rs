@@ -1,9 +1,15 @@
 //! Splits a text into objects, which remember where they are.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use anyhow::{Result, anyhow, ensure};
+use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_manifests::yaml::{self, ErrorKind, Node, Reader, ValueErrorKind};
+use nsclass_shared::names::NAMESPACE_NAME_LABEL;
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::validity::is_dns_label;
+use serde::Deserialize;
 use serde_json::{Deserializer, Value, json};
 
 use crate::output::print_warning;
@@ -25,6 +31,7 @@ pub(crate) struct Document {
 struct Source {
     file: String,
     lines_before: usize,
+    bytes_before: usize,
     text: String,
 }
 
@@ -35,7 +42,8 @@ pub(crate) fn parse(file: &str, text: &str) -> Result<Vec<Document>> {
         let mut json = Deserializer::from_str(rest).into_iter::<Value>();
         let object = rest.trim_start().starts_with('{').then(|| json.next()?.ok()).flatten();
         let (part, after) = rest.split_at(if object.is_some() { json.byte_offset() } else { end_of_document(rest) });
-        let source = Arc::new(Source { file: file.to_owned(), lines_before, text: part.to_owned() });
+        let bytes_before = text.len() - rest.len();
+        let source = Arc::new(Source { file: file.to_owned(), lines_before, bytes_before, text: part.to_owned() });
         for value in object.map_or_else(|| source.values(), |object| Ok(vec![object]))? {
             total += size(&value);
             ensure!(
@@ -125,6 +133,36 @@ impl Document {
             }
             Self { value, source: self.source.clone(), prefix: format!("{}items[{index}].", self.prefix) }.add_to(all);
         }
+    }
+
+    /// The name of its file, as messages show it.
+    pub(crate) fn file(&self) -> &str {
+        &self.source.file
+    }
+
+    /// Its bytes in the text of that file. The items of a list share them.
+    pub(crate) fn range(&self) -> Range<usize> {
+        self.source.bytes_before..self.source.bytes_before + self.source.text.len()
+    }
+
+    /// Where it is in the value of these bytes, as a JSON pointer.
+    pub(crate) fn pointer(&self) -> String {
+        self.prefix.replace("items[", "/items/").replace("].", "")
+    }
+
+    pub(crate) fn is_namespace(&self) -> bool {
+        self.value["kind"] == "Namespace" && self.value["apiVersion"] == "v1"
+    }
+
+    /// The metadata of a Namespace, with the label that the API server adds.
+    pub(crate) fn namespace(&self) -> Result<WatchedNamespace> {
+        let metadata = ObjectMeta::deserialize(&self.value["metadata"]);
+        let remedy = "put the values of labels and annotations in double quotes";
+        let mut metadata = metadata.map_err(|error| anyhow!("{}: {error}; {remedy}", self.place("metadata")))?;
+        let name = metadata.name.clone().unwrap_or_default();
+        ensure!(is_dns_label(&name), "{}: {name:?} is not a valid name for a Namespace", self.place("metadata.name"));
+        metadata.labels.get_or_insert_default().insert(NAMESPACE_NAME_LABEL.to_owned(), name);
+        Ok(metadata.into_response_partial())
     }
 
     /// `FILE:LINE` of a field such as `spec.resources[0].kind`, or of the nearest one that exists.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use futures::{StreamExt, TryStreamExt, stream};
-use kube::ResourceExt;
-use kube::api::{DynamicObject, Patch, PatchParams, ValidationDirective};
+use kube::api::{ApiResource, DynamicObject, Patch, PatchParams, ValidationDirective};
+use kube::{Api, ResourceExt};
 use nsclass_shared::api::Drift;
 use nsclass_shared::api_error::Action;
 use nsclass_shared::identity::ObjectIdentity;
@@ -14,13 +14,16 @@ use nsclass_shared::names::{DOMAIN, FIELD_MANAGER};
 use nsclass_shared::plan::content::{content, correction};
 use nsclass_shared::plan::fields::merge_patch;
 use nsclass_shared::plan::{ClassState, Desired, ObjectRef, Observed};
+use nsclass_shared::text::{counted, first_few};
 use serde_json::{Value, json};
 
+use super::access::Grant;
 use super::check::{Server, live, outcome};
 use super::classes::{Classes, Environment, class_of};
 use super::effect::diff;
 use super::existing::{Existing, ExistingObjects};
 use super::{CHECKED_AT_ONCE, Cluster, Edit};
+use crate::applier::Applier;
 use crate::cluster::with_managers;
 use crate::output::progress;
 use crate::pages::ignore_not_found;
@@ -37,12 +40,7 @@ pub(super) fn set_adoption(classes: &mut BTreeMap<String, DynamicObject>) -> Vec
 }
 
 /// Reads the existing objects in all namespaces that have an edited class after the change.
-pub(super) async fn find(
-    server: &Server,
-    cluster: &Cluster,
-    edit: &Edit,
-    environment: &Environment,
-) -> Result<ExistingObjects> {
+pub(super) async fn find(server: &Server, cluster: &Cluster, edit: &Edit, environment: &Environment) -> Result<Found> {
     let next = Classes::new(&cluster.classes, environment).changed_to(&edit.apply(&cluster.classes, environment)?);
     let edited = edit.classes();
     let observed = cluster.namespaces.iter().filter_map(|namespace| {
@@ -58,68 +56,109 @@ pub(super) async fn find(
     });
     let found: Result<Vec<_>> = found.try_collect().await;
     progress("");
-    Ok(found?.into_iter().flatten().collect())
+    let (mut existing, mut exposed) = (ExistingObjects::new(), BTreeMap::<Applier, Vec<ObjectIdentity>>::new());
+    for (object, found, appliers) in found?.into_iter().flatten() {
+        for applier in appliers {
+            exposed.entry(applier).or_default().push(object.clone());
+        }
+        existing.extend(found.map(|found| (object, found)));
+    }
+    Ok(Found { existing, warnings: exposed.into_iter().map(|(applier, objects)| warning(applier, objects)).collect() })
+}
+
+/// The objects that would be taken over, and warnings about those that another tool can still delete.
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) existing: ExistingObjects,
+    pub(super) warnings: Vec<String>,
+}
+
+fn warning(applier: Applier, mut objects: Vec<ObjectIdentity>) -> String {
+    objects.sort();
+    let named =
+        objects.iter().map(|it| format!("{} in {}", it.readable(), it.namespace.as_deref().unwrap_or("the cluster")));
+    let (count, named) = (counted(objects.len(), "object"), first_few(named, ", "));
+    format!(
+        "{applier} deletes {count} when the old manifests are removed ({named}). To prevent that, {}",
+        applier.remedy()
+    )
 }
 
 impl Server {
-    /// The objects of one namespace.
-    async fn existing(&self, observed: Observed) -> Result<Vec<(ObjectIdentity, Existing)>> {
+    /// The objects of one namespace: each as it is unless it is managed already, and the tools that can delete it.
+    async fn existing(&self, observed: Observed) -> Result<Vec<(ObjectIdentity, Option<Existing>, Vec<Applier>)>> {
         let Some((_, ClassState::Accepted(_, rendering))) = observed.requested else { return Ok(Vec::new()) };
         let status = observed.binding.as_ref().and_then(|binding| binding.status.as_ref());
         let inventory = status.map_or(&[][..], |status| &status.inventory);
-        let mut found = Vec::new();
+        let mut all = Vec::new();
         for desired in &rendering.desired {
-            if inventory.iter().any(|entry| entry.is(&desired.identity) && !entry.uid.is_empty()) {
-                continue;
-            }
-            let existing = self.compared(desired).await;
-            let existing = existing.with_context(|| format!("cannot read {}", desired.identity.readable()))?;
-            found.extend(existing.map(|existing| (desired.identity.clone(), existing)));
+            let object = ObjectRef { identity: desired.identity.clone(), version: desired.version.clone() };
+            let Ok((api, resource)) = self.api(&object).await else { continue };
+            let is_managed = inventory.iter().any(|entry| entry.is(&desired.identity) && !entry.uid.is_empty());
+            let found = match ignore_not_found(with_managers(&self.client, &api, &desired.identity.name).await) {
+                // It is read only for the warning.
+                Err(_) if is_managed => None,
+                found => found.with_context(|| format!("cannot read {}", desired.identity.readable()))?,
+            };
+            let Some(found) = found else { continue };
+            let metadata = json!(found.metadata);
+            let can_delete =
+                |it: &Applier| it.tracks(&metadata) && !it.spares(&metadata, &desired.manifest["metadata"]);
+            let appliers = Applier::ALL.into_iter().filter(can_delete).collect();
+            let existing = if is_managed { None } else { Some(compared(&api, &resource, desired, &found).await) };
+            all.push((object.identity, existing, appliers));
         }
-        Ok(found)
+        Ok(all)
     }
+}
 
-    /// Compares an object with what it would be. The API server is asked only if the manifest differs, because it knows
-    /// the defaults.
-    async fn compared(&self, desired: &Desired) -> Result<Option<Existing>> {
-        let object = ObjectRef { identity: desired.identity.clone(), version: desired.version.clone() };
-        let Ok((api, resource)) = self.api(&object).await else { return Ok(None) };
-        let name = &desired.identity.name;
-        let Some(found) = ignore_not_found(with_managers(&self.client, &api, name).await)? else { return Ok(None) };
-        let (live, before) = (live(&found.metadata), visible(&json!(found)));
-        let manifest = visible(&desired.manifest);
-        let (theirs, ours) = (content(&before), content(&manifest));
-        let mut existing = Existing { live, refused: None, diff: Arc::default(), fields: 0 };
-        let is_labelled = ["labels", "annotations"].iter().all(|field| {
-            let wanted = manifest["metadata"][field].as_object();
-            wanted.is_none_or(|wanted| {
-                wanted.iter().all(|(key, value)| before["metadata"][field].get(key) == Some(value))
-            })
-        });
-        if is_labelled && merge_patch(&theirs, &ours).is_none() {
-            return Ok(Some(existing));
-        }
-        let exact = desired.exact && desired.settings.drift == Drift::Repair;
-        let body = correction(&theirs, &existing.live.uid, &manifest, exact);
-        let params = PatchParams {
-            dry_run: true,
-            force: !exact,
-            field_manager: Some(FIELD_MANAGER.into()),
-            field_validation: Some(ValidationDirective::Ignore),
-        };
-        let patch = if exact { Patch::Merge(body) } else { Patch::Apply(body) };
-        match api.patch(name, &params, &patch).await {
-            Ok(after) => {
-                let after = visible(&json!(after));
-                if let Some(patch) = merge_patch(&before, &after) {
-                    existing.fields = leaves(&patch);
-                    existing.diff = diff(before, after).into();
-                }
-            }
-            Err(error) => existing.refused = Some(outcome(&error, Action::Update, &object, &resource)),
-        }
-        Ok(Some(existing))
+/// Compares an object with what it would be. The API server is asked only if the manifest differs, because it knows
+/// the defaults.
+async fn compared(
+    api: &Api<DynamicObject>,
+    resource: &ApiResource,
+    desired: &Desired,
+    found: &DynamicObject,
+) -> Existing {
+    let object = ObjectRef { identity: desired.identity.clone(), version: desired.version.clone() };
+    let name = &desired.identity.name;
+    let (live, before) = (live(&found.metadata), visible(&json!(found)));
+    let mut manifest = visible(&desired.manifest);
+    // The protection from pruning is no change of a field, unless it replaces a value.
+    if let Some(annotations) = manifest.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut) {
+        let is_new = |key: &str| before["metadata"]["annotations"][key].is_null();
+        annotations.retain(|key, value| !(is_new(key) && Applier::is_protection(key, value)));
     }
+    let (theirs, ours) = (content(&before), content(&manifest));
+    let mut existing =
+        Existing { live, refused: None, diff: Arc::default(), fields: 0, grants: Grant::all_in(&before) };
+    let is_labelled = ["labels", "annotations"].iter().all(|field| {
+        let wanted = manifest["metadata"][field].as_object();
+        wanted.is_none_or(|wanted| wanted.iter().all(|(key, value)| before["metadata"][field].get(key) == Some(value)))
+    });
+    if is_labelled && merge_patch(&theirs, &ours).is_none() {
+        return existing;
+    }
+    let exact = desired.exact && desired.settings.drift == Drift::Repair;
+    let body = correction(&theirs, &existing.live.uid, &manifest, exact);
+    let params = PatchParams {
+        dry_run: true,
+        force: !exact,
+        field_manager: Some(FIELD_MANAGER.into()),
+        field_validation: Some(ValidationDirective::Ignore),
+    };
+    let patch = if exact { Patch::Merge(body) } else { Patch::Apply(body) };
+    match api.patch(name, &params, &patch).await {
+        Ok(after) => {
+            let after = visible(&json!(after));
+            if let Some(patch) = merge_patch(&before, &after) {
+                existing.fields = leaves(&patch);
+                existing.diff = diff(before, after).into();
+            }
+        }
+        Err(error) => existing.refused = Some(outcome(&error, Action::Update, &object, resource)),
+    }
+    existing
 }
 
 /// The object without its status, and without metadata that the API server or the operator sets.

@@ -136,6 +136,13 @@ impl<'a> Classes<'a> {
         }
     }
 
+    /// The classes whose selectors match a [labelled](Self::labelled) namespace that has another class.
+    pub(crate) fn selecting_in_vain<'s>(&'s self, namespace: &'s WatchedNamespace) -> impl Iterator<Item = &'s str> {
+        let has_other = |class: &&Selecting| class_of(namespace).is_some_and(|has| has != class.name);
+        let others = self.selecting.iter().filter(has_other).filter(|class| class.selector.matches(namespace.labels()));
+        others.filter(|_| self.environment.scope(namespace) == Verdict::InScope).map(|class| class.name.as_str())
+    }
+
     /// What a reconcile of a [labelled](Self::labelled) namespace begins with, if no object was changed by others.
     pub(crate) fn situation(
         &self,

@@ -13,6 +13,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use similar::TextDiff;
 
+use super::access::{self, Direction, Grant};
 use super::classes::{Classes, General, class_of, with_variables};
 use super::existing::ExistingObjects;
 use super::simulation::{self, Simulation};
@@ -87,8 +88,15 @@ pub(crate) enum Action {
     Release,
 }
 
-/// What differs already between a namespace and its class, before the change.
-pub(crate) struct Pending(pub(crate) String);
+/// All that there is to say about one namespace.
+#[derive(Default)]
+pub(crate) struct Compared {
+    pub(crate) effect: Option<Effect>,
+    /// Why the namespace differs from its class already, before the change.
+    pub(crate) pending: Option<String>,
+    /// The roles that subjects gain and lose. They are not part of the effect, which many namespaces share.
+    pub(crate) access: Vec<(Direction, Grant)>,
+}
 
 /// The cluster before and after a change.
 pub(crate) struct Comparison<'a> {
@@ -109,22 +117,22 @@ impl Comparison<'_> {
         before: &WatchedNamespace,
         after: &WatchedNamespace,
         binding: Option<&Arc<NamespaceClassBinding>>,
-    ) -> (Option<Effect>, Option<Pending>) {
+    ) -> Compared {
         let stored = binding.map(Arc::as_ref);
         let then = self.next.simulation(after, binding).run(self.existing);
         let first = self.first(after, binding).filter(|(.., first)| !first.changes.is_empty());
         if then.changes.is_empty() && then.failures.is_empty() && first.is_none() {
-            return (None, None);
+            return Compared::default();
         }
         let anyway = self.now.simulation(before, binding).run(self.existing);
         let is_pending = then.changes.iter().any(|(object, it)| anyway.changes.contains_key(object) && !it.is_copy());
-        let pending = is_pending.then(|| Pending(reason(stored)));
+        let pending = is_pending.then(|| reason(stored));
         let mut known = anyway.problems();
         let problems = unknown(then.problems(), &mut known);
         let differing = caused(&then, &anyway);
         let first = first.filter(|(.., first)| !caused(first, &anyway).is_empty());
         if differing.is_empty() && problems.is_empty() && first.is_none() {
-            return (None, pending);
+            return Compared { pending, ..Compared::default() };
         }
         let bound = binding.map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let (had, has) = (bound.or(class_of(before)), class_of(after));
@@ -142,6 +150,7 @@ impl Comparison<'_> {
                 problems: [first.problems(), second.problems()].map(|all| unknown(all, &mut known)).concat(),
             }
         });
+        let access = access::changes(&differing, || self.now.rendered(&old, before, stored), stored, self.existing);
         let effect = Effect {
             class: has.or(had).unwrap_or_default().to_owned(),
             previous_class: had.filter(|had| has.is_some_and(|has| has != *had)).map(str::to_owned),
@@ -151,7 +160,7 @@ impl Comparison<'_> {
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
             earlier_revision,
         };
-        (Some(effect), pending)
+        Compared { effect: Some(effect), pending, access }
     }
 
     /// The earlier revision that a namespace has until the rollout of the change reaches it, and what that does.

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::plan::{LiveObject, Outcome};
 
+use super::access::Grant;
+
 /// An object that no class has created.
 #[derive(Default)]
 pub(crate) struct Existing {
@@ -16,6 +18,8 @@ pub(crate) struct Existing {
     pub(super) diff: Arc<str>,
     /// The number of changed fields, without the operator's labels and annotations.
     pub(super) fields: usize,
+    /// The roles that it gives now, if it is a binding.
+    pub(super) grants: Vec<Grant>,
 }
 
 /// The objects that exist already, of those that classes would create.

@@ -1,4 +1,4 @@
-//! Reads the classes of a plan, and refuses those that the API server would refuse, with file and line.
+//! Reads the classes and namespaces of a plan, and refuses classes that the API server would refuse, with file and line.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,6 +9,7 @@ use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Api, Client};
 use nsclass_shared::api::{NamespaceClass, crds};
 use nsclass_shared::names::GROUP;
+use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
 use super::items::BlockedItem;
@@ -16,8 +17,13 @@ use super::schema;
 use crate::input::{self, Document, Recursion};
 use crate::output::print_warning;
 
-/// The classes in files, by name.
-pub(super) struct ClassFiles(BTreeMap<String, Document>);
+/// The classes and namespaces in files, by name.
+pub(super) struct Files {
+    classes: BTreeMap<String, Document>,
+    namespaces: BTreeMap<String, Document>,
+    /// The number of other documents, by kind.
+    pub(super) skipped: BTreeMap<String, usize>,
+}
 
 /// Classes with an error each, which begins with the path of its field.
 #[derive(Debug)]
@@ -31,8 +37,7 @@ impl fmt::Display for InvalidClasses {
 
 impl std::error::Error for InvalidClasses {}
 
-impl ClassFiles {
-    /// Other objects are ignored.
+impl Files {
     pub(super) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Self> {
         let kinds: Vec<String> = crds().into_iter().map(|crd| crd.spec.names.kind).collect();
         let is_misspelled = |object: &Value| {
@@ -40,31 +45,43 @@ impl ClassFiles {
                 && !kinds.iter().any(|kind| object["kind"] == **kind)
         };
         let (mut classes, mut errors) = (BTreeMap::new(), Vec::new());
+        let (mut namespaces, mut skipped) = (BTreeMap::new(), BTreeMap::new());
         for document in input::read(paths, recursion)? {
-            if document.value["kind"] != "NamespaceClass" && !is_misspelled(&document.value) {
-                continue;
-            }
+            let Some(kind) = document.value["kind"].as_str().map(str::to_owned) else { continue };
             let name = document.value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-            errors.extend(schema::errors(&document.value).iter().map(|error| located(&document, &name, error)));
-            if let Some(earlier) = classes.insert(name.clone(), document) {
-                print_warning(&format!("{}: a later document replaces NamespaceClass {name}", earlier.place("")));
+            let same_kind = if kind == "NamespaceClass" || is_misspelled(&document.value) {
+                errors.extend(schema::errors(&document.value).iter().map(|error| located(&document, &name, error)));
+                &mut classes
+            } else if document.is_namespace() {
+                &mut namespaces
+            } else {
+                *skipped.entry(kind).or_default() += 1;
+                continue;
+            };
+            if let Some(earlier) = same_kind.insert(name.clone(), document) {
+                print_warning(&format!("{}: a later document replaces {kind} {name}", earlier.place("")));
             }
         }
         ensure!(errors.is_empty(), "{}", errors.join("\nerror: "));
-        ensure!(paths.is_empty() || !classes.is_empty(), "there is no NamespaceClass in {}", input::all_shown(paths));
-        Ok(Self(classes))
+        let has_some = paths.is_empty() || !(classes.is_empty() && namespaces.is_empty());
+        ensure!(has_some, "there is no NamespaceClass in {}, and no Namespace", input::all_shown(paths));
+        Ok(Self { classes, namespaces, skipped })
+    }
+
+    pub(super) fn namespaces(&self) -> Result<Vec<WatchedNamespace>> {
+        self.namespaces.values().map(Document::namespace).collect()
     }
 
     pub(super) fn objects(&self) -> Result<BTreeMap<String, DynamicObject>> {
         let object = |it: &Document| serde_json::from_value(it.value.clone()).with_context(|| it.place("metadata"));
-        self.0.iter().map(|(name, document)| Ok((name.clone(), object(document)?))).collect()
+        self.classes.iter().map(|(name, document)| Ok((name.clone(), object(document)?))).collect()
     }
 
     /// Adds file and line to an error about classes.
     pub(super) fn locate(&self, error: Error) -> Error {
         let Some(InvalidClasses(errors)) = error.downcast_ref() else { return error };
         let lines: Option<Vec<_>> =
-            errors.iter().map(|(name, error)| Some(located(self.0.get(name)?, name, error))).collect();
+            errors.iter().map(|(name, error)| Some(located(self.classes.get(name)?, name, error))).collect();
         lines.map_or(error, |lines| anyhow!(lines.join("\nerror: ")))
     }
 
@@ -73,7 +90,8 @@ impl ClassFiles {
     pub(super) async fn dry_run(&self, client: &Client, blocked: &[BlockedItem]) -> Result<Vec<String>> {
         let api = Api::<DynamicObject>::all_with(client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
         let (params, mut notes) = (PatchParams::apply("nsclass-plan").force().dry_run(), Vec::new());
-        for (name, document) in self.0.iter().filter(|(name, _)| blocked.iter().all(|item| item.class != **name)) {
+        for (name, document) in self.classes.iter().filter(|(name, _)| blocked.iter().all(|item| item.class != **name))
+        {
             let mut class = document.value.clone();
             class["metadata"] = json!({ "name": name });
             match api.patch(name, &params, &Patch::Apply(class)).await {

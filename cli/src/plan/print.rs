@@ -1,25 +1,71 @@
 //! A report as text or Markdown.
 
+use std::cmp::Reverse;
 use std::collections::HashSet;
+use std::ptr;
 
-use nsclass_shared::text::{counted, first_few};
+use nsclass_shared::text::{counted, few, first_few};
 
-use super::effect::{Action, Change, EarlierRevision, Effect};
+use super::effect::{Change, EarlierRevision, Effect};
 use super::report::{Adoption, Asked, Group, Report};
+use super::summary;
 use crate::escape;
 use crate::output::{Output, Style};
 
-/// The report for people. In Markdown, differences are in code blocks.
-pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String {
+/// The most groups that a plan shows, the most entries of a list, and the most lines of a difference. GitHub takes 65,536 characters in a comment.
+const MOST_GROUPS: usize = 10;
+const MOST_ENTRIES: usize = 20;
+const MOST_DIFF_LINES: usize = 60;
+const MOST_MARKDOWN_BYTES: usize = 60_000;
+
+/// The report for people. In Markdown, differences are in code blocks. Unless it has `all`, a large one is shortened.
+pub(super) fn readable(report: &Report, markdown: bool, all: bool, out: &Output) -> String {
+    if all {
+        return with_groups(report, markdown, usize::MAX, out);
+    }
+    let mut texts = (0..=MOST_GROUPS).rev().map(|most| with_groups(report, markdown, most, out));
+    texts.find(|text| !markdown || text.len() <= MOST_MARKDOWN_BYTES).unwrap_or_else(|| {
+        // Without groups there is no code block, so the text can end after any line.
+        let text = with_groups(report, markdown, 0, out);
+        let end = text.as_bytes()[..MOST_MARKDOWN_BYTES].iter().rposition(|byte| *byte == b'\n').unwrap_or_default();
+        format!("{}\n\nThe rest does not fit into a comment. To see it, add --all.", &text[..end])
+    })
+}
+
+/// The report with so many of the largest groups.
+fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> String {
     let heading = if markdown { "### " } else { "" };
     let text = if markdown { escape::markdown } else { escape::one_line };
+    let (most_entries, most_lines) = if most == usize::MAX { (most, most) } else { (MOST_ENTRIES, MOST_DIFF_LINES) };
+    let list = || ChangeList { markdown, text, out, most_lines, shown: HashSet::new() };
+    let section = |title: &str, entries: Vec<String>| {
+        let (item, more) = (if markdown { "- " } else { "  " }, entries.len().saturating_sub(most_entries));
+        let more = (more > 0).then(|| format!("and {more} more; to see them, add --all"));
+        let entries =
+            entries.into_iter().take(most_entries).chain(more).flat_map(|entry| [item.into(), entry, "\n".into()]);
+        format!("{heading}{}\n\n{}", out.paint(Style::Strong, title), entries.collect::<String>())
+    };
     let mut lines = Vec::new();
+    let mut by_size: Vec<&Group> = report.groups.iter().collect();
+    by_size.sort_by_key(|group| Reverse(group.namespaces.len()));
+    let hidden = by_size.split_off(most.min(by_size.len()));
+    if report.groups.len() > most.min(MOST_GROUPS) {
+        lines.push(section("Summary", summary::by_object(report, text)));
+    }
+    if !report.access.is_empty() {
+        lines.push(section("Access", summary::access(report, text)));
+    }
     for groups in report.groups.chunk_by(|a, b| a.effect.class == b.effect.class) {
+        let shown: Vec<_> =
+            groups.iter().filter(|it| hidden.is_empty() || by_size.iter().any(|b| ptr::eq(*b, *it))).collect();
+        if shown.is_empty() {
+            continue;
+        }
         let count = groups.iter().map(|group| group.namespaces.len()).sum();
         let title = format!("NamespaceClass {}: {}", text(&groups[0].effect.class), namespaces(count));
         lines.push(format!("{heading}{}\n", out.paint(Style::Strong, &title)));
-        let mut list = ChangeList { markdown, text, out, shown: HashSet::new() };
-        for Group { namespaces: names, effect } in groups {
+        let mut list = list();
+        for Group { namespaces: names, effect } in shown {
             lines.push(format!(
                 "{}: {}{}",
                 namespaces(names.len()),
@@ -35,15 +81,19 @@ pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String 
             }
         }
     }
+    if !hidden.is_empty() {
+        let count = namespaces(hidden.iter().map(|group| group.namespaces.len()).sum());
+        lines.push(format!("Not shown: {} with {count}. To see them, add --all.\n", counted(hidden.len(), "group")));
+    }
     for items in report.blocked_items.chunk_by(|a, b| a.class == b.class) {
         let title = format!("NamespaceClass {}: items that cannot be applied", text(&items[0].class));
         lines.push(format!("{heading}{}", out.paint(Style::Strong, &title)));
         let problems: Vec<String> = items.iter().map(|item| item.message.clone()).collect();
-        lines.extend(ChangeList { markdown, text, out, shown: HashSet::new() }.of(&[], &problems));
+        lines.extend(list().of(&[], &problems));
     }
     let removals =
         report.removals().into_iter().map(|(object, count)| format!("{} from {}", text(object), namespaces(count)));
-    let removals = removals.collect::<Vec<_>>().join(", ");
+    let removals = few(removals, most_entries, ", ");
     if !removals.is_empty() {
         lines.push(format!("{}: {removals}\n", out.paint(Style::Bad, "Removals")));
     }
@@ -59,6 +109,15 @@ pub(super) fn readable(report: &Report, markdown: bool, out: &Output) -> String 
         ("Out of scope, so not changed", &report.out_of_scope),
     ] {
         lines.extend((!names.is_empty()).then(|| format!("{title}: {}\n", listed(names))));
+    }
+    for (class, names) in &report.other_class {
+        lines.push(format!("Selected by NamespaceClass {}, but with another class: {}\n", text(class), listed(names)));
+    }
+    if !report.skipped.is_empty() {
+        let kinds =
+            few(report.skipped.iter().map(|(kind, count)| format!("{count} {}", text(kind))), most_entries, ", ");
+        let count = counted(report.skipped.values().sum::<usize>(), "document");
+        lines.push(format!("Skipped, because a plan reads only classes and namespaces: {count} ({kinds})\n"));
     }
     if let Some(Asked { asked, not_asked }) = report.check.as_ref().filter(|check| !check.asked.is_empty()) {
         let others = (*not_asked > 0).then(|| format!(" Not asked: {}; use --check=all.", namespaces(*not_asked)));
@@ -79,12 +138,13 @@ struct ChangeList<'a> {
     markdown: bool,
     text: fn(&str) -> String,
     out: &'a Output,
+    most_lines: usize,
     shown: HashSet<&'a Change>,
 }
 
 impl<'a> ChangeList<'a> {
     fn of(&mut self, changes: &'a [Change], problems: &[String]) -> Vec<String> {
-        let Self { markdown, text, out, .. } = *self;
+        let Self { markdown, text, out, most_lines, .. } = *self;
         let (item, indent) = if markdown { ("- ", "  ") } else { ("  ", "    ") };
         // Markdown needs an empty line before a list.
         let mut lines = Vec::from_iter(markdown.then(String::new));
@@ -97,7 +157,12 @@ impl<'a> ChangeList<'a> {
                 lines.push(format!("{item}{}", phrase(change, text)));
                 let fence = escape::backticks(&change.diff, 3);
                 lines.extend(markdown.then(|| format!("{indent}{fence}diff")));
-                lines.extend(change.diff.lines().map(|line| format!("{indent}{}", painted(line, out))));
+                lines
+                    .extend(change.diff.lines().take(most_lines).map(|line| format!("{indent}{}", painted(line, out))));
+                let more = change.diff.lines().skip(most_lines).count();
+                lines.extend(
+                    (more > 0).then(|| format!("{indent}… {} more; to see them, add --all", counted(more, "line"))),
+                );
                 lines.extend(markdown.then(|| format!("{indent}{fence}")));
             }
         }
@@ -131,13 +196,5 @@ fn circumstances(effect: &Effect, text: fn(&str) -> String) -> String {
 }
 
 fn phrase(change: &Change, text: fn(&str) -> String) -> String {
-    let object = text(&change.object);
-    match change.action {
-        Action::Create => format!("{object} is new"),
-        Action::Update => format!("{object} changes"),
-        Action::Adopt if change.fields == Some(0) => format!("{object} is taken over"),
-        Action::Adopt => format!("{object} is taken over and changes"),
-        Action::Delete => format!("{object} is deleted"),
-        Action::Release => format!("{object} stays, but is no longer managed"),
-    }
+    format!("{} {}", text(&change.object), summary::verb(change))
 }

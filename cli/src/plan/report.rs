@@ -6,7 +6,8 @@ use nsclass_shared::plan::pace::{AT_ONCE, WINDOW, rate};
 use nsclass_shared::text::first_few;
 use serde::Serialize;
 
-use super::effect::{Action, Effect, Pending};
+use super::access::{Access, Direction, Grant};
+use super::effect::{Action, Compared, Effect};
 use super::items::BlockedItem;
 
 /// The result of a plan.
@@ -15,6 +16,15 @@ use super::items::BlockedItem;
 pub(crate) struct Report {
     /// By class, the largest group first.
     pub(crate) groups: Vec<Group>,
+    /// Who gains and who loses which role.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) access: Vec<Access>,
+    /// For each changed class, the namespaces that its selector matches and that have another class.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) other_class: BTreeMap<String, Vec<String>>,
+    /// The number of documents that are neither classes nor namespaces, by kind.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) skipped: BTreeMap<String, usize>,
     /// New and changed items that can never be applied, by class.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) blocked_items: Vec<BlockedItem>,
@@ -63,16 +73,21 @@ pub(crate) struct Group {
 pub(crate) struct Groups {
     effects: HashMap<Effect, Vec<String>>,
     pending: BTreeMap<String, Vec<String>>,
+    access: BTreeMap<(Direction, Grant), Vec<String>>,
+    pub(crate) other_class: BTreeMap<String, Vec<String>>,
     pub(crate) suspended: Vec<String>,
     pub(crate) out_of_scope: Vec<String>,
 }
 
 impl Groups {
-    pub(crate) fn add(&mut self, namespace: &str, (effect, pending): (Option<Effect>, Option<Pending>)) {
+    pub(crate) fn add(&mut self, namespace: &str, Compared { effect, pending, access }: Compared) {
+        for change in access {
+            self.access.entry(change).or_default().push(namespace.to_owned());
+        }
         if let Some(effect) = effect {
             self.effects.entry(effect).or_default().push(namespace.to_owned());
         }
-        if let Some(Pending(reason)) = pending {
+        if let Some(reason) = pending {
             self.pending.entry(reason).or_default().push(namespace.to_owned());
         }
     }
@@ -83,16 +98,19 @@ impl Groups {
         for (effect, namespaces) in others.effects {
             self.effects.entry(effect).or_default().extend(namespaces);
         }
-        for (reason, namespaces) in others.pending {
-            self.pending.entry(reason).or_default().extend(namespaces);
-        }
+        append(&mut self.pending, others.pending);
+        append(&mut self.access, others.access);
+        append(&mut self.other_class, others.other_class);
     }
 
     /// The report. `bound` counts the namespaces with objects of a class, and `percent` is the pace of removals.
     pub(crate) fn report(self, bound: impl Fn(&str) -> usize, percent: u8) -> Report {
         let groups = self.effects.into_iter().map(|(effect, namespaces)| Group { namespaces, effect });
+        let access = self.access.into_iter().map(|((change, grant), namespaces)| Access { change, grant, namespaces });
         let mut report = Report {
             groups: groups.collect(),
+            access: access.collect(),
+            other_class: self.other_class,
             suspended: self.suspended,
             out_of_scope: self.out_of_scope,
             ..Report::default()
@@ -131,6 +149,12 @@ impl Groups {
             )
         }));
         report
+    }
+}
+
+fn append<K: Ord>(all: &mut BTreeMap<K, Vec<String>>, others: BTreeMap<K, Vec<String>>) {
+    for (key, namespaces) in others {
+        all.entry(key).or_default().extend(namespaces);
     }
 }
 

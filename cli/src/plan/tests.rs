@@ -81,7 +81,7 @@ fn edit(class: (String, DynamicObject)) -> Edit {
 }
 
 fn text(report: &Report) -> String {
-    print::readable(report, false, &Output::stdout(Color::Never))
+    print::readable(report, false, false, &Output::stdout(Color::Never))
 }
 
 fn team(port: u16, more: &[Value]) -> (String, DynamicObject) {
@@ -282,7 +282,7 @@ fn c80_an_invalid_class_has_no_plan() {
 fn c80_markdown_has_the_differences_in_code_blocks() {
     let cluster = Cluster::settled(&[team(53, &[])], teams(1));
     let report = cluster.plan(&edit(team(54, &[])));
-    insta::assert_snapshot!(print::readable(&report, true, &Output::stdout(Color::Never)), @r"
+    insta::assert_snapshot!(print::readable(&report, true, false, &Output::stdout(Color::Never)), @r"
     ### NamespaceClass team: 1 namespace
 
     1 namespace: ns-0
@@ -341,7 +341,7 @@ proptest! {
                 class.data["spec"].as_object_mut().unwrap().remove("includes");
             }
         }
-        let edit = Edit { changed, deleted, labelled: None };
+        let edit = Edit { changed, deleted, ..Edit::default() };
         let objects = |cluster: &Cluster| -> BTreeMap<(String, String), String> {
             let entries = cluster.bindings.iter().flat_map(|(namespace, binding)| {
                 binding.status.iter().flat_map(|status| &status.inventory).map(move |entry| {
@@ -387,7 +387,7 @@ fn c91_existing_objects_are_taken_over_or_say_why_not() {
         };
         let live = LiveObject { uid: "theirs".into(), managers: vec!["helm".into()], ..LiveObject::default() };
         let diff = if fields == 0 { "" } else { "-  team: none\n+  team: red" };
-        (identity, Existing { live, refused, diff: diff.into(), fields })
+        (identity, Existing { live, refused, diff: diff.into(), fields, grants: Vec::new() })
     };
     let immutable = Outcome::Refused(Refusal { reason: Reason::ImmutableField, message: "data is immutable".into() });
     let all = || -> ExistingObjects {
@@ -509,3 +509,5 @@ fn c39_c80_a_namespace_that_leaves_a_suspended_class_is_shown_as_suspended() {
     let report = cluster.plan(&edit(class("other", &json!({ "resources": [map("new", &json!({}))] }))));
     assert_eq!((report.suspended, report.groups.len()), (vec!["ns-0".to_owned()], 0));
 }
+
+mod namespaces;

@@ -135,6 +135,9 @@ impl Stage {
         let theirs = json!({ "apiVersion": "v1", "kind": "ConfigMap", "data": { "note": "ask Ann first" } });
         let maps: Api<ConfigMap> = Api::namespaced(self.cp.admin(), "payments");
         maps.patch("about", &PatchParams::apply("kubectl-edit"), &Patch::Apply(theirs)).await?;
+        let except =
+            json!({ "metadata": { "annotations": { "nsclass.io/except": "NetworkPolicy/allow-dns,Role/gone" } } });
+        Api::<Namespace>::all(self.cp.admin()).patch("search", &PatchParams::default(), &Patch::Merge(except)).await?;
         self.namespace("old-shop", &json!({})).await?;
         self.class("batch", &batch("40")).await?;
         self.dashboard.says("/classes/batch", &["of 5 namespaces have the last revision"]).await?;

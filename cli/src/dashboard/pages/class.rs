@@ -2,12 +2,12 @@
 
 use maud::{Markup, html};
 
-use super::super::cluster::{Class, State};
+use super::super::cluster::{Class, Namespace, State};
 use super::super::summary::{Counts, Group, groups, of_class};
 use super::overview::{about, legend};
 use super::parts::{bar, callout, count, icon, number, remedy, row, sentence, without_remedy};
 use super::{Page, View};
-use nsclass_shared::api::get_condition;
+use nsclass_shared::api::{ExceptionCounts, get_condition};
 
 /// How many namespaces of a group are shown.
 const MOST: usize = 12;
@@ -34,6 +34,7 @@ pub(in super::super) fn class(view: &View<'_>, name: &str) -> Option<Page> {
             (super::parts::command(&format!("kubectl label namespace NAMESPACE nsclass.io/name={name}")))
         }
         @for group in groups(view.cluster.of_class(name)) { (self::group(view, &group)) }
+        (exceptions(view, name))
     };
     Some(Page::new(name, content).below(view.home(), "Overview"))
 }
@@ -66,6 +67,28 @@ fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
                 }
                 progress max=(there.len() + behind.len()) value=(there.len()) {}
                 p.soft { (sentence(&said.message)) }
+            }
+        }
+    }
+}
+
+/// The namespaces with exceptions, first those with one that has no effect.
+fn exceptions(view: &View<'_>, class: &str) -> Markup {
+    let has_some = |namespace: &&Namespace| namespace.summary.exceptions != ExceptionCounts::default();
+    let mut namespaces: Vec<&Namespace> = view.cluster.of_class(class).filter(has_some).collect();
+    namespaces.sort_by_key(|namespace| namespace.summary.exceptions.unused == 0);
+    let ExceptionCounts { active, unused } = namespaces.iter().map(|namespace| namespace.summary.exceptions).sum();
+    html! {
+        @if !namespaces.is_empty() {
+            section.group #exceptions {
+                h3 {
+                    "Exceptions"
+                    span.reason { (active) " active · " (unused) " without effect · " (count(namespaces.len(), "namespace")) }
+                }
+                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row(view, namespace)) } }
+                @if namespaces.len() > MOST {
+                    (super::parts::command("kubectl get nscb -o custom-columns='NAME:metadata.name,EXCEPTIONS:status.exceptions[*].object'"))
+                }
             }
         }
     }

@@ -71,6 +71,12 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
         }
         // The condition has the same problems, unless the operator does not run.
         @if problem.is_none() { @for failure in failures { (failed(failure)) } }
+        @if !explanation.exceptions.is_empty() {
+            h2 { "Exceptions" }
+            @for exception in &explanation.exceptions {
+                p { strong { (exception.object) } " " span.soft { (exception.state.meaning()) } }
+            }
+        }
         (super::homes::claims(view, &explanation.claims))
         @if !events.is_empty() {
             h2 { "Last events" }

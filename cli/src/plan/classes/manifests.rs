@@ -58,7 +58,18 @@ pub(crate) struct Origin {
     /// As rendered, without labels and annotations of the operator.
     pub(crate) manifest: Value,
     /// The fields with variables, as the class has them.
-    pub(crate) templates: BTreeMap<FieldPath, String>,
+    templates: BTreeMap<FieldPath, String>,
+    /// The lists with marked elements, each with their keys.
+    lists: BTreeMap<FieldPath, Vec<String>>,
+}
+
+impl Origin {
+    /// What a field is made from, unless it is constant. In a list with marked elements, positions differ from the class.
+    pub(crate) fn template(&self, path: &FieldPath) -> Option<String> {
+        let list = self.lists.iter().find(|(list, _)| path.below(list).is_some());
+        let list = list.map(|(_, keys)| format!("a list with elements for {}", keys.join(" and ")));
+        list.or_else(|| self.templates.get(path).cloned())
+    }
 }
 
 impl Classes<'_> {
@@ -135,6 +146,21 @@ impl Classes<'_> {
         manifests
     }
 
+    /// The objects that a version gives a namespace, or gave it when they could last be rendered.
+    pub(crate) fn rendered(
+        &self,
+        version: &Version,
+        namespace: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+    ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
+        let (target, lookups) = (Target::of(namespace, binding), self.environment.lookups(namespace));
+        let ClassState::Accepted(_, rendering) = version.state(target, &lookups, &self.environment.settings) else {
+            return BTreeMap::new();
+        };
+        let all = rendering.desired.iter().chain(rendering.waiting.iter().filter_map(|item| item.last.as_ref()));
+        all.map(|object| (object.identity.clone(), object.manifest.clone())).collect()
+    }
+
     /// The item that an object of a namespace comes from.
     pub(crate) fn origin(
         &self,
@@ -145,7 +171,13 @@ impl Classes<'_> {
         let mut objects = self.objects(version, namespace).into_iter();
         let (rendered, item) = objects.find(|(rendered, _)| rendered.identity.as_ref() == Some(object))?;
         let templates = item.leaves().iter().map(|leaf| (leaf.path.clone(), leaf.template.to_string()));
-        Some(Origin { templates: templates.collect(), item: rendered.item, manifest: rendered.manifest })
+        let mut lists: BTreeMap<FieldPath, Vec<String>> = BTreeMap::new();
+        for repeat in item.repeats() {
+            let mut list = repeat.path.clone();
+            list.pop();
+            lists.entry(list).or_default().extend(repeat.holders.iter().find_map(|it| it.key()).map(str::to_owned));
+        }
+        Some(Origin { templates: templates.collect(), lists, item: rendered.item, manifest: rendered.manifest })
     }
 
     /// The class that defines each object of a namespace: its own class, or one that this includes.

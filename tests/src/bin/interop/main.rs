@@ -1,5 +1,6 @@
 //! `cargo interop`: tests the operator together with Gitea and Flux.
 
+mod move_in;
 mod repository;
 mod stage;
 mod steps;

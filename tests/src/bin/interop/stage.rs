@@ -13,7 +13,7 @@ use crate::repository::Repository;
 
 pub const NAMESPACE: &str = "pay";
 /// How long to wait for a result.
-const PATIENCE: Duration = Duration::from_secs(90);
+pub const PATIENCE: Duration = Duration::from_secs(90);
 
 /// Fields are dropped in this order.
 pub struct Stage {
@@ -75,7 +75,7 @@ impl Stage {
 
     pub fn api(&self, kind: &str) -> Api<DynamicObject> {
         match kind {
-            "Namespace" | "NamespaceClass" => Api::all_with(self.cp.admin(), &resource(kind)),
+            "Namespace" | "NamespaceClass" | "NamespaceClassBinding" => Api::all_with(self.cp.admin(), &resource(kind)),
             _ => Api::namespaced_with(self.cp.admin(), NAMESPACE, &resource(kind)),
         }
     }

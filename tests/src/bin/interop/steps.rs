@@ -7,7 +7,7 @@ use kube::api::DeleteParams;
 use nsclass_testkit::holds_for;
 use serde_json::{Value, json};
 
-use crate::stage::{NAMESPACE, Stage};
+use crate::stage::{NAMESPACE, PATIENCE, Stage};
 
 const FILE: &str = "apps/web.yaml";
 const CLASS: &str = "\
@@ -16,6 +16,22 @@ kind: NamespaceClass
 metadata: { name: team }
 spec:
   resources: [{ apiVersion: v1, kind: ServiceAccount, metadata: { name: deployer } }]
+";
+const SOURCE: &str = "\
+apiVersion: v1
+kind: Namespace
+metadata: { name: copier, labels: { nsclass.io/name: copying } }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: source, namespace: pay }
+";
+const COPYING_CLASS: &str = "\
+apiVersion: nsclass.io/v1alpha1
+kind: NamespaceClass
+metadata: { name: copying }
+spec:
+  resources: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: copy, annotations: { nsclass.io/from: pay/source } } }]
 ";
 /// Flux checks the health of objects every five seconds.
 const TWO_HEALTH_CHECKS: Duration = Duration::from_secs(11);
@@ -26,6 +42,8 @@ pub async fn play(stage: &Stage) -> Result<()> {
     protected_branch(stage).await?;
     squash_merges(stage).await?;
     late_applier(stage).await?;
+    crate::move_in::play(stage).await?;
+    class_beside_its_source(stage).await?;
     stage.screen.end_step();
     let (steps, checks, seconds) = stage.screen.count();
     stage.screen.say(&format!("{steps} steps, {checks} checks passed, {seconds:.0} s."));
@@ -114,6 +132,32 @@ async fn late_applier(stage: &Stage) -> Result<()> {
     proposes(stage, "Flux has reset the unmerged change, and the branch keeps it", &web("v2", "warn", "large")).await
 }
 
+async fn class_beside_its_source(stage: &Stage) -> Result<()> {
+    stage.screen.step("A class beside the source of its copy", "Flux applies the class first, and waits for it.");
+    stage.repository.commit("copies/all.yaml", &format!("{SOURCE}---\n{COPYING_CLASS}")).await?;
+    until_applied(stage).await?;
+    let mut together = kustomization("copies");
+    (together["wait"], together["timeout"]) = (json!(false), json!("10m"));
+    stage.apply("Kustomization", "copies", together).await?;
+    let gives_up = async || {
+        stage.ready_says("Kustomization", "copies", "message", "timeout waiting for: [NamespaceClass/copying").await
+    };
+    stage.check("it gives up within 90 s, in spite of wait: false and timeout: 10m", gives_up).await?;
+    ensure!(stage.api("ConfigMap").get_opt("source").await?.is_none(), "Flux has applied the source");
+    stage.screen.tick("the source is not applied");
+
+    stage.repository.commit("copies/all.yaml", SOURCE).await?;
+    stage.repository.commit("copying/class.yaml", COPYING_CLASS).await?;
+    let mut own = kustomization("copying");
+    own["dependsOn"] = json!([{ "name": "copies" }]);
+    stage.apply("Kustomization", "copying", own).await?;
+    let works = async || stage.ready_says("Kustomization", "copying", "status", "True").await;
+    stage
+        .screen
+        .check_within(3 * PATIENCE, "in a Kustomization of its own that depends on the source, it is ready", works)
+        .await
+}
+
 fn web(image: &str, level: &str, size: &str) -> String {
     format!(
         "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: web\n\
@@ -122,7 +166,7 @@ fn web(image: &str, level: &str, size: &str) -> String {
 }
 
 /// With this interval, Flux applies only after a commit.
-fn kustomization(path: &str) -> Value {
+pub fn kustomization(path: &str) -> Value {
     let source = json!({ "kind": "GitRepository", "name": "origin" });
     json!({ "sourceRef": source, "path": path, "interval": "1h", "prune": true, "wait": true })
 }
@@ -136,8 +180,14 @@ async fn proposes(stage: &Stage, check: &str, text: &str) -> Result<()> {
 }
 
 async fn until_applied(stage: &Stage) -> Result<()> {
+    has_applied(stage, "apps").await
+}
+
+pub async fn has_applied(stage: &Stage, kustomization: &str) -> Result<()> {
     let message = format!("Applied revision: main@sha1:{}", stage.repository.tip().await?);
     stage
-        .check("Flux has applied main", async || stage.ready_says("Kustomization", "apps", "message", &message).await)
+        .check("Flux has applied main", async || {
+            stage.ready_says("Kustomization", kustomization, "message", &message).await
+        })
         .await
 }

@@ -1,0 +1,211 @@
+//! Guesses one item from the objects that have its name.
+
+use std::collections::BTreeMap;
+
+use nsclass_shared::class::path::{FieldPath, Step};
+use nsclass_shared::identity::{GroupKind, ObjectIdentity};
+use nsclass_shared::plan::content::content;
+use serde_json::{Value, json};
+
+use super::keys::Keys;
+use super::stored::{has_quantities, quantity};
+use super::subjects;
+use super::votes::{NAME, commonest, elect, spellings, spellings_of, tally};
+
+/// Fields that say what the other values mean. An object in which one of them differs has another shape.
+const OF_SHAPE: [&str; 8] = ["type", "kind", "apiGroup", "protocol", "operator", "key", "scopeName", "rules"];
+/// The longest value of a key.
+const LONGEST_VALUE: usize = 1024;
+/// Parts of the labels and annotations by which other tools track their objects.
+const OF_TOOLS: [&str; 8] = [
+    "fluxcd.io/",
+    "argocd.argoproj.io/",
+    "helm.sh/",
+    "kubectl.kubernetes.io/",
+    "nsclass.io/",
+    "openshift.io/",
+    "app.kubernetes.io/managed-by",
+    "app.kubernetes.io/instance",
+];
+
+/// An object that an item can reproduce.
+pub(super) struct Member<'p> {
+    pub(super) identity: &'p ObjectIdentity,
+    pub(super) namespace: &'p str,
+    pub(super) object: &'p Value,
+    /// The keys that its namespace needs for that.
+    pub(super) keys: Vec<(String, String)>,
+}
+
+/// A value that differs between namespaces.
+pub(super) struct Key {
+    pub(super) name: String,
+    pub(super) default: Option<String>,
+}
+
+/// Which namespaces get an item.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum When {
+    /// The others have an exception.
+    Always,
+    /// Those whose label is `true`.
+    Only(String),
+    /// Those whose label is not `false`, so that a new namespace gets a guardrail without asking.
+    Unless(String),
+}
+
+pub(super) struct Item<'p> {
+    pub(super) kind: GroupKind,
+    /// A template.
+    pub(super) name: String,
+    pub(super) manifest: Value,
+    /// By namespace.
+    pub(super) members: BTreeMap<&'p str, Member<'p>>,
+    pub(super) keys: Vec<Key>,
+    pub(super) when: When,
+}
+
+impl<'p> Item<'p> {
+    /// The item for the objects with the commonest shape. Nothing if there are none.
+    pub(super) fn of(kind: &GroupKind, name: &str, mut members: Vec<Member<'p>>, names: &mut Keys) -> Option<Self> {
+        let body = |member: &Member<'_>| {
+            let mut body = content(member.object);
+            body.as_object_mut()?.retain(|field, _| field != "subjects" || !subjects::has_subjects(kind));
+            Some(body)
+        };
+        let shapes: Vec<_> = members
+            .iter()
+            .map(|it| json!([it.object["apiVersion"], body(it).map(|it| shape(&it))]).to_string())
+            .collect();
+        let (usual, mut all) = (commonest(&shapes)?.0, shapes.iter());
+        members.retain(|_| all.next() == Some(usual));
+        let (mut manifest, mut paths) = (body(members.first()?)?, Vec::new());
+        scalars(&manifest, &mut FieldPath::default(), &mut paths);
+        // Fields that cannot vary narrow the members, so they come first.
+        paths.sort_by_key(can_vary);
+        let mut keys = Vec::new();
+        for path in &paths {
+            let value = column(&mut members, path, |default| {
+                let field = if path.matches(&["roleRef", "name"]) { &FieldPath::of(["role"]) } else { path };
+                keys.push(Key { name: names.for_field(&kind.kind, name, field), default });
+                keys[keys.len() - 1].name.clone()
+            });
+            *path.find_mut(&mut manifest)? = value?;
+        }
+        if subjects::has_subjects(kind) {
+            manifest["subjects"] = subjects::elements(&mut members, |what| {
+                keys.push(Key { name: names.take(&[&format!("{name}-{what}")]), default: None });
+                keys[keys.len() - 1].name.clone()
+            });
+        }
+        let first = members.first()?.object;
+        (manifest["apiVersion"], manifest["kind"]) = (first["apiVersion"].clone(), first["kind"].clone());
+        manifest["metadata"] = metadata(&members, name);
+        let members = members.into_iter().map(|member| (member.namespace, member)).collect();
+        Some(Self { kind: kind.clone(), name: name.to_owned(), manifest, members, keys, when: When::Always })
+    }
+
+    /// `Kind name`, for people.
+    pub(super) fn title(&self) -> String {
+        format!("{} {}", self.kind.kind, self.name.replace(NAME, "NAMESPACE"))
+    }
+
+    /// The name of its object in a namespace.
+    pub(super) fn name_in(&self, namespace: &str) -> String {
+        self.name.replace(NAME, namespace).replace(r#"{{ "{{" }}"#, "{{")
+    }
+}
+
+/// The value with only the types of what a key can hold.
+pub(super) fn shape(value: &Value) -> Value {
+    match value {
+        Value::Object(fields) => fields.iter().map(|(key, value)| (key.clone(), shape(value))).collect(),
+        Value::Array(items) => items.iter().map(shape).collect(),
+        Value::String(_) => json!(""),
+        Value::Bool(_) => json!(true),
+        Value::Number(number) if number.is_i64() => json!(0),
+        other => other.clone(),
+    }
+}
+
+fn scalars(value: &Value, path: &mut FieldPath, paths: &mut Vec<FieldPath>) {
+    let mut visit = |step: Step, inner: &Value| {
+        path.push(step);
+        scalars(inner, path, paths);
+        path.pop();
+    };
+    match value {
+        Value::Object(fields) => fields.iter().for_each(|(key, inner)| visit(Step::Key(key.clone()), inner)),
+        Value::Array(items) => items.iter().enumerate().for_each(|(at, inner)| visit(Step::Index(at), inner)),
+        _ => paths.push(path.clone()),
+    }
+}
+
+fn can_vary(path: &FieldPath) -> bool {
+    let is = |step: &Step, words: &[&str]| matches!(step, Step::Key(key) if words.contains(&key.as_str()));
+    match path.steps() {
+        [.., map, _] if is(map, &["matchLabels", "data", "values"]) => true,
+        [first, ..] if is(first, &["rules"]) => false,
+        [.., last] => matches!(last, Step::Key(_)) && !is(last, &OF_SHAPE),
+        [] => false,
+    }
+}
+
+/// The value or template for one field. Members get the key that `new_key` names for a default, or are dropped.
+fn column(
+    members: &mut Vec<Member<'_>>,
+    path: &FieldPath,
+    new_key: impl FnOnce(Option<String>) -> String,
+) -> Option<Value> {
+    let value = |member: &Member<'_>| path.find(member.object).cloned().unwrap_or_default();
+    let is_quantity = has_quantities(members.first()?.object) && quantity(&value(&members[0])).is_some();
+    let votes = |member: &Member<'_>| spellings_of(&value(member), member.namespace);
+    let (elected, _) = elect(members.iter().map(votes))?;
+    let usual: Value = serde_json::from_str(&elected).ok()?;
+    let is_usual = |member: &Member<'_>| {
+        votes(member).contains(&elected) || (is_quantity && quantity(&value(member)) == quantity(&usual))
+    };
+    let (all, others) = (members.len(), members.iter().filter(|member| !is_usual(member)).count());
+    let is_role = path.matches(&["roleRef", "name"]);
+    // A default cannot have a variable, and a role gets none. Then every namespace would need the key for a few.
+    let is_for_few = (is_role || elected.contains(NAME)) && others * 10 <= all;
+    let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    if others == 0 || is_for_few || !can_vary(path) || members.iter().any(|it| text(value(it)).len() > LONGEST_VALUE) {
+        members.retain(is_usual);
+        return Some(usual);
+    }
+    let counts = tally(members.iter().map(|member| text(value(member))));
+    let (default, count) = counts.into_iter().min_by_key(|(_, count)| std::cmp::Reverse(*count))?;
+    // A value that only one namespace has is that of its team, and no default for new ones.
+    let default = (!is_role && (count > 1 || is_quantity)).then_some(default);
+    let key = new_key(default.clone());
+    for member in members.iter_mut() {
+        let is_default = |default: &String| {
+            *default == text(value(member)) || (is_quantity && quantity(&json!(default)) == quantity(&value(member)))
+        };
+        if !default.as_ref().is_some_and(is_default) {
+            member.keys.push((key.clone(), text(value(member))));
+        }
+    }
+    let default = default.map(|default| format!(" | default {}", json!(default))).unwrap_or_default();
+    let cast = [(usual.is_number(), " | int"), (usual.is_boolean(), " | bool")].into_iter().find(|it| it.0);
+    Some(json!(format!("{{{{ .Namespace.Annotations.{key}{default}{} }}}}", cast.map_or("", |it| it.1))))
+}
+
+/// The name, and the labels and annotations that all members have. Others stay on their objects.
+fn metadata(members: &[Member<'_>], name: &str) -> Value {
+    let mut metadata = json!({ "name": name });
+    for map in ["labels", "annotations"] {
+        let keys = members[0].object["metadata"][map].as_object().into_iter().flatten().map(|(key, _)| key);
+        let is_kept = |key: &&String| key.ends_with("/sync-options") || !OF_TOOLS.iter().any(|part| key.contains(part));
+        for key in keys.filter(is_kept) {
+            let votes = members
+                .iter()
+                .filter_map(|it| Some(spellings(it.object["metadata"][map][key].as_str()?, it.namespace)));
+            if let Some((template, _)) = elect(votes).filter(|(_, count)| *count == members.len()) {
+                metadata[map][key] = json!(template);
+            }
+        }
+    }
+    metadata
+}

@@ -1,0 +1,127 @@
+//! The namespaces that can move in, with the objects that people keep there.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Result, ensure};
+use kube::ResourceExt;
+use nsclass_shared::config::Config;
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL, MANAGED_BY_LABEL, MANAGED_LABEL};
+use nsclass_shared::scope::{Selector, WatchedNamespace};
+use nsclass_shared::text::counted;
+use serde_json::Value;
+
+use super::read::Source;
+use super::stored::stored;
+use crate::applier::Applier;
+
+/// The beginnings of labels by which controllers recognise what they have created.
+const OF_CONTROLLERS: [&str; 8] = [
+    MANAGED_LABEL,
+    "generate.kyverno.io/",
+    "hnc.x-k8s.io/inherited-from",
+    "capsule.clastix.io/",
+    "olm.owner",
+    "authz.cluster.cattle.io/",
+    "cattle.io/creator",
+    "addonmanager.kubernetes.io/mode",
+];
+/// Kind and name of what Kubernetes and its distributions put into every namespace.
+const PUBLISHED: [[&str; 2]; 5] = [
+    ["ServiceAccount", "default"],
+    ["ResourceQuota", "gke-resource-quotas"],
+    ["ConfigMap", "kube-root-ca.crt"],
+    ["ConfigMap", "istio-ca-root-cert"],
+    ["ConfigMap", "openshift-service-ca.crt"],
+];
+
+pub(super) struct Platform {
+    pub(super) places: Vec<Place>,
+    /// The other selected namespaces, by the end of a sentence that says why they cannot move in.
+    pub(super) left_out: BTreeMap<&'static str, Vec<String>>,
+    /// Every document with its file, or without files every object that people keep.
+    pub(super) manifests: Vec<(ObjectIdentity, Option<String>)>,
+    /// The objects that have no namespace, or one without a manifest.
+    pub(super) homeless: usize,
+    pub(super) appliers: BTreeSet<Applier>,
+    /// Whether the objects come from an API server, directly or through a file.
+    pub(super) is_live: bool,
+}
+
+/// A namespace with its objects.
+pub(super) struct Place {
+    pub(super) name: String,
+    pub(super) namespace: WatchedNamespace,
+    /// Each as the API server stores it. Nothing if the files do not say what it is.
+    pub(super) objects: BTreeMap<ObjectIdentity, Option<Value>>,
+}
+
+impl Platform {
+    pub(super) fn new(source: Source, selector: &Selector, class: &str) -> Result<Self> {
+        let Source { namespaces, objects, mut manifests } = source;
+        let (settings, total) = (Config::default().settings()?, namespaces.len());
+        let is_live = namespaces.iter().any(|namespace| namespace.uid().is_some());
+        let known: BTreeSet<String> = namespaces.iter().map(ResourceExt::name_any).collect();
+        let (mut places, mut reasons) = (BTreeMap::new(), BTreeMap::new());
+        for namespace in namespaces {
+            let (name, has) = (namespace.name_any(), namespace.labels().get(CLASS_LABEL));
+            let remedy = "a new class with this name would change it, so choose another --name";
+            ensure!(has.is_none_or(|has| has != class), "namespace {name} has the class {class} already; {remedy}");
+            let why = [
+                (settings.is_reserved(&name), "reserved"),
+                (namespace.metadata.deletion_timestamp.is_some(), "being deleted"),
+                (has.is_some() || namespace.labels().contains_key(HOME_LABEL), "with a class label"),
+            ];
+            match why.into_iter().find(|(applies, _)| *applies) {
+                _ if !selector.matches(namespace.labels()) => {}
+                Some((_, why)) => drop(reasons.insert(name, why)),
+                None => drop(places.insert(name.clone(), Place { name, namespace, objects: BTreeMap::new() })),
+            }
+        }
+        // A namespace can have several manifests.
+        places.retain(|name, _| !reasons.contains_key(name));
+        ensure!(total > 0, "there is no Namespace in the files; to read the directories within a directory, add -R");
+        let found = counted(total, "namespace");
+        ensure!(!places.is_empty(), "of {found}, none is selected, not reserved, and without a class");
+        let has_files = manifests.iter().any(|(_, file)| file.is_some());
+        manifests.retain(|(object, file)| file.is_some() || places.contains_key(&object.name));
+        let (mut appliers, mut homeless) = (BTreeSet::new(), 0);
+        for (identity, object) in objects {
+            let namespace = identity.namespace.clone().unwrap_or_default();
+            homeless += usize::from(!known.contains(&namespace));
+            let Some(place) = places.get_mut(&namespace).filter(|place| !is_of_controller(&object, place)) else {
+                continue;
+            };
+            appliers.extend(Applier::ALL.into_iter().filter(|applier| applier.tracks(&object["metadata"])));
+            manifests.extend((!has_files).then(|| (identity.clone(), None)));
+            // Flux replaces variables, and decrypts.
+            let is_clear = is_live || (object["sops"].is_null() && !object.to_string().contains("${"));
+            let object = is_clear.then(|| stored(&object, &namespace));
+            let first = place.objects.entry(identity).or_insert_with(|| object.clone());
+            first.take_if(|first| Some(&*first) != object.as_ref());
+        }
+        if !is_live {
+            appliers.extend([Applier::Flux, Applier::ArgoCd]);
+        }
+        let mut left_out: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        for (name, why) in reasons {
+            left_out.entry(why).or_default().push(name);
+        }
+        Ok(Self { places: places.into_values().collect(), left_out, manifests, homeless, appliers, is_live })
+    }
+}
+
+/// Whether a controller owns an object or has created it. An object that is being deleted is not kept by people either.
+fn is_of_controller(object: &Value, place: &Place) -> bool {
+    let metadata = &object["metadata"];
+    let [kind, name] = [&object["kind"], &metadata["name"]].map(|text| text.as_str().unwrap_or_default());
+    let mut labels = metadata["labels"].as_object().into_iter().flatten().map(|(key, _)| key);
+    let is_openshift = place.namespace.annotations().keys().any(|key| key.starts_with("openshift.io/sa.scc."));
+    metadata["ownerReferences"][0].is_object()
+        || metadata["deletionTimestamp"].is_string()
+        || metadata["labels"][MANAGED_BY_LABEL] == "kyverno"
+        || labels.any(|key| OF_CONTROLLERS.iter().any(|start| key.starts_with(start)))
+        || PUBLISHED.contains(&[kind, name])
+        || name.starts_with("system:")
+        || (is_openshift && kind == "ServiceAccount" && ["builder", "deployer"].contains(&name))
+}

@@ -1,0 +1,300 @@
+//! What the import found: all of it for programs, and one screen for people.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use nsclass_shared::class::rank::Rank;
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::names::GUARDED_PREFIX;
+use nsclass_shared::text::{counted, few, first_few};
+use serde::Serialize;
+
+use super::MANAGER;
+use super::item::{Item, When};
+use super::kinds::{Kind, kinds};
+use super::platform::{Place, Platform};
+use super::proof::Import;
+use super::read::USUAL;
+use super::votes::tally;
+use crate::applier::Applier;
+use crate::escape::{one_line, shell};
+use crate::output::{Output, Style};
+
+/// The most lines of a section, and the most characters of one of its lines.
+const MOST_LINES: usize = 7;
+const WIDTH: usize = 118;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Report {
+    class: String,
+    /// Those that get the class.
+    namespaces: usize,
+    without_exception: usize,
+    items: Vec<Common>,
+    keys: Vec<Varying>,
+    outliers: Vec<Outlier>,
+    kinds: Vec<Kind>,
+    /// The namespaces that do not get the class, by reason.
+    left_out: BTreeMap<&'static str, Vec<String>>,
+    /// The documents of objects that the class takes over.
+    can_leave: Vec<Manifest>,
+    must_stay: Vec<Manifest>,
+    /// The files with only documents that can leave.
+    removable_files: BTreeSet<String>,
+    notes: Vec<String>,
+    /// The files that `--write` has changed.
+    pub(super) written: Option<Vec<String>>,
+}
+
+#[derive(Serialize)]
+struct Common {
+    object: String,
+    namespaces: usize,
+    when: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Varying {
+    key: String,
+    object: String,
+    default: Option<String>,
+    /// How many namespaces set which value.
+    values: BTreeMap<String, usize>,
+}
+
+#[derive(Serialize)]
+struct Outlier {
+    /// What they have, after `has` or `have`.
+    have: String,
+    namespaces: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Manifest {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<String>,
+    namespace: Option<String>,
+    kind: String,
+    name: String,
+    role: Role,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+enum Role {
+    Namespace,
+    Exception,
+    Unmanaged,
+    Adopted,
+}
+
+impl Report {
+    pub(super) fn of(platform: &Platform, import: &Import<'_>, class: &str) -> Self {
+        let Import { items, places, .. } = import;
+        let adopted: HashSet<&ObjectIdentity> = places.iter().flat_map(|place| import.adopted(place)).collect();
+        let excepted: HashSet<ObjectIdentity> =
+            places.iter().flat_map(|place| import.exceptions(place).map(|item| object_in(item, place))).collect();
+        let manifests = platform.manifests.iter().map(|(object, file)| {
+            let role = match object {
+                _ if adopted.contains(object) => Role::Adopted,
+                _ if excepted.contains(object) => Role::Exception,
+                _ if object.group_kind().is("", "Namespace") => Role::Namespace,
+                _ => Role::Unmanaged,
+            };
+            let ObjectIdentity { kind, namespace, name, .. } = object.clone();
+            Manifest { file: file.clone(), namespace, kind, name, role }
+        });
+        let (can_leave, must_stay): (Vec<_>, Vec<_>) = manifests.partition(|it| it.role == Role::Adopted);
+        let files = |all: &[Manifest]| all.iter().filter_map(|it| it.file.clone()).collect::<BTreeSet<_>>();
+        let (mut left_out, moving) =
+            (platform.left_out.clone(), places.iter().map(|it| &it.name).collect::<HashSet<_>>());
+        for place in platform.places.iter().filter(|place| !moving.contains(&place.name)) {
+            left_out.entry("that the class has nothing for").or_default().push(place.name.clone());
+        }
+        let mut notes: Vec<String> = import.refused.iter().map(|why| format!("No item for {why}")).collect();
+        let homeless = counted(platform.homeless, "object");
+        notes.extend((platform.homeless > 0).then(|| format!("Ignored: {homeless} without a Namespace in the input.")));
+        if platform.appliers.contains(&Applier::Helm) {
+            notes.push(format!("Helm would delete its objects: {}.", Applier::Helm.remedy()));
+        }
+        Self {
+            class: class.to_owned(),
+            namespaces: places.len(),
+            without_exception: places.iter().filter(|place| import.exceptions(place).next().is_none()).count(),
+            items: items.iter().map(common).collect(),
+            keys: items.iter().flat_map(varying).collect(),
+            outliers: outliers(platform, import),
+            kinds: kinds(&platform.places),
+            left_out,
+            removable_files: &files(&can_leave) - &files(&must_stay),
+            can_leave,
+            must_stay,
+            notes,
+            written: None,
+        }
+    }
+
+    pub(super) fn text(&self, has_patches: bool, out: &Output) -> String {
+        let mut lines = vec![self.headline()];
+        let mut section = |title: &str, entries: Vec<String>| {
+            let shown = if entries.len() > MOST_LINES { MOST_LINES - 1 } else { MOST_LINES };
+            lines.extend((!entries.is_empty()).then(|| out.paint_error(Style::Strong, title)));
+            lines.extend(entries.iter().take(shown).map(|entry| format!("  {}", short(entry))));
+            lines.extend((entries.len() > shown).then(|| format!("  and {} more", entries.len() - shown)));
+        };
+        let common = |Common { object, namespaces, when }: &Common| {
+            format!(
+                "{object}: {}{}",
+                counted(namespaces, "namespace"),
+                if when.is_some() { ", by a label" } else { "" }
+            )
+        };
+        section("Common", self.items.iter().map(common).collect());
+        section(
+            &format!("What varies (annotations under {GUARDED_PREFIX})"),
+            self.keys.iter().map(Varying::text).collect(),
+        );
+        let outlier = |Outlier { have, namespaces }: &Outlier| {
+            let verb = if namespaces.len() == 1 { "has" } else { "have" };
+            format!("{} {verb} {have}: {}", counted(namespaces.len(), "namespace"), few(namespaces, 2, ", "))
+        };
+        section("Outliers", self.outliers.iter().map(outlier).collect());
+        let left_out = self
+            .left_out
+            .iter()
+            .map(|(why, all)| format!("Left out: {} {why}: {}", counted(all.len(), "namespace"), first_few(all, ", ")));
+        lines.extend(left_out.map(|line| short(&line)));
+        lines.extend(self.notes.iter().take(3).map(|note| one_line(note)));
+        lines.extend(self.advice());
+        if self.namespaces > 0 {
+            lines.extend(self.next(has_patches));
+        }
+        lines.join("\n")
+    }
+
+    fn headline(&self) -> String {
+        if self.namespaces == 0 {
+            return "no object is in enough namespaces to make a class".to_owned();
+        }
+        let objects = counted(self.items.iter().map(|item| item.namespaces).sum::<usize>(), "object");
+        let (share, namespaces) =
+            (self.without_exception * 100 / self.namespaces, counted(self.namespaces, "namespace"));
+        format!(
+            "NamespaceClass {} takes over {objects} in {namespaces}. It changes no field, and creates nothing.\n\
+             Without an exception: {} ({share} %).",
+            self.class,
+            counted(self.without_exception, "namespace")
+        )
+    }
+
+    fn advice(&self) -> Option<String> {
+        let kind = |Kind { namespaces, selector }: &Kind| match selector {
+            Some(selector) => format!("-l {} ({})", shell(selector), namespaces.len()),
+            None => format!("{} like {}", namespaces.len(), namespaces[0]),
+        };
+        if self.kinds.len() > 1 {
+            let (count, kinds) = (self.kinds.len(), first_few(self.kinds.iter().map(kind), "; "));
+            return Some(format!(
+                "There are {count} kinds of namespace. Run this for each with a selector and a --name: {kinds}."
+            ));
+        }
+        let advice = "If the namespaces are of several kinds, run this for each with a selector (-l) and a --name.";
+        (self.without_exception * 4 < self.namespaces * 3 || self.namespaces == 0).then(|| advice.to_owned())
+    }
+
+    fn next(&self, has_patches: bool) -> Vec<String> {
+        let count = |role| self.must_stay.iter().filter(|it| it.role == role).count();
+        let mut lines = vec![format!(
+            "Must stay in Git: {}, {} and {}. With -o json, mustStay lists them.",
+            counted(count(Role::Namespace), "Namespace"),
+            counted(count(Role::Exception), "exception"),
+            counted(count(Role::Unmanaged), "unmanaged object"),
+        )];
+        if self.items.iter().any(|item| item.object.starts_with("RoleBinding ")) {
+            lines.push(
+                "Review the subjects in the class and in the keys: tenants may have edited live bindings.".to_owned(),
+            );
+        }
+        lines.extend(
+            self.written.as_ref().map(|files| format!("Wrote the keys into {}.", counted(files.len(), "file"))),
+        );
+        lines.push("Next, with the output in FILE and the operator installed:".to_owned());
+        lines.push(format!(
+            "  nsclass plan --adopt -f FILE{}",
+            if self.written.is_some() { " -R -f DIRECTORY" } else { "" }
+        ));
+        lines.push(if has_patches {
+            format!("  kubectl apply --server-side --field-manager={MANAGER} -f FILE   # do not commit the patches")
+        } else {
+            "  Apply the class, and then commit the changed files.".to_owned()
+        });
+        lines
+    }
+}
+
+impl Varying {
+    fn text(&self) -> String {
+        let (key, set) =
+            (self.key.trim_start_matches(GUARDED_PREFIX), counted(self.values.values().sum::<usize>(), "namespace"));
+        let values = counted(self.values.len(), "value");
+        match &self.default {
+            Some(default) => format!("{key}: {default} by default; {values} in {set}"),
+            None => format!("{key}: no default; {values} in {set}"),
+        }
+    }
+}
+
+fn short(text: &str) -> String {
+    let text = one_line(text);
+    if text.chars().count() > WIDTH { text.chars().take(WIDTH - 1).chain(['…']).collect() } else { text }
+}
+
+fn object_in(item: &Item<'_>, place: &Place) -> ObjectIdentity {
+    ObjectIdentity::new(&item.kind, Some(&place.name), &item.name_in(&place.name))
+}
+
+fn common(item: &Item<'_>) -> Common {
+    let when = item.manifest["metadata"]["annotations"][nsclass_shared::names::WHEN_ANNOTATION].as_str();
+    Common { object: item.title(), namespaces: item.members.len(), when: when.map(str::to_owned) }
+}
+
+fn varying<'i>(item: &'i Item<'_>) -> impl Iterator<Item = Varying> + 'i {
+    let all: Vec<_> = item.members.values().flat_map(|member| &member.keys).collect();
+    item.keys.iter().map(move |key| {
+        let values = tally(all.iter().filter(|(name, _)| *name == key.name).map(|(_, value)| value.clone()));
+        Varying { key: key.name.clone(), object: item.title(), default: key.default.clone(), values }
+    })
+}
+
+/// First the namespaces without any guardrail or binding of a kind that most have, then the others by their number.
+fn outliers(platform: &Platform, import: &Import<'_>) -> Vec<Outlier> {
+    let outlier = |have: String, places: &mut dyn Iterator<Item = &Place>| Outlier {
+        have,
+        namespaces: places.map(|place| place.name.clone()).collect(),
+    };
+    let lacks =
+        |place: &Place, group: &str, kind: &str| !place.objects.keys().any(|it| it.group == group && it.kind == kind);
+    let vital = USUAL
+        .into_iter()
+        .filter(|[group, kind, _]| Rank::of(group, kind) == Rank::Restriction || *kind == "RoleBinding");
+    let bare = vital.map(|[group, kind, _]| {
+        outlier(format!("no {kind}"), &mut platform.places.iter().filter(|place| lacks(place, group, kind)))
+    });
+    let mut all: Vec<Outlier> = bare.filter(|it| it.namespaces.len() * 2 < platform.places.len()).collect();
+    let first = all.len();
+    for item in
+        import.items.iter().filter(|item| item.members.len() * 2 > import.places.len() || item.when == When::Always)
+    {
+        let others = import.places.iter().copied().filter(|place| !item.members.contains_key(place.name.as_str()));
+        let has = |place: &&Place| place.objects.contains_key(&object_in(item, place));
+        let is_named = |place: &&Place| {
+            all.iter().take(first).any(|it| it.have == format!("no {}", item.kind.kind))
+                && lacks(place, &item.kind.group, &item.kind.kind)
+        };
+        let lacking =
+            outlier(format!("no {}", item.title()), &mut others.clone().filter(|it| !has(it) && !is_named(it)));
+        all.extend([lacking, outlier(format!("a different {}", item.title()), &mut others.filter(has))]);
+    }
+    all[first..].sort_by_key(|outlier| std::cmp::Reverse(outlier.namespaces.len()));
+    all.retain(|outlier| !outlier.namespaces.is_empty());
+    all
+}

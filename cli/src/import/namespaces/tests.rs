@@ -1,0 +1,222 @@
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use nsclass_shared::class::ReadClass;
+use nsclass_shared::class::guarded::GuardedKeys;
+use nsclass_shared::class::variables::Variables;
+use nsclass_shared::identity::Gvk;
+use nsclass_shared::kinds::Scope;
+use proptest::prelude::*;
+use proptest::sample::select;
+
+use super::*;
+use crate::output::Color;
+
+const RBAC: &str = "rbac.authorization.k8s.io";
+
+fn object(version: &str, kind: &str, namespace: &str, name: &str, mut fields: Value) -> Value {
+    (fields["apiVersion"], fields["kind"]) = (json!(version), json!(kind));
+    (fields["metadata"]["name"], fields["metadata"]["namespace"]) = (json!(name), json!(namespace));
+    fields
+}
+
+fn namespace(name: &str, labels: &Value) -> Value {
+    json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "labels": labels } })
+}
+
+fn quota(namespace: &str, cpu: &Value) -> Value {
+    object("v1", "ResourceQuota", namespace, "compute", json!({ "spec": { "hard": { "requests.cpu": cpu } } }))
+}
+
+fn policy(namespace: &str, name: &str, peer: &str) -> Value {
+    let from = json!([{ "namespaceSelector": { "matchLabels": { "kubernetes.io/metadata.name": peer } } }]);
+    let spec = json!({ "podSelector": {}, "policyTypes": ["Ingress"], "ingress": [{ "from": from }] });
+    object("networking.k8s.io/v1", "NetworkPolicy", namespace, name, json!({ "spec": spec }))
+}
+
+/// A subject is `Kind name`.
+fn binding(namespace: &str, name: &str, role: &str, subjects: &[&str]) -> Value {
+    let subject = |text: &&str| match text.split_once(' ').unwrap() {
+        ("ServiceAccount", name) => json!({ "kind": "ServiceAccount", "name": name, "namespace": namespace }),
+        (kind, name) => json!({ "apiGroup": RBAC, "kind": kind, "name": name }),
+    };
+    let role = json!({ "apiGroup": RBAC, "kind": "ClusterRole", "name": role });
+    let fields = json!({ "roleRef": role, "subjects": subjects.iter().map(subject).collect::<Value>() });
+    object(&format!("{RBAC}/v1"), "RoleBinding", namespace, name, fields)
+}
+
+struct Imported {
+    class: String,
+    object: Value,
+    patches: BTreeMap<String, Value>,
+    report: Value,
+    text: String,
+}
+
+fn import(objects: &[Value]) -> Imported {
+    let text = objects.iter().fold(String::new(), |text, object| text + &object.to_string());
+    let documents = input::parse("all.json", &text).unwrap();
+    let mut platform = Platform::new(read::files(&documents, &[]).unwrap(), &Selector::default(), "team").unwrap();
+    platform.appliers.remove(&Applier::ArgoCd);
+    let import = proof::import(&platform, "team").unwrap();
+    let report = report::Report::of(&platform, &import, "team");
+    let (text, patches) = (report.text(true, &Output::stdout(Color::Never)), import.patches("team"));
+    Imported { class: import.class.text, object: import.class.object, patches, report: json!(report), text }
+}
+
+/// Twelve teams. Two of them have names that also occur in the objects by chance.
+fn teams() -> Vec<Value> {
+    let names = ["admin", "ingress"].map(str::to_owned).into_iter().chain((2..12).map(|index| format!("t{index}")));
+    let mut all = vec![namespace("kube-system", &json!({})), namespace("empty", &json!({}))];
+    for (index, name) in names.enumerate() {
+        let team = format!("Group team-{index}");
+        let subjects = match index {
+            3 => vec!["Group z", "Group cn=a,ou=b", "User ann", "Group on-call"],
+            4 => vec!["Group system:authenticated", "Group on-call"],
+            _ => vec![&team, "Group on-call"],
+        };
+        let cpu = [json!(1), json!("4")].get(index).cloned().unwrap_or(json!("1000m"));
+        all.extend([
+            namespace(&name, &json!({})),
+            quota(&name, &cpu),
+            binding(&name, &format!("{name}-admin"), "admin", &subjects),
+        ]);
+        all.extend((index != 5).then(|| policy(&name, "allow-ingress", "ingress")));
+        all.extend((index > 8).then(|| binding(&name, "deployer", "edit", &["ServiceAccount ci"])));
+        all.push(object("v1", "ServiceAccount", &name, "default", json!({})));
+        all.push(object("v1", "Role", &name, "owned", json!({ "metadata": { "ownerReferences": [{ "uid": "1" }] } })));
+    }
+    all.push(policy("t2", "rare", "shop"));
+    all.push(object("projectcalico.org/v3", "NetworkPolicy", "t5", "allow-ingress", json!({ "spec": {} })));
+    // The files do not say which of the two quotas counts.
+    all.extend([quota("t6", &json!("2")), quota("t7", &json!("1000m"))]);
+    all
+}
+
+#[test]
+fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
+    let Imported { class, patches, report, text, .. } = import(&teams());
+    insta::assert_snapshot!(class, @"");
+    let keys = |name: &str| patches[name]["metadata"]["annotations"].to_string().replace("var.nsclass.io/", "");
+    insta::assert_snapshot!(["admin", "ingress", "t3", "t4", "t5", "t6"].map(keys).join("\n"), @"");
+    insta::assert_snapshot!(text, @"");
+    let stays = |role: &str| report["mustStay"].as_array().unwrap().iter().filter(|it| it["role"] == role).count();
+    assert_eq!([stays("Namespace"), stays("Exception"), stays("Unmanaged")], [14, 3, 26]);
+    assert_eq!(report["removableFiles"], json!([]), "the one file also has the Namespaces");
+}
+
+#[test]
+fn c93_kinds_of_namespace_get_the_advice_to_use_a_selector() {
+    let mut all = Vec::new();
+    for (index, stage) in ["dev", "prod", "dev"].into_iter().cycle().take(9).enumerate() {
+        let name = format!("n{index}");
+        all.extend([
+            namespace(&name, &json!({ "stage": stage, "area": "a" })),
+            quota(&name, &json!("1")),
+            policy(&name, stage, "x"),
+        ]);
+    }
+    let text = import(&all).text;
+    assert!(text.contains("2 kinds of namespace") && text.contains("-l stage=dev (6); -l stage=prod (3)"), "{text}");
+    assert!(!import(&teams()).text.contains("selector"));
+}
+
+#[test]
+fn c93_files_that_do_not_say_what_the_objects_are_give_no_class() {
+    let read = |kustomization: &str| {
+        let mut documents = input::parse("a/kustomization.yaml", kustomization).unwrap();
+        documents.extend(input::parse("a/quota.yaml", &quota("other", &json!("1")).to_string()).unwrap());
+        read::files(&documents, &[])
+    };
+    let supplied = read("namespace: a\nresources: [quota.yaml]\n").unwrap();
+    assert_eq!(supplied.objects[0].0.namespace.as_deref(), Some("a"));
+    assert!(read("resources: [quota.yaml]\npatches: []\n").err().unwrap().to_string().contains("add --cluster"));
+    assert!(import(&[namespace("a", &json!({})), quota("a", &json!("${CPU}"))]).patches.is_empty());
+}
+
+#[test]
+fn c93_keys_go_into_the_manifests_that_exist_or_nowhere() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = |name: &str| dir.path().join(name);
+    let list = "kind: List\napiVersion: v1\nitems:\n- {apiVersion: v1, kind: Namespace, metadata: {name: b}}\n";
+    let own = "apiVersion: v1\nkind: Namespace\nmetadata:\n  name: a # ours\n  labels:\n    # who pays\n    team: x\n";
+    let mut text = format!("\u{feff}# head\n{own}---\n{list}");
+    for name in ["a", "b"] {
+        writeln!(text, "---\n{}", quota(name, &json!(name.len()))).unwrap();
+    }
+    std::fs::write(path("1.yaml"), &text).unwrap();
+    std::fs::write(path("2.json"), serde_json::to_string_pretty(&namespace("c", &json!({ "a": "b" }))).unwrap())
+        .unwrap();
+    std::fs::write(path("3.yaml"), "apiVersion: v1\nkind: Namespace\nmetadata: {name: d}\nsops: {mac: x}\n").unwrap();
+    let documents = input::read(&[dir.path().to_owned()], input::Recursion::default()).unwrap();
+    let patch = |name: &str| {
+        let metadata = json!({ "name": name, "labels": { "nsclass.io/name": "team" }, "annotations": { "var.nsclass.io/n": "1" } });
+        (name.to_owned(), json!({ "metadata": metadata }))
+    };
+    let refused = write::write(&documents, &mut ["a", "d"].map(patch).into()).unwrap_err().to_string();
+    assert!(refused.contains("3.yaml:3") && std::fs::read_to_string(path("1.yaml")).unwrap() == text, "{refused}");
+
+    let mut patches = ["a", "b", "c", "e"].map(patch).into();
+    assert_eq!(write::write(&documents, &mut patches).unwrap().len(), 2);
+    assert!(patches.keys().eq(["e"]), "only a namespace without a manifest keeps its patch");
+    let written = std::fs::read_to_string(path("1.yaml")).unwrap();
+    assert!(
+        written.starts_with("\u{feff}# head\n")
+            && written.contains("name: a # ours\n")
+            && written.contains("# who pays\n")
+    );
+    let again = input::read(&[dir.path().to_owned()], input::Recursion::default()).unwrap();
+    let has_keys = |it: &&input::Document| it.value["metadata"]["annotations"]["var.nsclass.io/n"] == "1";
+    assert_eq!((again.len(), again.iter().filter(has_keys).count()), (documents.len(), 3));
+}
+
+/// The objects of a namespace, written as the API server stores them.
+fn objects(name: &'static str) -> impl Strategy<Value = Vec<Value>> {
+    let subjects =
+        ["Group a", "Group b", "Group a,b", "User a", "User  a", "ServiceAccount ci", "Group system:x", "Group {{x"];
+    let subjects = prop::collection::vec(select(subjects.to_vec()), 1..4);
+    let binding = (
+        select(vec![format!("{name}-admin"), format!("{name}-admin"), "a-admin".into()]),
+        select(vec!["admin", "admin", "edit"]),
+        subjects,
+    )
+        .prop_map(move |(object, role, subjects)| binding(name, &object, role, &subjects));
+    let policy =
+        select(vec!["shop", name, "{{ .Namespace.Name }}", "a\"}}", ""]).prop_map(move |peer| policy(name, "p", peer));
+    let quota = select(vec!["1", "1", "500m", "2"]).prop_map(move |cpu| quota(name, &json!(cpu)));
+    let some = |objects: BoxedStrategy<Value>| prop::option::weighted(0.85, objects);
+    [some(binding.boxed()), some(policy.boxed()), some(quota.boxed())]
+        .prop_map(|all| all.into_iter().flatten().collect())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    /// The comparison is one of its own: equal JSON, without the normal form and the proof of the import.
+    #[test]
+    fn c93_the_class_gives_no_namespace_anything_that_it_does_not_have(
+        all in ["a", "admin", "p", "shop", "t1", "t2", "t3", "t4", "t5", "t6"].map(|name| (Just(name), objects(name))),
+    ) {
+        let documents = all.iter().flat_map(|(name, objects)| objects.iter().cloned().chain([namespace(name, &json!({}))]));
+        let Imported { object, patches, report, .. } = import(&documents.collect::<Vec<_>>());
+        let (class, mut adopted) = (ReadClass::of_value("team", object["spec"].clone()).unwrap().compiled, 0);
+        for (name, objects) in all.iter().filter(|(name, _)| patches.contains_key(*name)) {
+            let keys = |map: &str| serde_json::from_value(patches[*name]["metadata"][map].clone()).unwrap_or_default();
+            let (labels, annotations): (_, BTreeMap<String, String>) = (keys("labels"), keys("annotations"));
+            let variables = Variables::live(name, "", &labels, &annotations, "team");
+            let rendered = class.render(&variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
+            let exceptions: Vec<&str> = annotations.get("nsclass.io/except").iter().flat_map(|it| it.split(',')).collect();
+            let is_managed = |gvk: &Gvk, name: &str| !exceptions.contains(&format!("{}/{name}", gvk.kind).as_str());
+            let mut failing = rendered.withheld.iter().chain(&rendered.left_out);
+            prop_assert!(!failing.any(|item| is_managed(&item.gvk, item.name.as_ref().unwrap())));
+            for mut object in rendered.objects.into_iter().filter(|object| is_managed(&object.gvk, &object.name)) {
+                object.manifest["metadata"].as_object_mut().unwrap().remove("annotations");
+                prop_assert!(objects.contains(&object.manifest), "{} in {name}", object.manifest);
+                adopted += 1;
+            }
+        }
+        prop_assert!(adopted > 0 && adopted == report["canLeave"].as_array().unwrap().len());
+        let subjects = object["spec"]["resources"].as_array().unwrap().iter().map(|item| item["subjects"].to_string());
+        prop_assert!(!subjects.collect::<String>().contains("default"));
+    }
+}

@@ -1,0 +1,83 @@
+//! Who gains and who loses which role in a namespace (class.md C86).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use nsclass_shared::api::NamespaceClassBinding;
+use nsclass_shared::class::rights::RBAC_GROUP;
+use nsclass_shared::identity::ObjectIdentity;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::existing::ExistingObjects;
+use super::simulation::Change;
+
+/// A role of a subject, both as `Kind name`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(crate) struct Grant {
+    pub(crate) subject: String,
+    pub(crate) role: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(crate) enum Direction {
+    Gains,
+    Loses,
+}
+
+/// A role that a subject gains or loses in some namespaces.
+#[derive(Debug, Serialize)]
+pub(crate) struct Access {
+    pub(crate) change: Direction,
+    #[serde(flatten)]
+    pub(crate) grant: Grant,
+    pub(crate) namespaces: Vec<String>,
+}
+
+impl Grant {
+    /// What a role binding gives. Other objects give nothing.
+    pub(super) fn all_in(binding: &Value) -> Vec<Self> {
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+        let everywhere = if binding["kind"] == "ClusterRoleBinding" { " for the whole cluster" } else { "" };
+        let role = format!("{} {}{everywhere}", text(&binding["roleRef"]["kind"]), text(&binding["roleRef"]["name"]));
+        let grant = |subject: &Value| {
+            let home = Some(text(&subject["namespace"]))
+                .filter(|home| subject["kind"] == "ServiceAccount" && !home.is_empty());
+            let home = home.map(|home| home + "/").unwrap_or_default();
+            Self { subject: format!("{} {home}{}", text(&subject["kind"]), text(&subject["name"])), role: role.clone() }
+        };
+        binding["subjects"].as_array().into_iter().flatten().map(grant).collect()
+    }
+}
+
+/// The result of these changes. `rendered` gives the objects of the class before them. A subject loses no role that it
+/// still has from another binding of the class.
+pub(super) fn changes(
+    changes: &[(&ObjectIdentity, &Change)],
+    rendered: impl FnOnce() -> BTreeMap<ObjectIdentity, Arc<Value>>,
+    binding: Option<&NamespaceClassBinding>,
+    existing: &ExistingObjects,
+) -> Vec<(Direction, Grant)> {
+    let is_binding = |object: &ObjectIdentity| object.group == RBAC_GROUP && object.kind.ends_with("RoleBinding");
+    if !changes.iter().any(|(object, _)| is_binding(object)) {
+        return Vec::new();
+    }
+    let inventory = binding.and_then(|binding| binding.status.as_ref()).map_or(&[][..], |status| &status.inventory);
+    let exists = |object: &ObjectIdentity| inventory.iter().any(|entry| entry.is(object) && entry.was_created());
+    let managed = rendered().into_iter().filter(|(object, _)| is_binding(object) && exists(object));
+    let mut before: BTreeMap<_, _> = managed.map(|(object, manifest)| (object, Grant::all_in(&manifest))).collect();
+    let mut after = before.clone();
+    for (object, change) in changes.iter().filter(|(object, _)| is_binding(object)) {
+        before.extend(existing.get(object).map(|found| ((*object).clone(), found.grants.clone())));
+        match change {
+            Change::Created(manifest) | Change::Updated(manifest) | Change::Adopted(manifest) => {
+                after.insert((*object).clone(), Grant::all_in(manifest));
+            }
+            Change::Deleted => drop(after.remove(object)),
+            Change::Released => {}
+        }
+    }
+    let [before, after] = [before, after].map(|all| all.into_values().flatten().collect::<BTreeSet<_>>());
+    let gains = after.difference(&before).map(|grant| (Direction::Gains, grant.clone()));
+    gains.chain(before.difference(&after).map(|grant| (Direction::Loses, grant.clone()))).collect()
+}

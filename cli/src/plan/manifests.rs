@@ -1,0 +1,113 @@
+//! What the manifest of a Namespace does to its labels and annotations when it is applied (class.md C86).
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use anyhow::{Context, Result};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{ObjectList, Request};
+use kube::core::{ObjectMeta, PartialObjectMetaExt};
+use kube::{Client, Resource, ResourceExt};
+use nsclass_shared::class::guarded::GuardedKeys;
+use nsclass_shared::names::{CLASS_LABEL, EXCEPT_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL, SUSPEND_ANNOTATION};
+use nsclass_shared::runtime::KeepManagedFields;
+use nsclass_shared::scope::WatchedNamespace;
+
+use crate::pages;
+
+/// The field manager of Flux, which also removes what kubectl has set.
+const FLUX: &str = "kustomize-controller";
+
+/// The namespaces that the manifests change, as they are afterwards. A new one is added to `namespaces` without keys.
+pub(super) async fn apply(
+    client: &Client,
+    manifests: Vec<WatchedNamespace>,
+    namespaces: &mut Vec<WatchedNamespace>,
+    guarded: &GuardedKeys,
+) -> Result<HashMap<String, WatchedNamespace>> {
+    if manifests.is_empty() {
+        return Ok(HashMap::new());
+    }
+    let list = async |page| {
+        let request = Request::new(Namespace::url_path(&(), None)).list(&page);
+        let mut request = request.map_err(kube::Error::BuildRequest)?;
+        request.extensions_mut().insert(KeepManagedFields);
+        client.request::<ObjectList<WatchedNamespace>>(request).await
+    };
+    let live = pages::all(list).await.context("cannot list namespaces")?;
+    let mut live: HashMap<_, _> = live.into_iter().map(|namespace| (namespace.name_any(), namespace)).collect();
+    let mut changed = HashMap::new();
+    for manifest in manifests {
+        let name = manifest.name_any();
+        let before = live.remove(&name).unwrap_or_else(|| {
+            let labels = Some([(NAMESPACE_NAME_LABEL.to_owned(), name.clone())].into());
+            let new =
+                ObjectMeta { name: Some(name.clone()), uid: Some("new".to_owned()), labels, ..ObjectMeta::default() };
+            namespaces.push(new.clone().into_response_partial());
+            new.into_response_partial()
+        });
+        let after = applied(&before, &manifest, guarded);
+        if (after.labels(), after.annotations()) != (before.labels(), before.annotations()) {
+            changed.insert(name, after);
+        }
+    }
+    Ok(changed)
+}
+
+/// A key that the manifest lacks goes if only the appliers of the manifest own it. They are the managers of the keys that it
+/// has. If there are none, any manager can be its applier, and the keys that decide about access are assumed to go.
+fn applied(live: &WatchedNamespace, manifest: &WatchedNamespace, guarded: &GuardedKeys) -> WatchedNamespace {
+    let owners = |map: &str, key: &str| -> Vec<&str> {
+        let (map, key) = (format!("f:{map}"), format!("f:{key}"));
+        let owns = |fields: &serde_json::Value| !fields["f:metadata"][&map][&key].is_null();
+        let entries = live.managed_fields().iter().filter(|it| it.fields_v1.as_ref().is_some_and(|it| owns(&it.0)));
+        entries.filter_map(|entry| entry.manager.as_deref()).collect()
+    };
+    let labels =
+        manifest.labels().keys().filter(|key| *key != NAMESPACE_NAME_LABEL).flat_map(|key| owners("labels", key));
+    let mut appliers: BTreeSet<&str> =
+        labels.chain(manifest.annotations().keys().flat_map(|key| owners("annotations", key))).collect();
+    appliers.remove(FIELD_MANAGER);
+    let goes = |map: &str, key: &str| {
+        let decides = guarded.contains(key) || [CLASS_LABEL, EXCEPT_ANNOTATION, SUSPEND_ANNOTATION].contains(&key);
+        let is_applier = |owner: &&str| match appliers.len() {
+            0 => decides && *owner != FIELD_MANAGER,
+            _ => appliers.contains(owner) || (appliers.contains(FLUX) && owner.starts_with("kubectl")),
+        };
+        let owners = owners(map, key);
+        key != NAMESPACE_NAME_LABEL && !owners.is_empty() && owners.iter().all(is_applier)
+    };
+    let merged = |map: &str, live: &BTreeMap<String, String>, written: &BTreeMap<String, String>| {
+        let kept = live.iter().filter(|(key, _)| !goes(map, key));
+        Some(kept.chain(written).map(|(key, value)| (key.clone(), value.clone())).collect())
+    };
+    let labels = merged("labels", live.labels(), manifest.labels());
+    let annotations = merged("annotations", live.annotations(), manifest.annotations());
+    ObjectMeta { labels, annotations, managed_fields: None, ..live.metadata.clone() }.into_response_partial()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn c86_a_key_goes_with_its_line_unless_another_manager_has_set_it() {
+        let namespace =
+            |metadata: Value| serde_json::from_value::<WatchedNamespace>(json!({ "metadata": metadata })).unwrap();
+        let owned = [("team", FLUX), ("var.nsclass.io/a", FLUX), ("var.nsclass.io/b", "nsclass-import")];
+        let owned = [&owned[..], &[("var.nsclass.io/c", "kubectl-label"), (CLASS_LABEL, FIELD_MANAGER)]].concat();
+        let entry = |(key, manager): &(&str, &str)| json!({ "manager": manager, "fieldsV1": { "f:metadata": { "f:labels": { format!("f:{key}"): {} } } } });
+        let labels: BTreeMap<_, _> = owned.iter().map(|(key, _)| (key, "x")).collect();
+        let live = namespace(json!({ "labels": labels, "managedFields": owned.iter().map(entry).collect::<Value>() }));
+        for (written, expected) in [
+            ("team", "nsclass.io/name team var.nsclass.io/b"),
+            ("var.nsclass.io/b", "nsclass.io/name team var.nsclass.io/a var.nsclass.io/b var.nsclass.io/c"),
+            ("new", "new nsclass.io/name team"),
+        ] {
+            let after = applied(&live, &namespace(json!({ "labels": { written: "y" } })), &GuardedKeys::default());
+            assert_eq!(after.labels().keys().cloned().collect::<Vec<_>>().join(" "), expected);
+            assert_eq!(after.labels()[written], "y");
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! The lines that sum a plan up: by object, and by subject (class.md C86).
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use nsclass_shared::text::{counted, first_few};
+
+use super::access::{Access, Direction};
+use super::effect::{Action, Change};
+use super::report::Report;
+
+/// What happens to an object, after its name.
+pub(super) fn verb(change: &Change) -> &'static str {
+    match change.action {
+        Action::Create => "is new",
+        Action::Update => "changes",
+        Action::Adopt if change.fields == Some(0) => "is taken over",
+        Action::Adopt => "is taken over and changes",
+        Action::Delete => "is deleted",
+        Action::Release => "stays, but is no longer managed",
+    }
+}
+
+/// What is blocked comes first, then what is deleted, then the rest by its number of namespaces.
+pub(super) fn by_object(report: &Report, text: fn(&str) -> String) -> Vec<String> {
+    let (mut objects, mut blocked) = (BTreeMap::<_, Vec<&str>>::new(), Vec::new());
+    for group in &report.groups {
+        let changes = group.effect.all_changes().map(|it| (it.action != Action::Delete, it.object.as_str(), verb(it)));
+        for change in changes.collect::<BTreeSet<_>>() {
+            objects.entry(change).or_default().extend(group.namespaces.iter().map(String::as_str));
+        }
+        blocked.extend(group.namespaces.iter().filter(|_| group.effect.is_blocked()).map(String::as_str));
+    }
+    let mut objects = Vec::from_iter(objects);
+    objects.sort_by_key(|((stays, ..), namespaces)| (*stays, Reverse(namespaces.len())));
+    let blocked = (!blocked.is_empty()).then(|| format!("something is blocked in {}", places(&blocked)));
+    let line =
+        |((_, object, verb), namespaces): (_, Vec<&str>)| format!("{} {verb} in {}", text(object), places(&namespaces));
+    blocked.into_iter().chain(objects.into_iter().map(line)).collect()
+}
+
+/// Gains and losses take turns, the widest first, so that a shortened list has both.
+pub(super) fn access(report: &Report, text: fn(&str) -> String) -> Vec<String> {
+    let mut all: Vec<&Access> = report.access.iter().collect();
+    all.sort_by_key(|access| (access.change, Reverse(access.namespaces.len())));
+    let gains = all.partition_point(|access| access.change == Direction::Gains);
+    let mut all: Vec<_> = all.into_iter().enumerate().collect();
+    all.sort_by_key(|(at, _)| at.checked_sub(gains).unwrap_or(*at));
+    let line = |(_, Access { change, grant, namespaces }): (_, &Access)| {
+        let verb = if *change == Direction::Gains { "gains" } else { "loses" };
+        format!("{} {verb} {} in {}", text(&grant.subject), text(&grant.role), places(namespaces))
+    };
+    all.into_iter().map(line).collect()
+}
+
+fn places(namespaces: &[impl AsRef<str>]) -> String {
+    let named = first_few(namespaces.iter().map(AsRef::as_ref), ", ");
+    if namespaces.len() == 1 { named } else { format!("{} ({named})", counted(namespaces.len(), "namespace")) }
+}

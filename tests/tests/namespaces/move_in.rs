@@ -1,0 +1,105 @@
+//! Existing namespaces move into a class, and a pull request changes one of them (class.md C86, C93, C94).
+
+use anyhow::{Context, Result, ensure};
+use kube::api::{Patch, PatchParams};
+use nsclass_testkit::hand_kept::{self, LABEL, TEAMS};
+use nsclass_testkit::{Identity, ScratchDir, World, eventually};
+use serde_json::{Value, json};
+
+use super::classes::stage::{Stage, says};
+use super::plan::nsclass;
+
+/// The namespaces, as Flux has applied them. Returns their prefix.
+async fn create(world: &Stage) -> Result<String> {
+    let prefix = world.name("old");
+    for team in TEAMS {
+        let tracked = "metadata: { labels: { kustomize.toolkit.fluxcd.io/name: teams }, name:";
+        world.cp.apply_yaml(&hand_kept::file(&prefix, team).replace("metadata: { name:", tracked)).await?;
+    }
+    Ok(prefix)
+}
+
+async fn all_ready(world: &World, prefix: &str) -> Result<()> {
+    eventually("all namespaces are ready", async || {
+        for team in TEAMS {
+            let status = world.bindings().get(&format!("{prefix}-{team}")).await?.status.context("no status")?;
+            ensure!(status.conditions.iter().any(|it| it.type_ == "Ready" && it.status == "True"), "{status:?}");
+        }
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c93_c94_the_cluster_and_its_files_give_a_class_that_changes_nothing() -> Result<()> {
+    let (world, dir) = (Stage::open("c93").await?, ScratchDir::new("nsclass-move-in-")?);
+    let (prefix, class) = (create(&world).await?, world.name("std"));
+    let (before, mark) = (hand_kept::state(&world.client(), &prefix).await?, world.mark().await?);
+    let run = async |arguments: &[&str]| anyhow::Ok(nsclass(world.cp, &Identity::Admin, arguments).await?.1);
+    let path = |name: &str| dir.path().join(name).display().to_string();
+    let import = ["import", "namespaces", "-l", &format!("{LABEL}={prefix}"), "--name", &class];
+    let from_cluster = run(&import).await?;
+    std::fs::write(path("old.yaml"), TEAMS.map(|team| hand_kept::file(&prefix, team)).join("---\n"))?;
+    let from_files = run(&[&import[..], &["-f", &path("old.yaml"), "--applier", "flux"]].concat()).await?;
+    let as_stored = from_files.replace("1000m", "\"1\"").replace("1024Mi", "1Gi");
+    ensure!(as_stored == from_cluster, "{from_files}\n{from_cluster}");
+
+    for (text, is_protected) in
+        [(from_files.replace("prune: disabled", "reviewed: ok"), false), (from_files.clone(), true)]
+    {
+        std::fs::write(path("move.yaml"), text)?;
+        let plan = run(&["plan", "--adopt", "-f", &path("move.yaml")]).await?;
+        ensure!(plan.contains("Flux deletes 15 objects") != is_protected, "{plan}");
+        ensure!(plan.contains("15 objects in 4 namespaces are taken over, 0 fields change") == is_protected, "{plan}");
+        ensure!(!["is new", "gains", "loses"].iter().any(|words| plan.contains(words)), "{plan}");
+    }
+    let asked = world.cp.audit().since(mark).await?.by_agent("nsclass/").filter(|it| it.namespace.starts_with(&prefix));
+    ensure!(asked.writes().is_empty(), "{asked}");
+
+    hand_kept::apply(&world.client(), &from_files).await?;
+    all_ready(&world, &prefix).await?;
+    let after = hand_kept::state(&world.client(), &prefix).await?;
+    ensure!(after == before, "{before:#?}\n{after:#?}");
+    let again = nsclass(world.cp, &Identity::Admin, &import).await.err().context("the class would be replaced")?;
+    says(&again.to_string(), &["choose another --name"])
+}
+
+#[tokio::test]
+async fn c86_a_plan_says_who_gains_and_loses_a_role_when_the_manifest_of_a_namespace_changes() -> Result<()> {
+    let (world, dir) = (Stage::open("c86").await?, ScratchDir::new("nsclass-move-in-")?);
+    let (key, name) = ("var.nsclass.io/admins", world.name("pay"));
+    let binding = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "admins" },
+        "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "admin" },
+        "subjects": [{ "nsclass.io/for-each": key, "kind": "Group", "name": "{{ .Item }}" }],
+    });
+    world.class("std", json!({ "resources": [binding] })).await?;
+    let manifest = |name: &str, annotations: Value| {
+        let metadata =
+            json!({ "name": name, "labels": { "nsclass.io/name": world.name("std") }, "annotations": annotations });
+        json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata })
+    };
+    let applied = Patch::Apply(manifest(&name, json!({ key: "web,api" })));
+    world.namespaces().patch(&name, &PatchParams::apply("kustomize-controller"), &applied).await?;
+    world.ready("pay", "std").await?;
+
+    let (file, new) = (dir.path().join("pay.json"), world.name("new"));
+    let map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "other" } });
+    for (namespace, expected) in [
+        (manifest(&name, json!({ key: "web,api" })), vec![]),
+        (manifest(&name, json!({ key: "web,all" })), vec![("Gains", "all", &name), ("Loses", "api", &name)]),
+        (manifest(&name, json!({})), vec![("Loses", "api", &name), ("Loses", "web", &name)]),
+        (manifest(&new, json!({ key: "web" })), vec![("Gains", "web", &new)]),
+    ] {
+        std::fs::write(&file, format!("{namespace}{map}"))?;
+        let plan = ["plan", "-f", file.to_str().context("a path")?, "-o", "json"];
+        let (code, report) = nsclass(world.cp, &Identity::Admin, &plan).await?;
+        let report: Value = serde_json::from_str(&report)?;
+        let access = expected.iter().map(|(change, group, namespace)| {
+            json!({ "change": change, "subject": format!("Group {group}"), "role": "ClusterRole admin", "namespaces": [namespace] })
+        });
+        ensure!(report["access"].as_array().into_iter().flatten().cloned().eq(access), "{report}");
+        ensure!(code == i32::from(!expected.is_empty()) && report["skipped"] == json!({ "ConfigMap": 1 }), "{report}");
+    }
+    Ok(())
+}

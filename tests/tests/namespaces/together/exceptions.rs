@@ -1,0 +1,117 @@
+//! Exceptions, and lists of subjects (class.md C76, C77).
+
+use anyhow::{Context, Result, ensure};
+use kube::api::{Patch, PatchParams};
+use nsclass_shared::api::{ExceptionCounts, ExceptionState};
+use nsclass_testkit::{Identity, World, eventually};
+use serde_json::{Value, json};
+
+use super::{GRANT, MAP, Object, POLICY, QUOTA, deny, item, map};
+use crate::namespaces::classes::stage::{Stage, class_says, items, says};
+use crate::namespaces::plan::nsclass;
+
+const ADMINS: &str = "var.nsclass.io/admins";
+const EXCEPT: &str = "nsclass.io/except";
+const LOCK: &str = "/metadata/annotations/nsclass.io~1drift";
+const RBAC: &str = "rbac.authorization.k8s.io";
+
+fn role(name: &str) -> Value {
+    json!({ "apiGroup": RBAC, "kind": "ClusterRole", "name": name })
+}
+
+fn groups(names: &[&str]) -> Value {
+    names.iter().map(|name| json!({ "apiGroup": RBAC, "kind": "Group", "name": name })).collect()
+}
+
+fn admins() -> Value {
+    let each = json!({ "nsclass.io/for-each": ADMINS, "kind": "Group", "name": "{{ .Item }}" });
+    let metadata = json!({ "labels": { "team": "{{ .Namespace.Labels.team }}" } });
+    item(GRANT, "admins", json!({ "metadata": metadata, "roleRef": role("edit"), "subjects": [each] }))
+}
+
+async fn annotate(world: &World, annotations: Value) -> Result<()> {
+    let patch = Patch::Merge(json!({ "metadata": { "annotations": annotations } }));
+    Ok(world.namespaces().patch(&world.name("pay"), &PatchParams::default(), &patch).await.map(drop)?)
+}
+
+#[tokio::test]
+async fn c76_subjects_follow_their_list_whatever_else_is_wrong() -> Result<()> {
+    let world = Stage::open("c76").await?;
+    world.class("std", items(&[admins()])).await?;
+    world.namespace("pay").of_class("std").label("team", "a").annotation(ADMINS, "web,api,data").create().await?;
+    let binding = Object(&world, "pay", GRANT, "admins");
+    let uid = binding.has("/subjects", groups(&["web", "api", "data"])).await?["metadata"]["uid"].clone();
+
+    annotate(&world, json!({ ADMINS: "web,system:masters,data" })).await?;
+    binding.has("/subjects", groups(&["web", "data"])).await?;
+    says(&world.not_ready("pay", "RenderFailed").await?, &["left out", "system:masters"])?;
+    // A tenant can remove this label.
+    world.label("pay", "team", None).await?;
+    annotate(&world, json!({ ADMINS: "data" })).await?;
+    binding.has("/subjects", groups(&["data"])).await?;
+
+    world.label("pay", "team", Some("a")).await?;
+    annotate(&world, json!({ ADMINS: null })).await?;
+    ensure!(binding.has("/subjects", Value::Null).await?["metadata"]["uid"] == uid, "it was created again");
+    world.ready("pay", "std").await.map(drop)
+}
+
+#[tokio::test]
+async fn c77_an_exception_is_left_alone_and_shown_and_taken_back_when_it_ends() -> Result<()> {
+    let world = Stage::open("c77").await?;
+    let broken = item(QUOTA, "few", json!({ "spec": { "hard": { "pods": "{{ .Namespace.Labels.pods }}" } } }));
+    world.class("std", items(&[deny(), admins(), map("about"), broken])).await?;
+    let namespace = world.namespace("pay").of_class("std").label("team", "a").annotation(ADMINS, "web");
+    namespace.annotation(EXCEPT, "ResourceQuota/few,ConfigMap/about").create().await?;
+    world.ready("pay", "std").await?;
+    let [policy, binding, about] =
+        [(POLICY, "deny"), (GRANT, "admins"), (MAP, "about")].map(|(kind, name)| Object(&world, "pay", kind, name));
+    ensure!(about.get().await?.is_null(), "an exception was created");
+    let locked = policy.has(LOCK, json!("Repair")).await?;
+
+    // The list is longer than other annotations that the controller keeps, and the subject goes with the same write.
+    let all = "ResourceQuota/few,ConfigMap/about,NetworkPolicy/deny,rolebinding/admins,NetworkPolicy/dney";
+    annotate(&world, json!({ EXCEPT: all, ADMINS: null })).await?;
+    policy.has(LOCK, Value::Null).await?;
+    ensure!(binding.has(LOCK, Value::Null).await?["subjects"] == groups(&["web"]), "an exception was revoked");
+    policy.patch(json!({ "spec": { "ingress": [{}] } })).await?;
+    binding.delete().await?;
+    binding.create(json!({ "roleRef": role("admin"), "subjects": groups(&["all"]) })).await?;
+    about.create(json!({})).await?;
+    class_says(&world, "std", |status| {
+        ensure!(
+            status.exceptions == ExceptionCounts { active: 4, unused: 1 } && status.namespaces.ready == 1,
+            "{status:?}"
+        );
+        Ok(())
+    })
+    .await?;
+    let (code, explained) = nsclass(world.cp, &Identity::Admin, &["explain", &world.name("pay")]).await?;
+    says(&explained, &["NetworkPolicy/deny: not managed here", "NetworkPolicy/dney: matches no object"])?;
+    ensure!(code == 0, "{explained}");
+    let series = format!("nsclass_exceptions{{class=\"{}\",state=\"NoMatch\"}}", world.name("std"));
+    eventually(&series, async || (world.operator.metric(&series).await? > 0.0).then_some(()).context("none")).await?;
+    policy.has("/spec/ingress", json!([{}])).await?;
+
+    annotate(&world, json!({ EXCEPT: "ResourceQuota/few", ADMINS: "api" })).await?;
+    ensure!(policy.has("/spec", locked["spec"].clone()).await?["metadata"]["uid"] == locked["metadata"]["uid"]);
+    ensure!(binding.has("/roleRef", role("edit")).await?["subjects"] == groups(&["api"]));
+    about.has(LOCK, json!("Repair")).await?;
+    eventually("only one exception is left", async || {
+        let status = world.ready("pay", "std").await?.status.context("no status")?;
+        ensure!(status.exceptions.iter().map(|it| it.state).eq([ExceptionState::Active]), "{status:?}");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c77_an_exception_has_no_effect_in_a_claimed_namespace() -> Result<()> {
+    let world = Stage::open("c77-claimed").await?;
+    world.class("std", items(&[deny()])).await?;
+    let namespace = world.namespace("pay").of_class("std").label("nsclass.io/home", world.name("home"));
+    namespace.annotation(EXCEPT, "NetworkPolicy/deny").create().await?;
+    let status = world.ready("pay", "std").await?.status.context("no status")?;
+    ensure!(status.exceptions.iter().map(|it| it.state).eq([ExceptionState::Ignored]), "{status:?}");
+    Object(&world, "pay", POLICY, "deny").has(LOCK, json!("Repair")).await.map(drop)
+}
