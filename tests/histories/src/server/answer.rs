@@ -91,7 +91,14 @@ impl Server {
             }),
             Step::Delete { object, uid } => self.change(&object.identity, uid, |server| {
                 server.ensure_recorded(&object.identity);
-                assert!(server.objects[&object.identity].is_marked(), "{object:?} has no marks, and is deleted");
+                // A role binding that was an exception and has another role can only be taken back like this (C77).
+                let exception = format!("RoleBinding/{}", object.identity.name);
+                let is_taken_back = object.identity.kind == "RoleBinding"
+                    && server.status().is_some_and(|status| status.exceptions.iter().any(|it| it.object == exception));
+                assert!(
+                    is_taken_back || server.objects[&object.identity].is_marked(),
+                    "{object:?} has no marks, and is deleted"
+                );
                 server.delete(&object.identity);
                 Outcome::DeleteAccepted
             }),
