@@ -15,6 +15,7 @@ pub(crate) mod cluster;
 mod effect;
 pub(crate) mod existing;
 mod files;
+mod grant;
 mod items;
 mod manifests;
 mod print;

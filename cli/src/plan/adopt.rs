@@ -17,11 +17,11 @@ use nsclass_shared::plan::{ClassState, Desired, ObjectRef, Observed};
 use nsclass_shared::text::{counted, first_few};
 use serde_json::{Value, json};
 
-use super::access::Grant;
 use super::check::{Server, live, outcome};
 use super::classes::{Classes, Environment, class_of};
 use super::effect::diff;
 use super::existing::{Existing, ExistingObjects};
+use super::grant::Grant;
 use super::{CHECKED_AT_ONCE, Cluster, Edit};
 use crate::applier::Applier;
 use crate::cluster::with_managers;

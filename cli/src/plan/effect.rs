@@ -13,9 +13,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use similar::TextDiff;
 
-use super::access::{self, Direction, Grant};
+use super::access::{self, Direction};
 use super::classes::{Classes, General, class_of, with_variables};
 use super::existing::ExistingObjects;
+use super::grant::Grant;
 use super::simulation::{self, Simulation};
 
 /// The effect of a change on a namespace. Namespaces with the same effect are shown together.

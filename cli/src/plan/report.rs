@@ -6,8 +6,9 @@ use nsclass_shared::plan::pace::{AT_ONCE, WINDOW, rate};
 use nsclass_shared::text::first_few;
 use serde::Serialize;
 
-use super::access::{Access, Direction, Grant};
+use super::access::{Access, Direction};
 use super::effect::{Action, Compared, Effect};
+use super::grant::Grant;
 use super::items::BlockedItem;
 
 /// The result of a plan.

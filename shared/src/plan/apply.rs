@@ -135,6 +135,9 @@ impl ApplyTask {
         self.is_usurped = self.desired.rank().is_exact() || self.desired.is_copy();
         // Others could write it, and hide what they added.
         (self.force, self.is_suspect) = (true, true);
+        if matches!(self.state, State::Create) {
+            self.state = State::Read;
+        }
     }
 
     /// Whether the inventory had an object of ours with this name.

@@ -18,5 +18,8 @@ pub(super) fn write(path: &Path, server: &str, ca: &Path, user: &Value) -> Resul
         "contexts": [{ "name": name, "context": { "cluster": name, "user": name } }],
         "current-context": name,
     });
-    write_secret(path, &serde_saphyr::to_string(&config)?)
+    // Another test can read a file with the same name now.
+    let draft = path.with_extension(format!("{:?}", std::thread::current().id()));
+    write_secret(&draft, &serde_saphyr::to_string(&config)?)?;
+    Ok(std::fs::rename(draft, path)?)
 }

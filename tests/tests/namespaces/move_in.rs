@@ -42,7 +42,8 @@ async fn c93_c94_the_cluster_and_its_files_give_a_class_that_changes_nothing() -
     std::fs::write(path("old.yaml"), TEAMS.map(|team| hand_kept::file(&prefix, team)).join("---\n"))?;
     let from_files = run(&[&import[..], &["-f", &path("old.yaml"), "--applier", "flux"]].concat()).await?;
     let as_stored = from_files.replace("1000m", "\"1\"").replace("1024Mi", "1Gi");
-    ensure!(as_stored == from_cluster, "{from_files}\n{from_cluster}");
+    let [as_stored, as_read] = [&as_stored, &from_cluster].map(|text| serde_saphyr::from_multiple::<Value>(text));
+    ensure!(as_stored? == as_read?, "{from_files}\n{from_cluster}");
 
     for (text, is_protected) in
         [(from_files.replace("prune: disabled", "reviewed: ok"), false), (from_files.clone(), true)]

@@ -18,9 +18,9 @@ use nsclass_shared::names::{FOR_EACH_ANNOTATION, WHEN_ANNOTATION};
 use serde_json::{Value, json};
 
 use super::MANAGER;
-use super::item::{Item, Member, When};
+use super::item::{Item, When};
 use super::keys::Keys;
-use super::platform::{Place, Platform};
+use super::platform::{Member, Place, Platform};
 use super::votes::{spellings, tally};
 use crate::applier::{Applier, has_options};
 use crate::input;

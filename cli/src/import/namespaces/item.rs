@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use nsclass_shared::class::path::{FieldPath, Step};
-use nsclass_shared::identity::{GroupKind, ObjectIdentity};
+use nsclass_shared::identity::GroupKind;
 use nsclass_shared::plan::content::content;
 use serde_json::{Value, json};
 
 use super::keys::Keys;
+use super::platform::Member;
 use super::stored::{has_quantities, quantity};
 use super::subjects;
 use super::votes::{NAME, commonest, elect, spellings, spellings_of, tally};
@@ -27,15 +28,6 @@ const OF_TOOLS: [&str; 8] = [
     "app.kubernetes.io/managed-by",
     "app.kubernetes.io/instance",
 ];
-
-/// An object that an item can reproduce.
-pub(super) struct Member<'p> {
-    pub(super) identity: &'p ObjectIdentity,
-    pub(super) namespace: &'p str,
-    pub(super) object: &'p Value,
-    /// The keys that its namespace needs for that.
-    pub(super) keys: Vec<(String, String)>,
-}
 
 /// A value that differs between namespaces.
 pub(super) struct Key {

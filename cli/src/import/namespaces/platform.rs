@@ -56,6 +56,15 @@ pub(super) struct Place {
     pub(super) objects: BTreeMap<ObjectIdentity, Option<Value>>,
 }
 
+/// An object that an item can reproduce.
+pub(super) struct Member<'p> {
+    pub(super) identity: &'p ObjectIdentity,
+    pub(super) namespace: &'p str,
+    pub(super) object: &'p Value,
+    /// The keys that its namespace needs for that.
+    pub(super) keys: Vec<(String, String)>,
+}
+
 impl Platform {
     pub(super) fn new(source: Source, selector: &Selector, class: &str) -> Result<Self> {
         let Source { namespaces, objects, mut manifests } = source;

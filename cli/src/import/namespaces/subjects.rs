@@ -7,7 +7,7 @@ use nsclass_shared::identity::GroupKind;
 use nsclass_shared::names::FOR_EACH_ANNOTATION;
 use serde_json::{Value, json};
 
-use super::item::Member;
+use super::platform::Member;
 use super::votes::{NAME, elect, literal, spellings};
 
 /// With fewer namespaces, a subject that all of them have is probably their team. A new namespace must not get it.

@@ -96,10 +96,84 @@ fn teams() -> Vec<Value> {
 #[test]
 fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
     let Imported { class, patches, report, text, .. } = import(&teams());
-    insta::assert_snapshot!(class, @"");
+    insta::assert_snapshot!(class, @r#"
+    apiVersion: nsclass.io/v1alpha1
+    kind: NamespaceClass
+    metadata: { name: team }
+    spec:
+      adoption: Adopt
+      # The objects stay when a namespace leaves the class. Remove this when you have moved for good.
+      onDelete: Orphan
+      resources:
+        - apiVersion: v1
+          kind: ResourceQuota
+          metadata: { name: compute, annotations: { kustomize.toolkit.fluxcd.io/prune: disabled } }
+          spec:
+            hard: { requests.cpu: '{{ .Namespace.Annotations.var.nsclass.io/quota-requests-cpu | default "1000m" }}' }
+        - apiVersion: networking.k8s.io/v1
+          kind: NetworkPolicy
+          metadata: { name: allow-ingress, annotations: { kustomize.toolkit.fluxcd.io/prune: disabled } }
+          spec:
+            ingress: [{ from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: ingress } } }] }]
+            podSelector: {}
+            policyTypes: [Ingress]
+        - apiVersion: rbac.authorization.k8s.io/v1
+          kind: RoleBinding
+          metadata: { name: '{{ .Namespace.Name }}-admin', annotations: { kustomize.toolkit.fluxcd.io/prune: disabled } }
+          roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin }
+          subjects:
+            - nsclass.io/for-each: var.nsclass.io/admin-groups
+              apiGroup: rbac.authorization.k8s.io
+              kind: Group
+              name: '{{ .Item }}'
+            - nsclass.io/for-each: var.nsclass.io/admin-users
+              apiGroup: rbac.authorization.k8s.io
+              kind: User
+              name: '{{ .Item }}'
+            - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: on-call }
+        - apiVersion: rbac.authorization.k8s.io/v1
+          kind: RoleBinding
+          metadata:
+            name: deployer
+            annotations: { kustomize.toolkit.fluxcd.io/prune: disabled, nsclass.io/when: var.nsclass.io/deployer=true }
+          roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit }
+          subjects: [{ kind: ServiceAccount, name: ci, namespace: '{{ .Namespace.Name }}' }]
+    "#);
     let keys = |name: &str| patches[name]["metadata"]["annotations"].to_string().replace("var.nsclass.io/", "");
-    insta::assert_snapshot!(["admin", "ingress", "t3", "t4", "t5", "t6"].map(keys).join("\n"), @"");
-    insta::assert_snapshot!(text, @"");
+    insta::assert_snapshot!(["admin", "ingress", "t3", "t4", "t5", "t6"].map(keys).join("\n"), @r#"
+    {"admin-groups":"team-0"}
+    {"admin-groups":"team-1","quota-requests-cpu":"4"}
+    {"admin-groups":"[\"z\",\"cn=a,ou=b\"]","admin-users":"ann"}
+    {"nsclass.io/except":"RoleBinding/t4-admin"}
+    {"nsclass.io/except":"NetworkPolicy/allow-ingress","admin-groups":"team-5"}
+    {"nsclass.io/except":"ResourceQuota/compute","admin-groups":"team-6"}
+    "#);
+    insta::assert_snapshot!(text, @r"
+    NamespaceClass team takes over 36 objects in 12 namespaces. It changes no field, and creates nothing.
+    Without an exception: 9 namespaces (75 %).
+    Common
+      ResourceQuota compute: 11 namespaces
+      NetworkPolicy allow-ingress: 11 namespaces
+      RoleBinding NAMESPACE-admin: 11 namespaces
+      RoleBinding deployer: 3 namespaces, by a label
+    What varies (annotations under var.nsclass.io/)
+      quota-requests-cpu: 1000m by default; 1 value in 1 namespace
+      admin-groups: no default; 11 values in 11 namespaces
+      admin-users: no default; 1 value in 1 namespace
+    Outliers
+      2 namespaces have no NetworkPolicy: empty, t5
+      1 namespace has no ResourceQuota: empty
+      1 namespace has no RoleBinding: empty
+      1 namespace has a different ResourceQuota compute: t6
+      1 namespace has a different RoleBinding NAMESPACE-admin: t4
+    Left out: 1 namespace reserved: kube-system
+    Left out: 1 namespace that the class has nothing for: empty
+    Must stay in Git: 14 Namespaces, 3 exceptions and 26 unmanaged objects. With -o json, mustStay lists them.
+    Review the subjects in the class and in the keys: tenants may have edited live bindings.
+    Next, with the output in FILE and the operator installed:
+      nsclass plan --adopt -f FILE
+      kubectl apply --server-side --field-manager=nsclass-import -f FILE   # do not commit the patches
+    ");
     let stays = |role: &str| report["mustStay"].as_array().unwrap().iter().filter(|it| it["role"] == role).count();
     assert_eq!([stays("Namespace"), stays("Exception"), stays("Unmanaged")], [14, 3, 26]);
     assert_eq!(report["removableFiles"], json!([]), "the one file also has the Namespaces");
