@@ -7,6 +7,9 @@ use serde_json::Value;
 
 const HELM_POLICY: &str = "helm.sh/resource-policy";
 
+/// The field manager for the patches of an import. Flux removes what the managers of kubectl have set.
+pub(crate) const IMPORT_MANAGER: &str = "nsclass-import";
+
 /// A tool that applies manifests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
 pub(crate) enum Applier {

@@ -28,13 +28,10 @@ use nsclass_shared::scope::Selector;
 use nsclass_shared::validity::{is_dns_subdomain, is_label_value};
 use serde_json::{Value, json};
 
-use crate::applier::Applier;
+use crate::applier::{Applier, IMPORT_MANAGER as MANAGER};
 use crate::output::{Output, Style};
 use crate::{input, words};
 use platform::Platform;
-
-/// The field manager for the patches. Flux removes what the managers of kubectl have set.
-const MANAGER: &str = "nsclass-import";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -100,6 +97,11 @@ pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
     let mut report = report::Report::of(&platform, &import, name);
     if command.write && !import.items.is_empty() {
         report.written = Some(write::write(&documents, &mut patches)?);
+        // The output is committed, and a patch must never be.
+        report.lacks_manifests(&std::mem::take(&mut patches).into_keys().collect::<Vec<_>>());
+    }
+    for place in &import.places {
+        patches.entry(place.name.clone()).and_modify(|patch| platform.keep_client_side(place, patch));
     }
     let class = (!import.items.is_empty()).then_some(&import.class);
     if let Some(class) = class {

@@ -12,6 +12,7 @@ use nsclass_shared::names::{CLASS_LABEL, EXCEPT_ANNOTATION, FIELD_MANAGER, NAMES
 use nsclass_shared::runtime::KeepManagedFields;
 use nsclass_shared::scope::WatchedNamespace;
 
+use crate::applier::IMPORT_MANAGER;
 use crate::pages;
 
 /// The field manager of Flux, which also removes what kubectl has set.
@@ -66,11 +67,15 @@ fn applied(live: &WatchedNamespace, manifest: &WatchedNamespace, guarded: &Guard
         manifest.labels().keys().filter(|key| *key != NAMESPACE_NAME_LABEL).flat_map(|key| owners("labels", key));
     let mut appliers: BTreeSet<&str> =
         labels.chain(manifest.annotations().keys().flat_map(|key| owners("annotations", key))).collect();
-    appliers.remove(FIELD_MANAGER);
+    // Every patch of an import has the class label.
+    let is_other = |owner: &str| {
+        owner == FIELD_MANAGER || (owner == IMPORT_MANAGER && !manifest.labels().contains_key(CLASS_LABEL))
+    };
+    appliers.retain(|applier| !is_other(applier));
     let goes = |map: &str, key: &str| {
         let decides = guarded.contains(key) || [CLASS_LABEL, EXCEPT_ANNOTATION, SUSPEND_ANNOTATION].contains(&key);
         let is_applier = |owner: &&str| match appliers.len() {
-            0 => decides && *owner != FIELD_MANAGER,
+            0 => decides && !is_other(owner),
             _ => appliers.contains(owner) || (appliers.contains(FLUX) && owner.starts_with("kubectl")),
         };
         let owners = owners(map, key);
@@ -102,8 +107,8 @@ mod tests {
         let live = namespace(json!({ "labels": labels, "managedFields": owned.iter().map(entry).collect::<Value>() }));
         for (written, expected) in [
             ("team", "nsclass.io/name team var.nsclass.io/b"),
-            ("var.nsclass.io/b", "nsclass.io/name team var.nsclass.io/a var.nsclass.io/b var.nsclass.io/c"),
-            ("new", "new nsclass.io/name team"),
+            ("var.nsclass.io/b", "nsclass.io/name team var.nsclass.io/b"),
+            ("new", "new nsclass.io/name team var.nsclass.io/b"),
         ] {
             let after = applied(&live, &namespace(json!({ "labels": { written: "y" } })), &GuardedKeys::default());
             assert_eq!(after.labels().keys().cloned().collect::<Vec<_>>().join(" "), expected);

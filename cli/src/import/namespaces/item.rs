@@ -11,10 +11,11 @@ use super::keys::Keys;
 use super::platform::Member;
 use super::stored::{has_quantities, quantity};
 use super::subjects;
-use super::votes::{NAME, commonest, elect, spellings, spellings_of, tally};
+use super::votes::{NAME, commonest, elect, literal, spellings_of, tally};
 
 /// Fields that say what the other values mean. An object in which one of them differs has another shape.
 const OF_SHAPE: [&str; 8] = ["type", "kind", "apiGroup", "protocol", "operator", "key", "scopeName", "rules"];
+const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 /// The longest value of a key.
 const LONGEST_VALUE: usize = 1024;
 /// Parts of the labels and annotations by which other tools track their objects.
@@ -63,6 +64,12 @@ impl<'p> Item<'p> {
         let body = |member: &Member<'_>| {
             let mut body = content(member.object);
             body.as_object_mut()?.retain(|field, _| field != "subjects" || !subjects::has_subjects(kind));
+            for map in ["labels", "annotations"] {
+                let entries = member.object["metadata"][map].as_object().into_iter().flatten();
+                for (key, value) in entries.filter(|(key, _)| !OF_TOOLS.iter().any(|part| key.contains(part))) {
+                    body["metadata"][map][key] = value.clone();
+                }
+            }
             Some(body)
         };
         let shapes: Vec<_> = members
@@ -92,7 +99,11 @@ impl<'p> Item<'p> {
         }
         let first = members.first()?.object;
         (manifest["apiVersion"], manifest["kind"]) = (first["apiVersion"].clone(), first["kind"].clone());
-        manifest["metadata"] = metadata(&members, name);
+        manifest["metadata"]["name"] = json!(name);
+        let options = |member: &Member<'_>| member.object["metadata"]["annotations"][SYNC_OPTIONS].clone();
+        if let Some(usual) = options(&members[0]).as_str().filter(|it| members.iter().all(|one| options(one) == *it)) {
+            manifest["metadata"]["annotations"][SYNC_OPTIONS] = json!(literal(usual));
+        }
         let members = members.into_iter().map(|member| (member.namespace, member)).collect();
         Some(Self { kind: kind.clone(), name: name.to_owned(), manifest, members, keys, when: When::Always })
     }
@@ -182,22 +193,4 @@ fn column(
     let default = default.map(|default| format!(" | default {}", json!(default))).unwrap_or_default();
     let cast = [(usual.is_number(), " | int"), (usual.is_boolean(), " | bool")].into_iter().find(|it| it.0);
     Some(json!(format!("{{{{ .Namespace.Annotations.{key}{default}{} }}}}", cast.map_or("", |it| it.1))))
-}
-
-/// The name, and the labels and annotations that all members have. Others stay on their objects.
-fn metadata(members: &[Member<'_>], name: &str) -> Value {
-    let mut metadata = json!({ "name": name });
-    for map in ["labels", "annotations"] {
-        let keys = members[0].object["metadata"][map].as_object().into_iter().flatten().map(|(key, _)| key);
-        let is_kept = |key: &&String| key.ends_with("/sync-options") || !OF_TOOLS.iter().any(|part| key.contains(part));
-        for key in keys.filter(is_kept) {
-            let votes = members
-                .iter()
-                .filter_map(|it| Some(spellings(it.object["metadata"][map][key].as_str()?, it.namespace)));
-            if let Some((template, _)) = elect(votes).filter(|(_, count)| *count == members.len()) {
-                metadata[map][key] = json!(template);
-            }
-        }
-    }
-    metadata
 }

@@ -9,12 +9,13 @@ use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL, MANAGED_BY_LABEL, MANAGED_LABEL};
 use nsclass_shared::scope::{Selector, WatchedNamespace};
 use nsclass_shared::text::counted;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::read::Source;
 use super::stored::stored;
 use crate::applier::Applier;
 
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 /// The beginnings of labels by which controllers recognise what they have created.
 const OF_CONTROLLERS: [&str; 8] = [
     MANAGED_LABEL,
@@ -117,6 +118,28 @@ impl Platform {
             left_out.entry(why).or_default().push(name);
         }
         Ok(Self { places: places.into_values().collect(), left_out, manifests, homeless, appliers, is_live })
+    }
+
+    /// Repeats in a patch what a client-side apply has set. kubectl hands these fields to the manager of the next server-side
+    /// apply, and removes those that it lacks. Files do not say how they are applied, but Flux never does it on the client.
+    pub(super) fn keep_client_side(&self, place: &Place, patch: &mut Value) {
+        let own = json!(place.namespace.metadata);
+        let applied = match own["annotations"][LAST_APPLIED].as_str() {
+            Some(text) => serde_json::from_str::<Value>(text).unwrap_or_default()["metadata"].clone(),
+            None if self.is_live || self.appliers == [Applier::Flux].into() => return,
+            None => own.clone(),
+        };
+        for map in ["labels", "annotations"] {
+            for (key, value) in own[map].as_object().into_iter().flatten() {
+                if (key == LAST_APPLIED || applied[map].get(key).is_some()) && patch["metadata"][map].get(key).is_none()
+                {
+                    patch["metadata"][map][key] = value.clone();
+                }
+            }
+        }
+        if applied["finalizers"].is_array() && own["finalizers"].is_array() {
+            patch["metadata"]["finalizers"] = own["finalizers"].clone();
+        }
     }
 }
 

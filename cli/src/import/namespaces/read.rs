@@ -1,7 +1,7 @@
 //! Reads namespaces and their objects from files or from a cluster.
 
-use std::collections::HashMap;
-use std::path::Path;
+use std::collections::{HashMap, HashSet};
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::core::v1::Namespace;
@@ -53,7 +53,15 @@ pub(super) fn files(documents: &[Document], words: &[String]) -> Result<Source> 
             bail!("{}: with {key}, the files do not say what the objects are; {remedy}", document.place(key));
         }
     }
+    let kustomizations = || documents.iter().filter(|document| is_kustomization(document));
+    let directories: HashSet<_> = kustomizations().map(|document| Path::new(document.file()).parent()).collect();
+    let listed: HashSet<_> = kustomizations().flat_map(resources_of).collect();
     for (identity, document) in identities(documents) {
+        let file = Path::new(document.file());
+        if directories.contains(&file.parent()) && !listed.contains(file) {
+            // Nothing applies it.
+            continue;
+        }
         if document.is_namespace() {
             source.namespaces.push(document.namespace()?);
             continue;
@@ -85,9 +93,7 @@ pub(super) fn manifests(documents: &[Document]) -> Vec<(ObjectIdentity, Option<S
 fn identities(documents: &[Document]) -> impl Iterator<Item = (ObjectIdentity, &Document)> {
     let mut supplied = HashMap::new();
     for document in documents.iter().filter(|document| is_kustomization(document)) {
-        let listed = document.value["resources"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let paths = listed.map(|name| Path::new(document.file()).with_file_name(name));
-        supplied.extend(paths.filter_map(|path| Some((path, document.value["namespace"].as_str()?))));
+        supplied.extend(resources_of(document).filter_map(|path| Some((path, document.value["namespace"].as_str()?))));
     }
     documents.iter().filter(|document| !is_kustomization(document)).map(move |document| {
         let (object, metadata) = (&document.value, &document.value["metadata"]);
@@ -98,6 +104,11 @@ fn identities(documents: &[Document]) -> impl Iterator<Item = (ObjectIdentity, &
         object["kind"].as_str().unwrap_or_default().clone_into(&mut identity.kind);
         (identity, document)
     })
+}
+
+fn resources_of(kustomization: &Document) -> impl Iterator<Item = PathBuf> {
+    let listed = kustomization.value["resources"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    listed.map(|name| Path::new(kustomization.file()).with_file_name(name))
 }
 
 fn is_kustomization(document: &Document) -> bool {

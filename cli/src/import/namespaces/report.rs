@@ -133,6 +133,12 @@ impl Report {
         }
     }
 
+    /// Names the namespaces whose keys `--write` could not put anywhere.
+    pub(super) fn lacks_manifests(&mut self, names: &[String]) {
+        let note = format!("No manifest for {}; a run without --write prints the patches.", first_few(names, ", "));
+        self.notes.extend((!names.is_empty()).then_some(note));
+    }
+
     pub(super) fn text(&self, has_patches: bool, out: &Output) -> String {
         let mut lines = vec![self.headline()];
         let mut section = |title: &str, entries: Vec<String>| {

@@ -180,6 +180,54 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
 }
 
 #[test]
+fn c93_labels_and_annotations_are_reproduced_like_other_fields() {
+    let mut all = Vec::new();
+    for name in ["a", "b", "c", "d"] {
+        let labels = if name == "d" { json!({ "odd": "yes" }) } else { json!({}) };
+        let metadata = json!({ "labels": labels, "annotations": { "role": format!("arn-{}", name.as_bytes()[0]) } });
+        let account = object("v1", "ServiceAccount", name, "app", json!({ "metadata": metadata }));
+        all.extend([namespace(name, &json!({})), quota(name, &json!("1")), account]);
+    }
+    let Imported { patches, .. } = import(&all);
+    let values = |name: &str| patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect();
+    assert_eq!([values("a"), values("d")], [vec!["arn-97"], vec!["ServiceAccount/app"]].map(Value::from));
+}
+
+#[test]
+fn c93_a_patch_repeats_what_a_client_side_apply_can_have_set() {
+    let last = "kubectl.kubernetes.io/last-applied-configuration";
+    let applied = namespace("a", &json!({ "enforce": "old" })).to_string();
+    for (uid, annotations, expected) in [
+        (
+            json!("1"),
+            json!({ last: applied }),
+            json!({ "labels": { "enforce": "new" }, "annotations": { last: applied } }),
+        ),
+        (json!("1"), json!({ "owner": "ann" }), Value::Null),
+        (Value::Null, json!({}), json!({ "labels": { "enforce": "new", "other": "x" } })),
+    ] {
+        let mut own = namespace("a", &json!({ "enforce": "new", "other": "x" }));
+        (own["metadata"]["uid"], own["metadata"]["annotations"]) = (uid, annotations);
+        let source = read::Source { namespaces: vec![serde_json::from_value(own).unwrap()], ..Default::default() };
+        let (platform, mut patch) = (Platform::new(source, &Selector::default(), "team").unwrap(), json!({}));
+        platform.keep_client_side(&platform.places[0], &mut patch);
+        assert_eq!(patch["metadata"], expected);
+    }
+}
+
+#[test]
+fn c93_a_file_that_its_kustomization_does_not_list_is_not_imported() {
+    let files = [
+        ("a/kustomization.yaml", json!({ "resources": ["./on.yaml"] })),
+        ("a/on.yaml", binding("a", "on", "admin", &[])),
+        ("a/off.yaml", binding("a", "off", "admin", &[])),
+    ];
+    let documents = files.iter().flat_map(|(file, value)| input::parse(file, &value.to_string()).unwrap());
+    let source = read::files(&documents.collect::<Vec<_>>(), &[]).unwrap();
+    assert_eq!(source.objects.iter().map(|(object, _)| &*object.name).collect::<Vec<_>>(), ["on"]);
+}
+
+#[test]
 fn c93_kinds_of_namespace_get_the_advice_to_use_a_selector() {
     let mut all = Vec::new();
     for (index, stage) in ["dev", "prod", "dev"].into_iter().cycle().take(9).enumerate() {
