@@ -1,12 +1,15 @@
 //! The messages to a worker: targets, changes of live objects, and resyncs.
 
+pub(crate) mod batch;
+pub mod window;
+
 use std::{collections::HashSet, fmt, sync::Arc, time::Duration};
 
 use nsclass_manifests::{folder::BoundRule, identity::LiveId, path::FolderPath, plan::Policy};
 use serde_json::Value;
 use thiserror::Error;
 
-use crate::rules::{
+use crate::spec::{
     credentials::Credentials, message::MessageTemplate, person::Person, url::RepositoryUrl, world::StreamId,
 };
 

@@ -1,49 +1,30 @@
-//! Write-back: live objects are written back to Git (folders.md F50 to F60).
+//! Write-back: live objects are written back to Git (folders.md F50 to F60). The modules follow its flow:
 //!
-//! ```text
-//! feeds ─▶ objects ┐
-//! served kinds ────┤
-//! scope ───────────┼─▶ reconciler: world ─▶ evaluation (pure, crate::rules::world) ─▶ statuses, events
-//! readers ─────────┘        │ targets                  │ streams
-//!                           ▼                          ▼
-//!                        Workers ◀──────Message──── watches
-//!     one for each (provider, branch): join the author ▶ window ▶ merge ▶ plan with the folder engine ▶ commit ▶ push ──Reports──▶ reports ─▶ reconciler
-//! API server's audit webhook ──▶ audit ──▶ claims ──▲
-//! ```
-//! [`change`] has the messages to a worker, and [`report`] the results that it returns. [`git`] runs the `git` program.
+//! | module | job |
+//! | --- | --- |
+//! | `spec` | checks providers, targets and rules, also for the webhook |
+//! | `reconcile` | starts the watches and workers that they need, and writes their statuses |
+//! | `watch` | turns the events of live objects into messages |
+//! | `author` | finds who made a change, from audit events |
+//! | [`change`] | the messages to a worker, and the batches that they become |
+//! | `merge` | decides what is written, from the agreed state |
+//! | `branch` | one worker for each branch, which edits the files, commits and pushes |
+//! | [`git`] | runs the `git` program |
+//! | [`report`] | what workers and watches tell the reconciler |
 
-pub mod audit;
-mod batch;
+mod author;
+mod branch;
 pub mod change;
-mod commit_message;
-mod feed;
 pub mod git;
-mod listing;
 mod merge;
 pub mod metrics;
-mod objects;
-mod parts;
-mod prepare;
-mod process;
-mod readers;
-mod reconciler;
+mod reconcile;
+mod released;
 pub mod report;
-mod reports;
-pub mod rules;
 mod run;
-pub mod seal;
-mod setup;
-mod store;
-mod stream;
-mod streams;
-mod target_state;
-pub mod text_object;
-mod trial;
-mod verdict;
-mod worker;
-pub mod workers;
-mod written;
+mod spec;
+mod watch;
 
-use parts::WriteBack;
-pub use process::{Process, PublishEvent};
+pub use reconcile::process::{Process, PublishEvent};
+pub use released::*;
 pub use run::start;

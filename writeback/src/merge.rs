@@ -14,6 +14,7 @@ mod options;
 mod origin;
 mod record;
 mod shape;
+pub(crate) mod store;
 #[cfg(test)]
 mod tests;
 mod writers;

@@ -2,7 +2,7 @@
 
 use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 
-use super::git::GitError;
+use crate::git::GitError;
 
 /// The counters that all workers share.
 #[derive(Clone, Debug)]

@@ -1,14 +1,17 @@
 //! The reports of a worker about its targets and its repository, for statuses and events.
 
+pub(crate) mod latest;
+pub(crate) mod verdict;
+
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use nsclass_manifests::verdict;
 use nsclass_shared::text::and_more;
 
-use super::change::{RepositoryKey, TargetKey};
-use crate::rules::WritebackReason;
-use crate::rules::failure::Failure;
+use crate::{
+    change::{RepositoryKey, TargetKey},
+    spec::{WritebackReason, failure::Failure},
+};
 
 /// The status of a condition with its reason and message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +30,7 @@ pub enum StateReason {
     /// A reason of write-back itself.
     Writeback(WritebackReason),
     /// Why the folder is invalid.
-    Folder(verdict::Reason),
+    Folder(nsclass_manifests::verdict::Reason),
     /// Why a git command failed.
     Failure(Failure),
 }

@@ -1,5 +1,7 @@
 //! Starts the tasks of write-back.
 
+mod setup;
+
 use std::sync::Arc;
 
 use nsclass_shared::{
@@ -9,7 +11,8 @@ use nsclass_shared::{
 };
 use tokio_util::sync::CancellationToken;
 
-use super::{WriteBack, feed::feed, objects::Cache, process::Process, reconciler, setup::set_up};
+use self::setup::set_up;
+use crate::reconcile::{self, feed::feed, objects::Cache, parts::WriteBack, process::Process};
 
 /// Starts write-back.
 ///
@@ -40,7 +43,7 @@ fn spawn(parts: &Arc<WriteBack>, changes: ChangeQueue, tasks: &mut Supervisor, s
         changes.follow(touch, shutdown.clone())
     });
     tasks.spawn("write-back workers", parts.workers.clone().run(shutdown.clone()));
-    tasks.spawn("write-back reconciler", reconciler::run(parts.clone(), shutdown.clone()));
+    tasks.spawn("write-back reconciler", reconcile::run(parts.clone(), shutdown.clone()));
 }
 
 fn providers(parts: &WriteBack) -> (&Cache<GitProvider>, &Latch) {

@@ -10,7 +10,7 @@ use std::{env, net::IpAddr, time::Duration};
 use tokio::{net::lookup_host, time::timeout};
 
 use super::GitError;
-use crate::rules::{
+use crate::spec::{
     failure::Failure,
     url::{RepositoryUrl, Transport},
 };

@@ -15,7 +15,7 @@ use tokio::{
 };
 
 use super::GitError;
-use crate::rules::failure::Failure;
+use crate::spec::failure::Failure;
 
 /// The maximum number of bytes to keep from standard error.
 const MAX_STDERR: u64 = 64 * 1024;

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, ffi::OsString, fmt::Write as _, sync::Arc};
 use jiff::Timestamp;
 
 use super::{GitError, Repository};
-use crate::rules::{failure::Failure, person::Person};
+use crate::spec::{failure::Failure, person::Person};
 
 /// The local reference to new commits until they are pushed.
 pub(super) const NEW: &str = "refs/nsclass/new";

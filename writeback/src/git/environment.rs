@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::rules::url::Transport;
+use crate::spec::url::Transport;
 
 /// The variables that git inherits from us: where to find programs, and which proxy to use.
 const INHERITED: [&str; 7] = ["PATH", "TMPDIR", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE"];

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-use crate::rules::failure::Failure;
+use crate::spec::failure::Failure;
 
 /// Why a git command failed. The text contains no secrets, because the output of git is redacted.
 #[derive(Error, Clone, Debug, PartialEq, Eq)]

@@ -14,8 +14,10 @@ use super::{
     environment::{CONFIGURATION, protocol},
     user::{self, User},
 };
-use crate::change::Remote;
-use crate::rules::{redact::percent_encoded, url::Transport};
+use crate::{
+    change::Remote,
+    spec::{redact::percent_encoded, url::Transport},
+};
 
 /// A private directory with the configuration of git and the credentials of one repository. It is deleted when this
 /// value is dropped.

@@ -21,8 +21,10 @@ use super::{
     keys::Keys,
     user,
 };
-use crate::change::Remote;
-use crate::rules::{failure::Failure, redact::redact};
+use crate::{
+    change::Remote,
+    spec::{failure::Failure, redact::redact},
+};
 
 /// The maximum size of a file listing in bytes, which is enough for half a million long paths.
 const MAX_LISTING: u64 = 128 << 20;

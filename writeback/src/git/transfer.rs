@@ -3,10 +3,12 @@
 use std::ffi::OsString;
 
 use super::{GitError, Repository, repository::failed};
-use crate::change::Remote;
-use crate::rules::{
-    failure::{Failure, PushAnswer},
-    redact::redact,
+use crate::{
+    change::Remote,
+    spec::{
+        failure::{Failure, PushAnswer},
+        redact::redact,
+    },
 };
 
 /// The local reference to the fetched tip.

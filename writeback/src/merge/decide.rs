@@ -16,9 +16,9 @@ use super::{
     options::Inputs,
     record::Record,
 };
-use crate::{
+use crate::change::{
+    Prune, What,
     batch::{Step, Work},
-    change::{Prune, What},
 };
 
 /// The decision about a batch.

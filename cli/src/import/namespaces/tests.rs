@@ -189,7 +189,8 @@ fn c93_labels_and_annotations_are_reproduced_like_other_fields() {
         all.extend([namespace(name, &json!({})), quota(name, &json!("1")), account]);
     }
     let Imported { patches, .. } = import(&all);
-    let values = |name: &str| patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect();
+    let values =
+        |name: &str| patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect::<Value>();
     assert_eq!([values("a"), values("d")], [vec!["arn-97"], vec!["ServiceAccount/app"]].map(Value::from));
 }
 

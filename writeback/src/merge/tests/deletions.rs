@@ -4,10 +4,7 @@ use nsclass_shared::api::Conflicts;
 use serde_json::{Value, json};
 
 use super::world::{World, id, list, map};
-use crate::{
-    batch::Work,
-    change::{Prune, Resync},
-};
+use crate::change::{Prune, Resync, batch::Work};
 
 fn maps(count: usize) -> Vec<Value> {
     (0..count).map(|at| map(&format!("m{at}"), &json!({"a": "1"}))).collect()

@@ -2,10 +2,7 @@ use nsclass_shared::api::Conflicts;
 use serde_json::{Value, json};
 
 use super::world::{FLUX, World, id, manager, map};
-use crate::{
-    merge::{Records, ignore::Pattern},
-    store::parts,
-};
+use crate::merge::{Records, ignore::Pattern, store::lines};
 
 /// A Deployment. `env` is like `A=1 B=2`.
 fn web(image: &str, env: &str) -> Value {
@@ -100,13 +97,13 @@ fn f57_the_state_of_10_000_objects_fits_into_api_objects_and_has_no_values() {
     let record = World::agreed_on(std::slice::from_ref(&object)).agreed.records[&id(&object)].clone();
     let all: Records = (0..10_000).map(|at| (id(&map(&format!("n{at}"), &json!({}))), record.clone())).collect();
     let mut read = Records::default();
-    for part in parts::encode(&Records::default(), &all, true) {
+    for part in lines::encode(&Records::default(), &all, true) {
         assert!(part.len() < 1 << 20 && !part.contains("sesame") && !part.contains("PASSWORD"));
-        parts::decode(&mut read, &part).unwrap();
+        lines::decode(&mut read, &part).unwrap();
     }
     assert!(read == all);
     let fewer = all.remove(all.keys().next().unwrap());
-    assert_eq!(parts::encode(&all, &fewer, false), ["[\"\",\"configmaps\",\"pay\",\"n0\",null]\n"]);
+    assert_eq!(lines::encode(&all, &fewer, false), ["[\"\",\"configmaps\",\"pay\",\"n0\",null]\n"]);
 }
 
 #[test]

@@ -10,9 +10,9 @@ use fastrand::Rng;
 use serde_json::{Map, Value, json};
 
 use super::world::{FLUX, Objects, World, id, manager, map};
-use crate::{
+use crate::change::{
+    What,
     batch::{Step, Work},
-    change::What,
 };
 
 const NAMES: [&str; 2] = ["one", "two"];

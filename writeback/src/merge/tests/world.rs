@@ -17,12 +17,12 @@ use nsclass_manifests::{
 use serde_json::{Value, json};
 
 use crate::{
-    batch::{Step, Work},
-    change::{Prune, Resync, Streamed, TargetKey, What},
-    merge::{Agreed, Inputs, Key, Options, Records, decide},
-    prepare::prepare,
-    seal::AllSealed,
-    store::parts,
+    branch::{prepare::prepare, seal::AllSealed},
+    change::{
+        Prune, Resync, Streamed, TargetKey, What,
+        batch::{Step, Work},
+    },
+    merge::{Agreed, Inputs, Key, Options, Records, decide, store::lines},
 };
 
 pub(super) const FLUX: &str = "kustomize-controller";
@@ -140,8 +140,8 @@ impl World {
     /// Keeps only what is stored.
     pub(super) fn restart(&mut self) {
         let mut stored = Records::default();
-        for part in parts::encode(&Records::default(), &self.agreed.records, true) {
-            parts::decode(&mut stored, &part).unwrap();
+        for part in lines::encode(&Records::default(), &self.agreed.records, true) {
+            lines::decode(&mut stored, &part).unwrap();
         }
         self.agreed = Agreed::restore(&stored, "tip");
     }

@@ -1,0 +1,116 @@
+//! Keeps the branch up to date with its base branch (folders.md F65, F66).
+
+use std::{ops::Deref, sync::Arc};
+
+use nsclass_shared::text::few;
+
+use super::{Tip, Worker};
+use crate::{
+    change::Remote,
+    git::{GitError, Pushed, Tips},
+    report::{Notice, State, verdict},
+    spec::failure::Failure,
+};
+
+/// How many times a merge is repeated because the branch has moved, before the worker pauses.
+const MAX_ROUNDS: usize = 8;
+
+/// A repository, and how one of its branches is written.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct BranchRemote {
+    pub remote: Remote,
+    /// The branch that it starts from and follows.
+    pub base: Option<Arc<str>>,
+    /// The options for pushes of live changes.
+    pub push_options: Vec<String>,
+}
+
+impl Deref for BranchRemote {
+    type Target = Remote;
+
+    fn deref(&self) -> &Remote {
+        &self.remote
+    }
+}
+
+impl Worker {
+    /// Merges new commits of the base into the branch, and returns the tip, which is then in the local copy.
+    pub(super) async fn follow(&self, base: &str) -> Result<Tip, GitError> {
+        for _ in 0..MAX_ROUNDS {
+            let Some(tip) = self.try_follow(base).await? else { continue };
+            if let Some(commit) = tip.commit().filter(|_| tip != self.tip) {
+                self.copy()?.keep_tip(commit).await?;
+            }
+            return Ok(tip);
+        }
+        let detail = "the branch received new commits during every attempt to merge its base".to_owned();
+        Err(GitError { failure: Failure::GitFailed, detail })
+    }
+
+    /// Returns `None` if the branch has moved meanwhile.
+    async fn try_follow(&self, base: &str) -> Result<Option<Tip>, GitError> {
+        let (copy, name) = (self.copy()?, &*self.key.branch);
+        let Tips { branch, head } = copy.tips_with(&self.remote, name, &format!("refs/heads/{base}")).await?;
+        let Some(theirs) = head else { return Ok(Some(Tip::Missing(None))) };
+        // This is also false if the copy lacks one of the commits.
+        let is_current = copy.descends(&theirs, branch.as_ref().unwrap_or(&theirs)).await?;
+        if !is_current {
+            copy.fetch_history(&self.remote, base, branch.is_some().then_some(name)).await?;
+        }
+        let Some(ours) = branch else { return Ok(Some(Tip::Missing(Some(theirs)))) };
+        if is_current || copy.descends(&theirs, &ours).await? {
+            return Ok(Some(Tip::At(ours)));
+        }
+        let (new, conflicts) = if copy.descends(&ours, &theirs).await? {
+            (theirs, Vec::new())
+        } else {
+            let merged = copy.merge(&ours, &theirs).await?;
+            let message = merge_message(base, name, &merged.conflicts);
+            (copy.commit_merge([&ours, &theirs], &merged, &self.remote.committer, &message).await?, merged.conflicts)
+        };
+        let Some(_permit) = self.settings.leadership.begin() else { return Ok(Some(Tip::At(ours))) };
+        // Without push options, which would open a merge request that proposes nothing.
+        if copy.push(&self.remote, name, Some(&ours), &new).await? == Pushed::Moved {
+            return Ok(None);
+        }
+        tracing::info!(repository = %self.key, base, commit = new, ?conflicts, "merged the base branch");
+        self.report_merge_conflicts(base, &new, &conflicts);
+        Ok(Some(Tip::At(new)))
+    }
+
+    /// Tells every target of the branch, because a folder can depend on files outside of it.
+    fn report_merge_conflicts(&self, base: &str, commit: &str, files: &[String]) {
+        if files.is_empty() {
+            return;
+        }
+        let (branch, files) = (&self.key.branch, few(files, 3, ", "));
+        for key in self.targets.keys() {
+            let message = format!(
+                "{base} and {branch} have conflicting changes in {files}; commit {commit} keeps those of {base}"
+            );
+            self.settings.reports.notice(key, Notice { is_warning: true, reason: "MergeConflict", message });
+        }
+    }
+
+    /// The condition if nothing can be written because the branch or its base does not exist.
+    pub(super) fn missing_branch(&self) -> Option<State> {
+        match (&self.tip, &self.remote.base) {
+            (Tip::Missing(None), Some(base)) => {
+                let message = format!("the base branch {base} does not exist; create it, or correct spec.baseBranch");
+                Some(State { message, ..verdict::no_branch(base) })
+            }
+            (Tip::Missing(Some(_)), None) if !self.remote.creates_branches => {
+                Some(verdict::no_branch(&self.key.branch))
+            }
+            _ => None,
+        }
+    }
+}
+
+fn merge_message(base: &str, branch: &str, conflicts: &[String]) -> String {
+    let subject = format!("Merge {base} into {branch}\n");
+    if conflicts.is_empty() {
+        return subject;
+    }
+    format!("{subject}\nIn these files, {base} replaces conflicting changes:\n\n{}\n", conflicts.join("\n"))
+}

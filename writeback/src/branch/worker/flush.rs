@@ -1,0 +1,213 @@
+//! Writes pending changes: plans, commits and pushes them, and starts again if the branch has moved (folders.md F51,
+//! F57).
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use jiff::Timestamp;
+use nsclass_manifests::folder::Folder;
+use nsclass_shared::text::few;
+use tokio::time::Instant;
+
+use super::{
+    Tip, Worker,
+    plan_batch::{BatchPlan, plan_batch},
+};
+use crate::{
+    branch::{commit_message, prepare::Prepared},
+    change::{
+        TargetKey,
+        batch::{Batch, Work},
+    },
+    git::{GitError, NewCommit, Pushed},
+    merge::Agreed,
+    report::Notice,
+    spec::failure::Failure,
+};
+
+/// How many times a push is repeated because the branch has moved, before the worker pauses.
+const MAX_ROUNDS: usize = 8;
+/// How long a replica that is not the leader waits before it checks again.
+const STANDBY_DELAY: Duration = Duration::from_secs(1);
+/// The file mode of new files.
+const FILE_MODE: u32 = 0o100_644;
+/// The maximum number of refused objects to keep for each target.
+const MAX_REFUSED: usize = 10_000;
+
+/// A batch that was planned on the current tip.
+struct Planned {
+    batch: Arc<Batch>,
+    prepared: Prepared,
+    /// The manual edits that it replaces.
+    overwritten: Vec<String>,
+    /// The index of its commit, or `None` if nothing changes.
+    commit: Option<usize>,
+}
+
+/// All batches that can be written now.
+#[derive(Default)]
+struct Round {
+    planned: Vec<Planned>,
+    commits: Vec<NewCommit>,
+    /// The folders after all commits.
+    folders: BTreeMap<TargetKey, Arc<Folder>>,
+    /// The agreed states after all commits.
+    agreed: BTreeMap<TargetKey, Agreed>,
+    /// Whether the result holds only for the current tip, even if nothing is committed.
+    needs_tip: bool,
+}
+
+impl Worker {
+    /// Writes every batch whose folder is valid. Batches are kept until their changes are on the server.
+    pub(super) async fn flush(&mut self) -> Result<(), GitError> {
+        for _ in 0..MAX_ROUNDS {
+            if self.tip == Tip::Unknown {
+                self.refresh().await?;
+            }
+            let round = self.plan().await?;
+            let tip = if round.needs_tip { self.read_tip().await? } else { self.tip.clone() };
+            if tip != self.tip {
+                self.update_to(tip).await?;
+                continue;
+            }
+            if round.commits.is_empty() {
+                return self.finish_round(round, None).await;
+            }
+            let mut pushing = Vec::new();
+            for Planned { batch, prepared, .. } in &round.planned {
+                pushing.extend(prepared.written.iter().map(|one| (&batch.target, &one.id)));
+            }
+            if !self.save_states(&pushing).await {
+                return Ok(());
+            }
+            let Some(permit) = self.settings.leadership.begin() else {
+                tracing::info!(repository = %self.key, "not pushing, because this replica is not the leader");
+                self.not_before = Instant::now() + STANDBY_DELAY;
+                return Ok(());
+            };
+            let pushed = self.write(&round).await?;
+            drop(permit);
+            if let Some(made) = pushed {
+                return self.finish_round(round, Some(made)).await;
+            }
+            self.settings.metrics.overtaken();
+            let tip = self.read_tip().await?;
+            self.update_to(tip).await?;
+        }
+        Err(GitError {
+            failure: Failure::GitFailed,
+            detail: "the branch received new commits during every attempt to push".to_owned(),
+        })
+    }
+
+    /// Plans the batches in order, each on the result of the previous ones.
+    async fn plan(&self) -> Result<Round, GitError> {
+        let mut round = Round::default();
+        let time = Timestamp::now();
+        for batch in &self.batches {
+            let Some(entry) = self.targets.get(&batch.target) else { continue };
+            let Some(judged) = entry.writable() else { continue };
+            let folder = round.folders.get(&batch.target).unwrap_or(&judged.folder).clone();
+            let agreed = round.agreed.remove(&batch.target).unwrap_or_else(|| entry.agreed.clone());
+            let BatchPlan { prepared, agreed, overwritten, differs } =
+                plan_batch(entry, judged, self.settings.sealer.as_ref(), folder, agreed, batch.clone()).await?;
+            round.agreed.insert(batch.target.clone(), agreed);
+            round.needs_tip |= differs || prepared.folder.is_some();
+            let commit = prepared.folder.as_ref().map(|folder| {
+                round.folders.insert(batch.target.clone(), folder.clone());
+                let message = commit_message::message(self.remote.message.as_ref(), batch, &prepared, &overwritten);
+                let mode = |path| judged.listing.files.get(path).map_or(FILE_MODE, |node| node.mode);
+                let files = prepared.files.iter().map(|(path, bytes)| {
+                    let prefix = &entry.spec.path;
+                    let whole = if prefix.is_root() { path.to_string() } else { format!("{prefix}/{path}") };
+                    (whole, bytes.clone().map(|bytes| (mode(path), bytes)))
+                });
+                round.commits.push(NewCommit {
+                    author: batch.author.person(&self.remote.committer),
+                    committer: self.remote.committer.clone(),
+                    time,
+                    message,
+                    files: files.collect(),
+                });
+                round.commits.len() - 1
+            });
+            round.planned.push(Planned { batch: batch.clone(), prepared, overwritten, commit });
+        }
+        Ok(round)
+    }
+
+    /// Commits and pushes. Returns the names of the commits, or `None` if the branch has moved.
+    async fn write(&self, round: &Round) -> Result<Option<Vec<String>>, GitError> {
+        let repository = self.copy()?;
+        let made = repository.commit(self.tip.commit(), &round.commits).await?;
+        let Some(new) = made.last() else { return Ok(Some(made)) };
+        let old = if let Tip::At(commit) = &self.tip { Some(commit.as_str()) } else { None };
+        match repository.push_with(&self.remote, &self.key.branch, old, new, &self.remote.push_options).await? {
+            Pushed::Moved => Ok(None),
+            Pushed::Accepted => {
+                // The push has succeeded. If the next step fails, the next fetch corrects it.
+                if let Err(error) = repository.keep_tip(new).await {
+                    tracing::warn!(repository = %self.key, %error, "could not record the pushed commit locally; it will be fetched again");
+                }
+                Ok(Some(made))
+            }
+        }
+    }
+
+    /// Records the results, and removes the written batches.
+    async fn finish_round(&mut self, round: Round, made: Option<Vec<String>>) -> Result<(), GitError> {
+        let Round { planned, folders, agreed, .. } = round;
+        for (key, agreed) in agreed {
+            self.set_agreed(&key, agreed);
+        }
+        self.batches.retain(|batch| !planned.iter().any(|planned| Arc::ptr_eq(&planned.batch, batch)));
+        if let Some(tip) = made.as_ref().and_then(|made| made.last()) {
+            self.tip = Tip::At(tip.clone());
+            self.last_seen = Some(tip.clone());
+            self.settings.metrics.pushed(made.as_ref().map_or(0, Vec::len));
+        }
+        for Planned { batch, prepared, overwritten, commit } in planned {
+            let commit = commit.and_then(|at| made.as_ref()?.get(at));
+            self.finish_batch(&batch, prepared, &overwritten, commit.map(String::as_str));
+        }
+        for (key, folder) in folders {
+            self.relist(&key, folder).await?;
+        }
+        Ok(())
+    }
+
+    fn finish_batch(&mut self, batch: &Batch, prepared: Prepared, overwritten: &[String], commit: Option<&str>) {
+        let (reports, key) = (self.settings.reports.clone(), &batch.target);
+        let Some(entry) = self.targets.get_mut(key) else { return };
+        let mut before = BTreeMap::new();
+        if !entry.refused.is_empty() {
+            let ids = batch.ids();
+            let is_decided = |id: &_| ids.contains(id) || matches!(&batch.work, Work::Resync(list) if list.covers(id));
+            (before, entry.refused) =
+                std::mem::take(&mut entry.refused).into_iter().partition(|(id, _)| is_decided(id));
+        }
+        for (id, refused) in prepared.refused {
+            let is_news = before.get(&id) != Some(&refused);
+            if is_news && refused.category != "secret" {
+                let message = format!("{} cannot be written to Git: {}", refused.object, refused.message);
+                reports.notice(key, Notice { is_warning: true, reason: "NotWritten", message });
+            }
+            if entry.refused.len() < MAX_REFUSED {
+                entry.refused.insert(id, refused);
+            }
+        }
+        if let Some(commit) = commit {
+            tracing::info!(target = %key, commit, author = %batch.author, objects = prepared.written.len(), "pushed");
+            entry.last_push = Some((commit.to_owned(), Timestamp::now()));
+        }
+        for note in prepared.notes {
+            reports.notice(key, Notice { is_warning: false, reason: "Note", message: note });
+        }
+        if let Some(commit) = commit.filter(|_| !overwritten.is_empty()) {
+            let message = format!(
+                "commit {commit} replaced the manual edit of {} with the live object",
+                few(overwritten, 1, ", ")
+            );
+            reports.notice(key, Notice { is_warning: true, reason: "EditReplaced", message });
+        }
+    }
+}

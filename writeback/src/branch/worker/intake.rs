@@ -1,0 +1,209 @@
+//! Receives messages, finds the authors of changes, and groups the changes into batches.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use nsclass_manifests::identity::LiveId;
+use tokio::time::Instant;
+
+use super::Worker;
+use crate::{
+    author::evidence::Authorship,
+    branch::target_state::TargetState,
+    change::{
+        Change, Message, Resync, Target, TargetKey, What,
+        batch::{Author, Batch, Step, Work},
+    },
+    merge::Options,
+};
+
+/// How many messages are received before the worker continues with other work.
+const MAX_MESSAGES: usize = 1024;
+
+/// A target with its options.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Assigned {
+    pub(crate) spec: Arc<Target>,
+    pub(crate) options: Arc<Options>,
+}
+
+/// What a worker receives.
+pub(crate) enum Input {
+    Message(Message),
+    Assigned(Assigned),
+}
+
+/// A message that waits until the author is known. The order of messages is kept.
+pub(super) enum Waiting {
+    Change(Change, Instant),
+    Resync(Resync),
+}
+
+impl Worker {
+    /// Handles a message, and all others that are already in the queue.
+    pub(super) fn receive_all(&mut self, first: Input) {
+        self.receive(first);
+        for _ in 1..MAX_MESSAGES {
+            let Ok(message) = self.messages.try_recv() else { break };
+            self.receive(message);
+        }
+    }
+
+    fn set_target(&mut self, Assigned { spec, options }: Assigned) {
+        match self.targets.get_mut(&spec.key) {
+            Some(entry) if entry.options.owner == options.owner => entry.set_spec(spec, options),
+            // A target that was created again inherits nothing.
+            _ => {
+                self.drop_pending(&spec.key);
+                self.targets.insert(spec.key.clone(), TargetState::new(spec, options));
+            }
+        }
+    }
+
+    fn receive(&mut self, input: Input) {
+        let message = match input {
+            Input::Message(message) => message,
+            Input::Assigned(target) => return self.set_target(target),
+        };
+        match message {
+            Message::Target(spec) => self.set_target(Assigned { spec, options: Arc::new(Options::mirror()) }),
+            Message::Forget(target) => {
+                self.targets.remove(&target);
+                self.drop_pending(&target);
+            }
+            Message::Change(change) if self.targets.contains_key(&change.target) => {
+                self.waiting.push_back(Waiting::Change(change, Instant::now()));
+            }
+            Message::Resync(resync) if self.targets.contains_key(&resync.target) => {
+                self.waiting.push_back(Waiting::Resync(resync));
+            }
+            // The target was deleted, or is not known yet.
+            Message::Change(_) | Message::Resync(_) => {}
+        }
+    }
+
+    /// Moves changes whose author is known to the window, in order. With `at_once`, changes do not wait for their
+    /// author any longer.
+    pub(super) fn assign_authors(&mut self, at_once: bool) {
+        while let Some(front) = self.waiting.front() {
+            let author = match front {
+                Waiting::Change(change, since) => self.author(change, *since, at_once),
+                Waiting::Resync(_) => Some(self.default_author()),
+            };
+            let Some(author) = author else { break };
+            match self.waiting.pop_front() {
+                Some(Waiting::Change(change, _)) => {
+                    let step = Step { id: change.id, what: change.what };
+                    let (now, bytes) = (self.now(), step.bytes());
+                    let ended = self.window.add(now, author, change.target, step, bytes);
+                    self.batches.extend(ended.into_iter().map(Batch::of_window).map(Arc::new));
+                }
+                Some(Waiting::Resync(resync)) => self.add_resync(resync, author),
+                None => {}
+            }
+        }
+        let now = self.now();
+        self.batches.extend(self.window.due(now).map(Batch::of_window).map(Arc::new));
+        self.limit_pending();
+    }
+
+    /// Adds a resync, which includes all earlier changes of the same objects.
+    fn add_resync(&mut self, mut resync: Resync, author: Author) {
+        self.batches.extend(self.window.close().map(Batch::of_window).map(Arc::new));
+        // Replace a pending resync of the same kind, unless changes followed it. Their commits would then contain
+        // changes of other authors.
+        let own = self.batches.iter().enumerate().rev().filter(|(_, batch)| batch.target == resync.target);
+        let mut sets = own.map_while(|(at, batch)| match &batch.work {
+            Work::Resync(set) => Some((at, set)),
+            Work::Changes(_) => None,
+        });
+        let older = sets.find(|(_, set)| !set.streamed.is_empty() && set.streamed == resync.streamed).map(|(at, _)| at);
+        let older = older.and_then(|older| self.batches.remove(older));
+        // Keep deletions that were not written yet, because the new resync does not include them.
+        let mut deleted = older.map_or(vec![], |older| older.deleted());
+        if let Some(entry) = self.targets.get_mut(&resync.target).filter(|_| !resync.streamed.is_empty()) {
+            entry.resynced.extend(resync.streamed.iter().cloned());
+            entry.needed_resync = None;
+            deleted.extend(entry.deleted.extract_if(|id| resync.covers(id)));
+        }
+        let existing = resync.existing();
+        deleted.retain(|id| !existing.contains(id));
+        resync.deleted.extend(deleted);
+        self.batches.push_back(Arc::new(Batch::of_resync(resync, author)));
+    }
+
+    /// The author if no audit event can name one.
+    fn default_author(&self) -> Author {
+        if self.settings.audit.is_some() { Author::Unknown } else { Author::Operator }
+    }
+
+    /// The author of a change, or `None` if an audit event may still arrive.
+    fn author(&self, change: &Change, since: Instant, at_once: bool) -> Option<Author> {
+        let Some(audit) = &self.settings.audit else { return Some(Author::Operator) };
+        if !self.targets.get(&change.target).is_some_and(|entry| entry.has_single_author(&change.id)) {
+            return Some(Author::Unknown);
+        }
+        let answer = match change.what {
+            What::Put(_) | What::Refuse(_) => audit.author(&change.uid, &change.resource_version),
+            What::Delete => audit.deleter(&change.uid),
+        };
+        let is_over = at_once || since.elapsed() >= audit.wait();
+        match answer {
+            Authorship::Certain(user) => Some(Author::User(user)),
+            Authorship::Probable(user) if is_over => Some(Author::User(user)),
+            Authorship::Ambiguous => Some(Author::Unknown),
+            Authorship::Unknown if is_over => Some(Author::Unknown),
+            Authorship::Probable(_) | Authorship::Unknown => None,
+        }
+    }
+
+    /// When the first waiting change stops waiting for its author.
+    pub(super) fn author_deadline(&self) -> Option<Instant> {
+        match self.waiting.front()? {
+            Waiting::Change(_, since) => Some(*since + self.settings.audit.as_ref()?.wait()),
+            Waiting::Resync(_) => None,
+        }
+    }
+
+    /// Drops all pending changes of a target.
+    fn drop_pending(&mut self, target: &TargetKey) {
+        self.batches.retain(|batch| batch.target != *target);
+        self.waiting.retain(|waiting| match waiting {
+            Waiting::Change(change, _) => change.target != *target,
+            Waiting::Resync(resync) => resync.target != *target,
+        });
+        if self.window.target() == Some(target) {
+            self.window.close();
+        }
+    }
+
+    /// Limits the memory for pending changes. If it is exceeded, all changes of the largest target are dropped, and a
+    /// resync is requested later.
+    fn limit_pending(&mut self) {
+        // Resyncs are not counted. Their size is that of the live objects, and there is at most one for each kind.
+        let changes = |batch: &&Arc<Batch>| matches!(batch.work, Work::Changes(_));
+        loop {
+            let mut weights: BTreeMap<&TargetKey, usize> = BTreeMap::new();
+            for batch in self.batches.iter().filter(changes) {
+                *weights.entry(&batch.target).or_default() += batch.bytes;
+            }
+            if weights.values().sum::<usize>() <= self.settings.pending_bytes {
+                break;
+            }
+            let heaviest = weights.into_iter().max_by_key(|(_, weight)| *weight);
+            let Some(target) = heaviest.map(|(target, _)| target.clone()) else { break };
+            tracing::warn!(repository = %self.key, %target, "too many pending changes; dropping them, and listing all objects of the target again later");
+            self.batches.extend(self.window.close().map(Batch::of_window).map(Arc::new));
+            let own = self.batches.iter().filter(|batch| batch.target == target);
+            let deleted: Vec<LiveId> = own.flat_map(|batch| batch.deleted()).collect();
+            self.drop_pending(&target);
+            if let Some(entry) = self.targets.get_mut(&target) {
+                // Remember deletions, because a resync does not repeat them. Objects without a document need no
+                // deletion.
+                let folder = entry.judged.as_ref().map(|judged| &judged.folder);
+                let has_document = |id: &LiveId| folder.is_some_and(|folder| folder.find(id).is_some());
+                entry.deleted.extend(deleted.into_iter().filter(has_document));
+                entry.need_resync("too many changes were pending");
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! The state that the tasks of write-back share.
+
+use std::sync::Arc;
+
+use nsclass_shared::runtime::Latch;
+use prometheus::IntGauge;
+use tokio::sync::Semaphore;
+
+use super::{objects::Objects, process::Process};
+use crate::{branch::Workers, report::latest::LatestReports};
+
+/// How many authors are checked at the same time.
+const MAX_CONCURRENT_CHECKS: usize = 8;
+
+/// The shared state.
+pub struct WriteBack {
+    /// What the surrounding process provides.
+    pub process: Process,
+    /// The objects of the write-back kinds.
+    pub objects: Arc<Objects>,
+    /// Whether the first list of each kind is complete.
+    pub listed: Listed,
+    /// The latest state of watches, targets and branches.
+    pub reports: Arc<LatestReports>,
+    /// The workers that write to Git.
+    pub workers: Workers,
+    /// Limits the concurrent access checks of authors.
+    pub asking: Arc<Semaphore>,
+    /// The number of watches.
+    pub streams: IntGauge,
+}
+
+/// Whether the first list of each write-back kind is complete.
+#[derive(Debug, Default)]
+pub struct Listed {
+    /// `GitProvider`.
+    pub providers: Latch,
+    /// `GitTarget`.
+    pub targets: Latch,
+    /// `WatchRule`.
+    pub rules: Latch,
+    /// `ClusterWatchRule`.
+    pub cluster_rules: Latch,
+}
+
+impl Listed {
+    /// The latches of all kinds.
+    pub fn all(&self) -> [&Latch; 4] {
+        [&self.providers, &self.targets, &self.rules, &self.cluster_rules]
+    }
+}
+
+impl WriteBack {
+    /// Creates the state and registers its metric.
+    ///
+    /// # Errors
+    /// If a metric with the same name exists.
+    pub fn new(process: Process, reports: Arc<LatestReports>, workers: Workers) -> prometheus::Result<Self> {
+        let streams = IntGauge::new("nsclass_writeback_streams", "Watches of live objects that are written to Git.")?;
+        process.registry.register(Box::new(streams.clone()))?;
+        Ok(Self {
+            process,
+            objects: Arc::default(),
+            listed: Listed::default(),
+            reports,
+            workers,
+            asking: Arc::new(Semaphore::new(MAX_CONCURRENT_CHECKS)),
+            streams,
+        })
+    }
+}

@@ -1,0 +1,166 @@
+//! The access data of each `GitProvider`, with the credentials from its Secret. Secrets are read again periodically.
+
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use futures::{StreamExt, stream};
+use k8s_openapi::api::core::v1::Secret;
+use kube::ResourceExt;
+use nsclass_shared::{
+    api::GitProvider,
+    runtime::{Scoped, ScopedClient},
+};
+use tokio::time::{Instant, timeout};
+
+use crate::{
+    branch::worker::BranchRemote,
+    change::Remote,
+    spec::{
+        credentials::Credentials,
+        fault::{Fault, Reason},
+        message::MessageTemplate,
+        person::Person,
+        url::RepositoryUrl,
+        world::Name,
+    },
+};
+
+/// How long the contents of a Secret are cached.
+const TTL: Duration = Duration::from_secs(15);
+/// The deadline for reading a Secret.
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// How many Secrets are read at the same time.
+const MAX_CONCURRENT_READS: usize = 8;
+
+/// The cached access data of each provider.
+#[derive(Default)]
+pub(super) struct Remotes(HashMap<Name, Cached>);
+
+struct Cached {
+    uid: Option<String>,
+    generation: Option<i64>,
+    remote: Result<Remote, Fault>,
+    push_options: Vec<String>,
+    until: Instant,
+}
+
+impl Remotes {
+    /// Reads the Secrets of new and changed providers, and of those whose cache entry has expired. Removes all other
+    /// providers.
+    pub(super) async fn refresh(&mut self, client: &ScopedClient, providers: &[Arc<GitProvider>], allow_local: bool) {
+        let names: HashSet<Name> = providers.iter().map(name).collect();
+        self.0.retain(|name, _| names.contains(name));
+        let now = Instant::now();
+        let is_fresh = |provider: &Arc<GitProvider>| {
+            let is = |cached: &Cached| {
+                cached.uid == provider.uid() && cached.generation == provider.metadata.generation && now < cached.until
+            };
+            self.0.get(&name(provider)).is_some_and(is)
+        };
+        let due: Vec<_> = providers.iter().filter(|provider| !is_fresh(provider)).cloned().collect();
+        let read = stream::iter(due).map(|provider| {
+            let client = client.clone();
+            async move {
+                let data = timeout(TIMEOUT, secret(&client, &provider)).await.unwrap_or(Err(ReadError::NoAnswer));
+                (provider, data)
+            }
+        });
+        for (provider, data) in read.buffer_unordered(MAX_CONCURRENT_READS).collect::<Vec<_>>().await {
+            let remote = match data {
+                Ok(data) => remote(&provider, data.as_ref(), allow_local),
+                Err(ReadError::Missing(fault)) => Err(fault),
+                // Keep the cached Secret if the API server cannot be reached.
+                Err(ReadError::NoAnswer) => continue,
+                Err(ReadError::OutOfScope) => {
+                    self.0.remove(&name(&provider));
+                    continue;
+                }
+            };
+            let (uid, generation) = (provider.uid(), provider.metadata.generation);
+            let push_options = provider.spec.push_options.clone();
+            self.0.insert(name(&provider), Cached { uid, generation, remote, push_options, until: now + TTL });
+        }
+    }
+
+    /// The providers whose Secret is missing or invalid.
+    pub(super) fn invalid_secrets(&self) -> BTreeMap<Name, Fault> {
+        let faults =
+            self.0.iter().filter_map(|(name, cached)| Some((name.clone(), cached.remote.as_ref().err()?.clone())));
+        faults.filter(|(_, fault)| fault.reason == Reason::SecretInvalid).collect()
+    }
+
+    /// The access data of a provider, if it is valid, for a branch with this base.
+    pub(super) fn of(&self, provider: &Name, base: Option<&str>) -> Option<BranchRemote> {
+        let Cached { remote, push_options, .. } = self.0.get(provider)?;
+        Some(BranchRemote {
+            remote: remote.clone().ok()?,
+            base: base.map(Arc::from),
+            push_options: push_options.clone(),
+        })
+    }
+}
+
+/// Why a Secret could not be read.
+enum ReadError {
+    Missing(Fault),
+    NoAnswer,
+    /// The namespace left the scope after this reconcile began.
+    OutOfScope,
+}
+
+/// Reads the Secret of a provider, or returns `None` if it has none.
+async fn secret(client: &ScopedClient, provider: &GitProvider) -> Result<Option<BTreeMap<String, Vec<u8>>>, ReadError> {
+    let Some(reference) = &provider.spec.secret_ref else { return Ok(None) };
+    match client.get::<Secret>(&provider.namespace().unwrap_or_default(), &reference.name).await {
+        Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(ReadError::OutOfScope),
+        Ok(Scoped::InScope(secret)) => {
+            Ok(Some(secret.data.unwrap_or_default().into_iter().map(|(key, value)| (key, value.0)).collect()))
+        }
+        Err(kube::Error::Api(status)) if status.code == 404 => Err(ReadError::Missing(fault(
+            format!("Secret {} does not exist in this namespace", reference.name),
+            "create the Secret, or correct the name",
+        ))),
+        Err(kube::Error::Api(status)) if status.code == 403 => Err(ReadError::Missing(fault(
+            format!("the operator may not read Secret {}", reference.name),
+            "grant the operator's ServiceAccount the verb get on Secrets in this namespace",
+        ))),
+        Err(error) => {
+            tracing::warn!(secret = reference.name, %error, "could not read the Secret of a GitProvider; still using its last known contents");
+            Err(ReadError::NoAnswer)
+        }
+    }
+}
+
+/// Builds the access data. For an invalid provider this fails; its status gets the reason from the rules for providers.
+fn remote(
+    provider: &GitProvider,
+    data: Option<&BTreeMap<String, Vec<u8>>>,
+    allow_local: bool,
+) -> Result<Remote, Fault> {
+    let spec = &provider.spec;
+    let url = RepositoryUrl::parse(&spec.url, allow_local)?;
+    let message = spec.commit.message.as_deref().map(MessageTemplate::parse).transpose()?;
+    let credentials = Credentials::read(url.transport, data).map_err(|error| {
+        let secret = spec.secret_ref.as_ref().map_or_else(String::new, |secret| format!("Secret {}: ", secret.name));
+        fault(format!("{secret}{error}"), "correct the Secret; the operator reads it again within seconds")
+    })?;
+    Ok(Remote {
+        url,
+        credentials,
+        creates_branches: spec.create_branches,
+        window: spec.commit.window.0,
+        committer: Person::new(&spec.commit.name, &spec.commit.email),
+        message,
+    })
+}
+
+fn fault(what: String, remedy: &str) -> Fault {
+    Fault::new(Reason::SecretInvalid, "spec.secretRef", what, remedy)
+}
+
+fn name(provider: &Arc<GitProvider>) -> Name {
+    Name { namespace: provider.namespace().unwrap_or_default(), name: provider.name_any() }
+}

@@ -1,0 +1,180 @@
+//! Writes changed statuses. If the reason of `Ready` has changed, an event is published too.
+
+use std::collections::HashMap;
+
+use jiff::Timestamp;
+use k8s_openapi::{api::core::v1::ObjectReference, apimachinery::pkg::apis::meta::v1::Condition};
+use kube::{
+    Api, Client, Resource, ResourceExt,
+    api::{ApiResource, DynamicObject, Patch, PatchParams},
+};
+use nsclass_shared::{
+    api::{get_condition, set_condition},
+    names,
+    runtime::Unscoped,
+};
+use serde_json::{Value, json};
+
+use crate::spec::status::Conditions;
+
+/// The status that an object should have.
+pub(super) struct Draft {
+    resource: ApiResource,
+    about: ObjectReference,
+    resource_version: String,
+    generation: Option<i64>,
+    before: Value,
+    conditions: Conditions,
+    fields: Value,
+}
+
+/// A status that has to be written.
+pub(super) struct Due {
+    /// The object.
+    pub about: ObjectReference,
+    /// The event to publish if the reason of `Ready` has changed: the reason, whether it is a warning, and the message.
+    pub event: Option<(String, bool, String)>,
+    resource: ApiResource,
+    status: Value,
+    resource_version: String,
+}
+
+impl Draft {
+    /// Creates the status of an object. `before` is its current status in the watch cache. `fields` are the other
+    /// fields of the new status; a field that is null is removed.
+    pub(super) fn of<K: Resource<DynamicType = ()>>(
+        object: &K,
+        before: Value,
+        conditions: Conditions,
+        fields: Value,
+    ) -> Self {
+        Self {
+            resource: ApiResource::erase::<K>(&()),
+            about: object.object_ref(&()),
+            resource_version: object.resource_version().unwrap_or_default(),
+            generation: object.meta().generation,
+            before,
+            conditions,
+            fields,
+        }
+    }
+}
+
+/// The last written statuses, which the watch may not have returned yet.
+#[derive(Default)]
+pub(super) struct Statuses(HashMap<String, (String, Value)>);
+
+impl Statuses {
+    /// Returns the statuses that have changed.
+    pub(super) fn due(&mut self, drafts: Vec<Draft>, now: Timestamp) -> Vec<Due> {
+        let uid = |draft: &Draft| draft.about.uid.clone().unwrap_or_default();
+        let all: HashMap<String, &Draft> = drafts.iter().map(|draft| (uid(draft), draft)).collect();
+        self.0.retain(|uid, _| all.contains_key(uid));
+        drafts.into_iter().filter_map(|draft| self.due_of(draft, now)).collect()
+    }
+
+    fn due_of(&self, draft: Draft, now: Timestamp) -> Option<Due> {
+        let Draft { resource, about, resource_version, generation, before, conditions: wanted, fields } = draft;
+        let uid = about.uid.clone().unwrap_or_default();
+        // If the watch has not returned our last write yet, compare with that.
+        let written = self.0.get(&uid).filter(|(over, _)| *over == resource_version).map(|(_, status)| status.clone());
+        let before = written.unwrap_or(before);
+        let mut conditions: Vec<Condition> = serde_json::from_value(before["conditions"].clone()).unwrap_or_default();
+        let ready = |conditions: &[Condition]| get_condition(conditions, "Ready").map(|ready| ready.reason.clone());
+        let reason_before = ready(&conditions);
+        for (kind, assessment) in &wanted {
+            set_condition(&mut conditions, kind, assessment, generation, now);
+        }
+        let event = get_condition(&conditions, "Ready")
+            .filter(|ready| Some(&ready.reason) != reason_before.as_ref())
+            .map(|ready| {
+                let stalls = get_condition(&conditions, "Stalled").is_some_and(|stalled| stalled.status == "True");
+                (ready.reason.clone(), stalls, ready.message.clone())
+            });
+        let mut status = fields;
+        status["observedGeneration"] = json!(generation);
+        status["conditions"] = json!(conditions);
+        let has = |key: &String, value: &Value| before.get(key).unwrap_or(&Value::Null) == value;
+        let is_same = status.as_object().is_some_and(|status| status.iter().all(|(key, value)| has(key, value)));
+        (!is_same).then_some(Due { about, event, resource, status, resource_version })
+    }
+
+    /// Records that a status was written.
+    pub(super) fn written(&mut self, due: &Due) {
+        let uid = due.about.uid.clone().unwrap_or_default();
+        self.0.insert(uid, (due.resource_version.clone(), due.status.clone()));
+    }
+}
+
+impl Due {
+    /// Merges the status into the object. Does nothing if the object was deleted or recreated meanwhile, because the
+    /// watch reports that.
+    pub(super) async fn write(&self, client: &Client) -> Result<(), kube::Error> {
+        let (name, namespace) = (self.about.name.clone().unwrap_or_default(), self.about.namespace.as_deref());
+        let api: Api<DynamicObject> = match namespace {
+            Some(namespace) => Unscoped::Write.api_with(client.clone(), namespace, &self.resource),
+            None => Api::all_with(client.clone(), &self.resource),
+        };
+        let params = PatchParams { field_manager: Some(names::STATUS_MANAGER.into()), ..PatchParams::default() };
+        let body = json!({ "metadata": { "uid": self.about.uid }, "status": self.status });
+        match api.patch_status(&name, &params, &Patch::Merge(body)).await {
+            Ok(_) => Ok(()),
+            Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::spec::{
+        fault::{Fault, Reason},
+        status,
+    };
+    use nsclass_shared::api::{GitTarget, GitTargetSpec};
+
+    use super::*;
+
+    fn target(version: &str, status: &Value) -> GitTarget {
+        let spec: GitTargetSpec =
+            serde_json::from_value(json!({ "providerRef": { "name": "origin" }, "branch": "main", "path": "a" }))
+                .unwrap();
+        let mut target = GitTarget::new("prod", spec);
+        target.metadata.namespace = Some("pay".to_owned());
+        target.metadata.uid = Some("u".to_owned());
+        target.metadata.generation = Some(1);
+        target.metadata.resource_version = Some(version.to_owned());
+        target.status = serde_json::from_value(status.clone()).unwrap();
+        target
+    }
+
+    fn draft(target: &GitTarget, fault: Option<Reason>) -> Draft {
+        let faults: Vec<Fault> = fault.into_iter().map(|reason| Fault::new(reason, "spec", "is", "do")).collect();
+        Draft::of(target, json!(target.status), status::provider(&faults, 0, None), json!({ "rules": 0 }))
+    }
+
+    #[test]
+    fn f20_an_unchanged_status_is_not_written_and_a_new_reason_of_ready_causes_one_event() {
+        let (mut statuses, now) = (Statuses::default(), Timestamp::UNIX_EPOCH);
+        let first = target("1", &Value::Null);
+        let due = statuses.due(vec![draft(&first, Some(Reason::UrlInvalid))], now);
+        assert_eq!(
+            due[0].event.as_ref().map(|(reason, is_warning, _)| (reason.as_str(), *is_warning)),
+            Some(("UrlInvalid", true))
+        );
+        statuses.written(&due[0]);
+        // The watch has not returned the write yet.
+        assert!(statuses.due(vec![draft(&first, Some(Reason::UrlInvalid))], now).is_empty());
+        let shown = target("2", &due[0].status);
+        assert!(statuses.due(vec![draft(&shown, Some(Reason::UrlInvalid))], now).is_empty());
+        let fixed = statuses.due(vec![draft(&shown, None)], now);
+        assert_eq!(
+            fixed[0].event.as_ref().map(|(reason, is_warning, _)| (reason.as_str(), *is_warning)),
+            Some(("Unused", false))
+        );
+        // Somebody else has overwritten the status.
+        statuses.written(&fixed[0]);
+        let overwritten = target("4", &json!({}));
+        assert_eq!(statuses.due(vec![draft(&overwritten, None)], now).len(), 1);
+    }
+}

@@ -1,0 +1,228 @@
+//! One reconcile: reads all write-back objects, evaluates them, and updates workers, watches and statuses.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
+
+use futures::{StreamExt, stream};
+use jiff::Timestamp;
+use kube::ResourceExt;
+use nsclass_shared::{
+    api::{Assessment, ClusterWatchRule, GitProvider, GitTarget, WatchRule},
+    runtime::ScopedClient,
+    scope::Verdict,
+};
+use serde_json::{Value, json};
+
+use super::{
+    Reconciler, assignments,
+    statuses::{Draft, Due},
+    target::{assigned, key_of},
+};
+use crate::{
+    change::{ObjectKey, RepositoryKey, TargetKey},
+    report::State,
+    spec::{
+        status::{self, Progress, TargetFacts},
+        world::{Evaluation, KindState, Name, RuleId, StreamId, World, evaluate},
+    },
+    watch,
+};
+
+/// How many statuses are written at the same time.
+const MAX_CONCURRENT_WRITES: usize = 8;
+
+/// All write-back objects at the start of a reconcile.
+struct Snapshot {
+    providers: Vec<Arc<GitProvider>>,
+    targets: Vec<Arc<GitTarget>>,
+    rules: Vec<Arc<WatchRule>>,
+    cluster_rules: Vec<Arc<ClusterWatchRule>>,
+}
+
+impl Reconciler {
+    /// Runs one reconcile.
+    pub(super) async fn reconcile(&mut self) {
+        let objects = &self.parts.objects;
+        let seen = Snapshot {
+            providers: objects.providers.all(),
+            targets: objects.targets.all(),
+            rules: objects.rules.all(),
+            cluster_rules: objects.cluster_rules.all(),
+        };
+        let scope = self.parts.process.scope.handle().load_full();
+        let allow_local = (self.parts.process.settings)().config.writeback.allow_local;
+        let in_scope =
+            |provider: &&Arc<GitProvider>| scope.verdict(&provider.namespace().unwrap_or_default()) == Verdict::InScope;
+        let used: Vec<_> = seen.providers.iter().filter(in_scope).cloned().collect();
+        let client = ScopedClient::new(self.parts.process.client.clone(), self.parts.process.scope.handle().clone());
+        self.remotes.refresh(&client, &used, allow_local).await;
+        let answers = self.readers.answers();
+        let evaluation = evaluate(&World {
+            providers: &seen.providers,
+            invalid_secrets: &self.remotes.invalid_secrets(),
+            targets: &seen.targets,
+            rules: &seen.rules,
+            cluster_rules: &seen.cluster_rules,
+            scope: &scope,
+            allow_local,
+            served: &|kind: &_| self.parts.process.kinds.listed_scope(kind),
+            access: &answers,
+        });
+        // Only a kind that a rule waits for is worth a new discovery, not each group that lacks a resource.
+        let mut states = evaluation.rules.values().flat_map(|rule| rule.kinds.values());
+        if states.any(|state| matches!(state, KindState::Waits(_) | KindState::Asking)) {
+            self.parts.process.kinds.list_again();
+        }
+        let used = answers.used();
+        let due = self.readers.due(used, tokio::time::Instant::now());
+        self.ask(due);
+        self.publish_watched(&evaluation);
+        self.update_workers(&seen, &evaluation);
+        self.write_statuses(&seen, &evaluation).await;
+        self.delete_unused_states(&seen.targets).await;
+    }
+
+    /// Starts and stops workers and watches, so that every valid target has its own.
+    fn update_workers(&mut self, seen: &Snapshot, evaluation: &Evaluation) {
+        let mut wanted = BTreeMap::new();
+        for object in &seen.targets {
+            let name = Name { namespace: object.namespace().unwrap_or_default(), name: object.name_any() };
+            let Some(judged) = evaluation.targets.get(&name).filter(|target| target.faults.is_empty()) else {
+                continue;
+            };
+            let provider = Name { namespace: name.namespace.clone(), name: object.spec.provider_ref.name.clone() };
+            let Some(remote) = self.remotes.of(&provider, object.spec.base_branch.as_deref()) else { continue };
+            let Some(target) = assigned(object, &judged.bound, &self.parts.process.scope.handle().load()) else {
+                continue;
+            };
+            let repository = RepositoryKey { provider: key(&provider), branch: object.spec.branch.0.as_str().into() };
+            wanted.insert(key(&name), assignments::Wanted { repository, remote, target });
+        }
+        for gone in self.assignments.update(wanted, &mut self.tasks) {
+            self.parts.reports.forget_repository(&gone);
+        }
+        for target in self.parts.reports.take_resyncs() {
+            *self.rounds.entry(target).or_default() += 1;
+        }
+        let mut streams = BTreeMap::new();
+        for (name, judged) in &evaluation.targets {
+            let target = key(name);
+            let Some(worker) = self.assignments.worker(&target) else { continue };
+            for (id, selection) in &judged.streams {
+                let Some(resource) = self.parts.process.kinds.preferred(&id.kind) else { continue };
+                let round = self.rounds.get(&target).copied().unwrap_or_default();
+                let wanted = watch::Wanted { selection: selection.clone(), resource, worker: worker.clone(), round };
+                streams.insert((target.clone(), id.clone()), wanted);
+            }
+        }
+        self.streams.update(&streams, &seen.targets.iter().map(|target| key_of(target)).collect());
+        self.parts.streams.set(i64::try_from(self.streams.len()).unwrap_or(i64::MAX));
+    }
+
+    /// Writes changed statuses and publishes events.
+    async fn write_statuses(&mut self, seen: &Snapshot, evaluation: &Evaluation) {
+        let drafts = self.drafts(seen, evaluation);
+        let due = self.statuses.due(drafts, Timestamp::now());
+        let client = &self.parts.process.client;
+        let write = |due: Due| async move {
+            let written = due.write(client).await;
+            (due, written)
+        };
+        let written: Vec<_> = stream::iter(due).map(write).buffer_unordered(MAX_CONCURRENT_WRITES).collect().await;
+        let publish_event = &self.parts.process.publish_event;
+        for (due, written) in written {
+            match written {
+                Ok(()) => {
+                    self.statuses.written(&due);
+                    if let Some((reason, is_warning, message)) = due.event {
+                        publish_event(due.about, &reason, is_warning, message);
+                    }
+                }
+                Err(error) => {
+                    let (kind, name) = (due.about.kind.unwrap_or_default(), due.about.name.unwrap_or_default());
+                    tracing::warn!(kind, name, %error, "could not write a status; retrying");
+                }
+            }
+        }
+        let targets: HashMap<TargetKey, &Arc<GitTarget>> =
+            seen.targets.iter().map(|target| (key_of(target), target)).collect();
+        for (key, notice) in self.parts.reports.take_notices() {
+            if let Some(target) = targets.get(&key) {
+                let about = kube::Resource::object_ref(&***target, &());
+                publish_event(about, notice.reason, notice.is_warning, notice.message);
+            }
+        }
+    }
+
+    fn drafts(&self, seen: &Snapshot, evaluation: &Evaluation) -> Vec<Draft> {
+        let mut drafts = Vec::new();
+        for object in &seen.providers {
+            let name = Name { namespace: object.namespace().unwrap_or_default(), name: object.name_any() };
+            let Some(judged) = evaluation.providers.get(&name) else { continue };
+            let reachable = self.reachable(&key(&name));
+            let conditions = status::provider(&judged.faults, judged.targets, reachable.as_ref());
+            let before = json!(object.status);
+            drafts.push(Draft::of(&**object, before, conditions, json!({ "targets": judged.targets })));
+        }
+        for object in &seen.targets {
+            let name = Name { namespace: object.namespace().unwrap_or_default(), name: object.name_any() };
+            let Some(judged) = evaluation.targets.get(&name) else { continue };
+            let target = key(&name);
+            let report = self.parts.reports.target(&target);
+            let facts = report.as_ref().map(|report| TargetFacts {
+                repository_valid: assessment(&report.repository_valid),
+                synced: assessment(&report.synced),
+            });
+            let conditions = status::target(judged, |id| self.progress(&target, id), facts.as_ref());
+            let before = json!(object.status);
+            let fields = json!({
+                "rules": judged.bound.len(),
+                "commit": report.as_ref().and_then(|report| report.revision.clone()),
+                "documents": report.as_ref().map_or(0, |report| report.documents),
+                "refused": report.as_ref().map_or(0, |report| report.refused.count),
+            });
+            drafts.push(Draft::of(&**object, before, conditions, fields));
+        }
+        let rules = seen.rules.iter().map(|object| {
+            let name = Name { namespace: object.namespace().unwrap_or_default(), name: object.name_any() };
+            let before = json!(object.status);
+            let (conditions, fields) = self.rule(evaluation, &RuleId::Namespaced(name))?;
+            Some(Draft::of(&**object, before, conditions, fields))
+        });
+        let cluster_rules = seen.cluster_rules.iter().map(|object| {
+            let before = json!(object.status);
+            let (conditions, fields) = self.rule(evaluation, &RuleId::Cluster(object.name_any()))?;
+            Some(Draft::of(&**object, before, conditions, fields))
+        });
+        drafts.extend(rules.chain(cluster_rules).flatten());
+        drafts
+    }
+
+    fn rule(&self, evaluation: &Evaluation, id: &RuleId) -> Option<(status::Conditions, Value)> {
+        let judged = evaluation.rules.get(id)?;
+        let target = key(&judged.target);
+        let (counts, conditions) = status::rule(judged, |stream| self.progress(&target, stream));
+        Some((conditions, json!({ "kinds": counts.kinds, "streaming": counts.streaming })))
+    }
+
+    fn progress(&self, target: &TargetKey, stream: &StreamId) -> Progress {
+        self.parts.reports.progress(target, stream)
+    }
+
+    /// The state of a repository: that of the first branch that cannot be read, if any.
+    fn reachable(&self, provider: &ObjectKey) -> Option<Assessment> {
+        let reports = self.parts.reports.repositories(provider);
+        let worst = reports.iter().find(|(_, report)| report.reachable.status != Some(true)).or(reports.first());
+        worst.map(|(_, report)| assessment(&report.reachable))
+    }
+}
+
+fn assessment(state: &State) -> Assessment {
+    Assessment { status: state.status, reason: state.reason.as_str().to_owned(), message: state.message.clone() }
+}
+
+fn key(name: &Name) -> ObjectKey {
+    ObjectKey { namespace: name.namespace.as_str().into(), name: name.name.as_str().into() }
+}

@@ -1,0 +1,32 @@
+//! The rules of write-back (folders.md F50 to F60), without I/O.
+//!
+//! The webhook applies them to one object, the controller to all objects together. Both use the same functions
+//! (admission.md A04).
+
+pub mod access;
+pub mod address;
+pub mod admit;
+mod base;
+pub mod branch;
+pub mod credentials;
+pub mod failure;
+pub mod fault;
+pub mod fixed;
+pub mod kinds;
+pub mod message;
+pub mod overlap;
+pub mod path;
+pub mod person;
+pub mod provider;
+mod reason;
+pub mod redact;
+pub mod served;
+mod ssh_key;
+pub mod status;
+pub mod target;
+#[cfg(test)]
+mod testing;
+pub mod url;
+pub mod world;
+
+pub use reason::WritebackReason;

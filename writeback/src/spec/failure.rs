@@ -1,0 +1,274 @@
+//! Translates the error messages of git into reasons and instructions for users (folders.md F55, F56).
+
+use nsclass_shared::reason::vocabulary;
+
+vocabulary! {
+    /// Why a repository could not be read or written. Used as the reason of conditions and as the label of a metric.
+    Failure {
+        /// The server rejected the credentials, or requires some.
+        AuthenticationFailed,
+        /// The server accepted the credentials, but they do not have the necessary permissions.
+        PermissionDenied,
+        /// The server's host key is not in known_hosts.
+        HostKeyMismatch,
+        /// The server's certificate is not trusted.
+        CertificateNotTrusted,
+        /// The repository does not exist, or the credentials do not give access to it.
+        RepositoryNotFound,
+        /// The server redirects to another address. Redirects are not followed.
+        Redirected,
+        /// The server's name resolves to a loopback, link-local or cloud metadata address.
+        LocalNotAllowed,
+        /// The server cannot be reached, or the connection was interrupted.
+        ServerUnreachable,
+        /// The server did not respond in time.
+        TimedOut,
+        /// The repository is larger than writeback.repositoryMegabytes allows.
+        TooLarge,
+        /// The controller's disk is full.
+        DiskFull,
+        /// The controller's local copy of the repository is damaged.
+        CopyBroken,
+        /// The server rejected the push, for example because of a hook, a protected branch or a quota.
+        PushRefused,
+        /// The program git, or ssh for SSH addresses, is not installed in the controller's image.
+        ProgramMissing,
+        /// Git failed for another reason.
+        GitFailed,
+    }
+}
+
+/// Parts of git's error messages in lower case. The first match counts.
+const PHRASES: &[(&str, Failure)] = &[
+    ("no space left on device", Failure::DiskFull),
+    ("disk quota exceeded", Failure::DiskFull),
+    ("host key verification failed", Failure::HostKeyMismatch),
+    ("remote host identification has changed", Failure::HostKeyMismatch),
+    ("host key is known for", Failure::HostKeyMismatch),
+    ("ssl certificate problem", Failure::CertificateNotTrusted),
+    ("certificate verification failed", Failure::CertificateNotTrusted),
+    ("certificate verify failed", Failure::CertificateNotTrusted),
+    ("error setting certificate", Failure::CertificateNotTrusted),
+    ("authentication failed", Failure::AuthenticationFailed),
+    ("could not read username", Failure::AuthenticationFailed),
+    ("could not read password", Failure::AuthenticationFailed),
+    ("returned error: 401", Failure::AuthenticationFailed),
+    ("permission denied (publickey", Failure::AuthenticationFailed),
+    ("no supported authentication methods", Failure::AuthenticationFailed),
+    ("returned error: 403", Failure::PermissionDenied),
+    ("write access to repository not granted", Failure::PermissionDenied),
+    ("access denied", Failure::PermissionDenied),
+    ("returned error: 30", Failure::Redirected),
+    ("unable to update url base from redirection", Failure::Redirected),
+    ("returned error: 404", Failure::RepositoryNotFound),
+    ("repository not found", Failure::RepositoryNotFound),
+    ("does not appear to be a git repository", Failure::RepositoryNotFound),
+    ("' not found", Failure::RepositoryNotFound),
+    ("no such file or directory", Failure::RepositoryNotFound),
+    ("could not resolve host", Failure::ServerUnreachable),
+    ("could not connect", Failure::ServerUnreachable),
+    ("failed to connect", Failure::ServerUnreachable),
+    ("couldn't connect", Failure::ServerUnreachable),
+    ("connection refused", Failure::ServerUnreachable),
+    ("connection reset", Failure::ServerUnreachable),
+    ("connection timed out", Failure::ServerUnreachable),
+    ("connection closed", Failure::ServerUnreachable),
+    ("operation too slow", Failure::TimedOut),
+    ("timeout, server", Failure::TimedOut),
+    ("returned error: 5", Failure::ServerUnreachable),
+    ("empty reply from server", Failure::ServerUnreachable),
+    ("the remote end hung up", Failure::ServerUnreachable),
+    ("unexpected disconnect", Failure::ServerUnreachable),
+    ("early eof", Failure::ServerUnreachable),
+    ("rpc failed", Failure::ServerUnreachable),
+    ("gnutls_handshake", Failure::ServerUnreachable),
+    ("unable to access", Failure::ServerUnreachable),
+    ("bad object", Failure::CopyBroken),
+    ("not a tree object", Failure::CopyBroken),
+    ("not a valid object name", Failure::CopyBroken),
+    ("could not parse object", Failure::CopyBroken),
+    ("not a valid commit", Failure::CopyBroken),
+    ("object file", Failure::CopyBroken),
+    ("loose object", Failure::CopyBroken),
+    ("missing blob", Failure::CopyBroken),
+    ("missing tree", Failure::CopyBroken),
+    ("unable to read tree", Failure::CopyBroken),
+    ("packfile", Failure::CopyBroken),
+    ("shallow file has changed", Failure::CopyBroken),
+    ("not a git repository", Failure::CopyBroken),
+    (".lock': file exists", Failure::CopyBroken),
+    ("permission denied", Failure::PermissionDenied),
+];
+
+impl Failure {
+    /// The failure that an error message of git stands for.
+    pub fn of(message: &str) -> Self {
+        let message = message.to_lowercase();
+        PHRASES.iter().find(|(phrase, _)| message.contains(phrase)).map_or(Self::GitFailed, |(_, failure)| *failure)
+    }
+
+    /// A message that says what is wrong and how to fix it.
+    pub fn sentence(self) -> &'static str {
+        match self {
+            Self::AuthenticationFailed => "the server rejected the credentials; update them in the Secret",
+            Self::PermissionDenied => {
+                "the credentials do not have the necessary permissions; grant them on the server, or use other credentials"
+            }
+            Self::HostKeyMismatch => {
+                "the server's host key is not in known_hosts; find out why, then update known_hosts in the Secret"
+            }
+            Self::CertificateNotTrusted => {
+                "the server's certificate is not trusted; add the CA certificate to the Secret as ca.crt"
+            }
+            Self::RepositoryNotFound => {
+                "the repository does not exist, or the credentials do not give access to it; correct spec.url or the credentials"
+            }
+            Self::Redirected => {
+                "the server redirects to another address, and redirects are not followed to protect the credentials; set spec.url to the new address"
+            }
+            Self::LocalNotAllowed => {
+                "the server's name resolves to a loopback, link-local or cloud metadata address; correct spec.url, or set \
+                 writeback.allowLocal in the operator's configuration"
+            }
+            Self::ServerUnreachable => {
+                "the server cannot be reached, or the connection was interrupted; the operator retries"
+            }
+            Self::TimedOut => "the server did not respond in time; the operator retries",
+            Self::TooLarge => {
+                "the repository is larger than writeback.repositoryMegabytes allows; use a smaller repository, or increase the limit"
+            }
+            Self::DiskFull => "the controller's disk is full; increase the size of the volume for writeback.directory",
+            Self::CopyBroken => {
+                "the controller's local copy of the repository is damaged; the operator fetches it again"
+            }
+            Self::PushRefused => "the server rejected the push; allow this user to push to the branch",
+            Self::ProgramMissing => {
+                "the program git, or ssh for SSH addresses, is not installed in the controller's image; use an image that has it"
+            }
+            Self::GitFailed => "git failed; see the controller's log for the reason",
+        }
+    }
+
+    /// The conditions that can have this reason, in the format of
+    /// [`WritebackReason::conditions`](crate::spec::WritebackReason::conditions).
+    pub fn conditions(self) -> &'static str {
+        match self {
+            Self::PushRefused => "target: Ready",
+            _ => "provider, target: Ready",
+        }
+    }
+
+    /// The part of [`Self::sentence`] that says what to do.
+    pub fn remedy(self) -> &'static str {
+        self.sentence().rsplit("; ").next().unwrap_or_default()
+    }
+}
+
+/// The server's answer to a push, from the output of `git push --porcelain`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PushAnswer {
+    /// The server accepted the push.
+    Accepted,
+    /// The branch has new commits. Fetch them and try again.
+    Moved,
+    /// The server rejected the push with this message.
+    Refused(String),
+    /// There is no answer about the branch. The push may or may not have been accepted.
+    Unknown,
+}
+
+impl PushAnswer {
+    /// Parses the line about the pushed branch.
+    pub fn of(porcelain: &str) -> Self {
+        for line in porcelain.lines() {
+            let mut parts = line.split('\t');
+            let (Some(flag), Some(_refs), Some(summary)) = (parts.next(), parts.next(), parts.next()) else { continue };
+            return match flag {
+                "!" => {
+                    let lower = summary.to_lowercase();
+                    let moved = [
+                        "stale info",
+                        "fetch first",
+                        "non-fast-forward",
+                        "cannot lock ref",
+                        "failed to update ref",
+                        "reference already exists",
+                        "needs force",
+                        "remote ref updated since checkout",
+                    ];
+                    if moved.iter().any(|word| lower.contains(word)) {
+                        Self::Moved
+                    } else if lower.contains("[remote failure]") || lower.contains("did not report status") {
+                        Self::Unknown
+                    } else {
+                        Self::Refused(summary.to_owned())
+                    }
+                }
+                " " | "*" | "=" | "+" => Self::Accepted,
+                _ => Self::Unknown,
+            };
+        }
+        Self::Unknown
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn f55_error_messages_of_git_are_translated_into_reasons() {
+        for (message, failure) in [
+            ("fatal: Authentication failed for 'https://h/a.git/'", Failure::AuthenticationFailed),
+            (
+                "fatal: could not read Username for 'https://h': terminal prompts disabled",
+                Failure::AuthenticationFailed,
+            ),
+            (
+                "git@h: Permission denied (publickey).\nfatal: Could not read from remote repository.",
+                Failure::AuthenticationFailed,
+            ),
+            (
+                "fatal: unable to access 'https://h/a.git/': The requested URL returned error: 403",
+                Failure::PermissionDenied,
+            ),
+            ("fatal: unable to access 'https://h/a.git/': The requested URL returned error: 301", Failure::Redirected),
+            ("Host key verification failed.\nfatal: Could not read from remote repository.", Failure::HostKeyMismatch),
+            ("fatal: repository 'https://h/a.git/' not found", Failure::RepositoryNotFound),
+            ("fatal: unable to access 'https://h/': Could not resolve host: h", Failure::ServerUnreachable),
+            (
+                "fatal: unable to access 'https://h/': SSL certificate problem: unable to get local issuer certificate",
+                Failure::CertificateNotTrusted,
+            ),
+            ("fatal: write error: No space left on device", Failure::DiskFull),
+            ("error: RPC failed; curl 28 Operation too slow.", Failure::TimedOut),
+            ("something new", Failure::GitFailed),
+        ] {
+            assert_eq!(Failure::of(message), failure, "{message}");
+        }
+    }
+
+    #[test]
+    fn f51_a_push_is_accepted_moved_refused_or_unknown() {
+        let answer = |line: &str| PushAnswer::of(&format!("To https://h/a.git\n{line}\nDone\n"));
+        assert_eq!(answer(" \tabc:refs/heads/main\t1..2"), PushAnswer::Accepted);
+        assert_eq!(answer("*\tabc:refs/heads/main\t[new branch]"), PushAnswer::Accepted);
+        assert_eq!(answer("=\tabc:refs/heads/main\t[up to date]"), PushAnswer::Accepted);
+        assert_eq!(answer("!\tabc:refs/heads/main\t[rejected] (stale info)"), PushAnswer::Moved);
+        assert_eq!(
+            answer(
+                "!\tabc:refs/heads/main\t[remote rejected] (cannot lock ref 'refs/heads/main': is at 1 but expected 2)"
+            ),
+            PushAnswer::Moved
+        );
+        assert_eq!(
+            answer("!\tabc:refs/heads/main\t[remote rejected] (pre-receive hook declined)"),
+            PushAnswer::Refused("[remote rejected] (pre-receive hook declined)".into())
+        );
+        assert_eq!(
+            answer("!\tabc:refs/heads/main\t[remote failure] (remote failed to report status)"),
+            PushAnswer::Unknown
+        );
+        assert_eq!(answer(""), PushAnswer::Unknown);
+    }
+}

@@ -1,0 +1,100 @@
+//! The conditions of the write-back kinds. They follow kstatus: `Ready`; `Reconciling` while the operator is working;
+//! `Stalled` while a user has to act.
+
+mod provider;
+mod rule;
+mod target;
+
+pub use provider::provider;
+pub use rule::{Progress, RuleCounts, rule};
+pub use target::{TargetFacts, target};
+
+use super::{WritebackReason, fault::Fault};
+use nsclass_shared::{api::Assessment, text::and_more};
+
+/// Conditions by type, in display order.
+pub type Conditions = Vec<(&'static str, Assessment)>;
+
+/// The maximum number of faults in one message.
+const MAX_FAULTS: usize = 3;
+
+/// The overall state of an object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Overall {
+    /// The object is ready.
+    Ready(Explanation),
+    /// The operator is still working on it.
+    Reconciling(Explanation),
+    /// A user has to act first.
+    Stalled(Explanation),
+}
+
+/// The reason and the message of a condition. The reason always comes from one of the enums of documented reasons.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Explanation {
+    reason: String,
+    message: String,
+}
+
+impl Explanation {
+    /// Creates an explanation.
+    pub fn new(reason: WritebackReason, message: impl Into<String>) -> Self {
+        Self { reason: reason.to_string(), message: message.into() }
+    }
+
+    /// Copies the reason and message of another condition.
+    fn of(assessment: &Assessment) -> Self {
+        Self { reason: assessment.reason.clone(), message: assessment.message.clone() }
+    }
+
+    /// The explanation for one fault.
+    fn of_fault(fault: &Fault) -> Self {
+        Self { reason: fault.reason.to_string(), message: fault.to_string() }
+    }
+
+    /// The explanation for several faults: it has the first ones and the number of the others. Returns `None` if there
+    /// are none.
+    pub(crate) fn of_faults(faults: &[Fault]) -> Option<Self> {
+        let first = faults.first()?;
+        let shown: Vec<String> = faults.iter().take(MAX_FAULTS).map(ToString::to_string).collect();
+        let message = shown.join(". ") + &and_more(faults.len() - shown.len());
+        Some(Self { reason: first.reason.to_string(), message })
+    }
+
+    /// Creates a condition with this reason and message.
+    pub(crate) fn with_status(self, status: Option<bool>) -> Assessment {
+        Assessment { status, reason: self.reason, message: self.message }
+    }
+}
+
+impl Overall {
+    /// The conditions `Ready`, `Reconciling` and `Stalled`.
+    pub(crate) fn conditions(self) -> Conditions {
+        let no = |reason| Explanation::new(reason, String::new()).with_status(Some(false));
+        match self {
+            Self::Ready(explanation) => {
+                vec![
+                    ("Ready", explanation.with_status(Some(true))),
+                    ("Reconciling", no(WritebackReason::Ready)),
+                    ("Stalled", no(WritebackReason::Ready)),
+                ]
+            }
+            Self::Reconciling(explanation) => vec![
+                ("Ready", explanation.clone().with_status(Some(false))),
+                ("Reconciling", explanation.with_status(Some(true))),
+                ("Stalled", no(WritebackReason::Reconciling)),
+            ],
+            Self::Stalled(explanation) => {
+                let stalled = explanation.clone().with_status(Some(true));
+                vec![
+                    ("Ready", explanation.with_status(Some(false))),
+                    ("Reconciling", no(WritebackReason::Stalled)),
+                    ("Stalled", stalled),
+                ]
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,31 @@
+use super::{Conditions, Explanation, Overall};
+use crate::spec::{WritebackReason, fault::Fault};
+use nsclass_shared::api::Assessment;
+
+/// The conditions of a `GitProvider`. `reachable` is the result of the last access to its repository. There is none
+/// without a target.
+pub fn provider(faults: &[Fault], targets: usize, reachable: Option<&Assessment>) -> Conditions {
+    if let Some(explanation) = Explanation::of_faults(faults) {
+        let mut conditions = vec![("Validated", explanation.clone().with_status(Some(false)))];
+        conditions.extend(Overall::Stalled(explanation).conditions());
+        return conditions;
+    }
+    let mut conditions =
+        vec![("Validated", Explanation::new(WritebackReason::Valid, "the spec is valid").with_status(Some(true)))];
+    let overall = match reachable {
+        _ if targets == 0 => Overall::Ready(Explanation::new(
+            WritebackReason::Unused,
+            "no GitTarget uses this provider, so its repository is not accessed",
+        )),
+        None => {
+            Overall::Reconciling(Explanation::new(WritebackReason::Connecting, "the repository has not been read yet"))
+        }
+        Some(found) => match found.status {
+            Some(true) => Overall::Ready(Explanation::of(found)),
+            Some(false) => Overall::Stalled(Explanation::of(found)),
+            None => Overall::Reconciling(Explanation::of(found)),
+        },
+    };
+    conditions.extend(overall.conditions());
+    conditions
+}

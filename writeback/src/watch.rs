@@ -1,0 +1,168 @@
+//! Manages the watches of all targets.
+
+mod listing;
+pub mod noise;
+mod stream;
+pub mod text_object;
+pub(crate) mod trial;
+
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::Arc,
+};
+
+use kube::{Client, api::ApiResource, client::Body};
+use nsclass_shared::runtime::{KeepManagedFields, ScopeHandle, ServedKinds};
+use prometheus::IntCounter;
+use tokio::{
+    sync::oneshot,
+    task::{AbortHandle, JoinSet},
+};
+use tokio_util::sync::CancellationToken;
+
+use self::{listing::Alive, stream::Stream};
+use crate::{
+    branch::Worker,
+    change::TargetKey,
+    report::latest::LatestReports,
+    spec::world::{Selection, StreamId},
+};
+
+/// Identifies a watch.
+pub type Key = (TargetKey, StreamId);
+
+/// The desired settings of a watch.
+#[derive(Clone)]
+pub struct Wanted {
+    /// The objects that are written.
+    pub selection: Selection,
+    /// The API resource of the kind.
+    pub resource: ApiResource,
+    /// The worker that receives the changes.
+    pub worker: Worker,
+    /// Incremented to request a resync.
+    pub round: u64,
+}
+
+/// The running watches.
+pub struct Streams {
+    client: Client,
+    scope: ScopeHandle,
+    reports: Arc<LatestReports>,
+    kinds: ServedKinds,
+    broken: IntCounter,
+    has_initial_events: bool,
+    running: BTreeMap<Key, Running>,
+    /// The existing objects from the last watch of each key, once it has ended.
+    alive: BTreeMap<Key, oneshot::Receiver<Alive>>,
+    tasks: JoinSet<()>,
+}
+
+struct Running {
+    wanted: Wanted,
+    stop: CancellationToken,
+    task: AbortHandle,
+}
+
+impl Streams {
+    /// Creates the manager, without any watches.
+    pub fn new(
+        client: Client,
+        scope: ScopeHandle,
+        reports: Arc<LatestReports>,
+        kinds: ServedKinds,
+        broken: IntCounter,
+        has_initial_events: bool,
+    ) -> Self {
+        let (running, alive, tasks) = (BTreeMap::new(), BTreeMap::new(), JoinSet::new());
+        let client = with_managed_fields(client);
+        Self { client, scope, reports, kinds, broken, has_initial_events, running, alive, tasks }
+    }
+
+    /// The number of running watches.
+    pub fn len(&self) -> usize {
+        self.running.len()
+    }
+
+    /// Starts and stops watches so that they match `wanted`. A changed watch ends before the new one starts, so that no
+    /// late event follows the new list. While a target exists, a new watch knows the objects of the previous one and
+    /// therefore notices what was deleted in between.
+    pub fn update(&mut self, wanted: &BTreeMap<Key, Wanted>, targets: &HashSet<TargetKey>) {
+        self.alive.retain(|(target, _), _| targets.contains(target));
+        // A watch that ended because its kind was not served is started again below if it is still wanted.
+        while let Some(ended) = self.tasks.try_join_next() {
+            if let Err(error) = ended.as_ref().map_err(tokio::task::JoinError::is_panic) {
+                tracing::error!(panicked = error, "a watch for write-back ended unexpectedly; restarting it");
+            }
+        }
+        let gone: Vec<Key> = self.running.keys().filter(|key| !wanted.contains_key(*key)).cloned().collect();
+        for key in gone {
+            if let Some(running) = self.running.remove(&key) {
+                running.stop.cancel();
+                self.reports.forget_stream(&key.0, &key.1);
+            }
+        }
+        for (key, wanted) in wanted {
+            let before = self.running.get(key);
+            if before.is_some_and(|running| running.wanted.is(wanted) && !running.task.is_finished()) {
+                continue;
+            }
+            if let Some(before) = self.running.remove(key) {
+                before.stop.cancel();
+                self.reports.forget_stream(&key.0, &key.1);
+            }
+            let running = self.start(key, wanted.clone());
+            self.running.insert(key.clone(), running);
+        }
+    }
+
+    fn start(&mut self, key: &Key, wanted: Wanted) -> Running {
+        let (ends, ended) = oneshot::channel();
+        let before = self.alive.insert(key.clone(), ended);
+        let stop = CancellationToken::new();
+        let stream = Stream {
+            client: self.client.clone(),
+            scope: self.scope.clone(),
+            has_initial_events: self.has_initial_events,
+            target: key.0.clone(),
+            id: key.1.clone(),
+            resource: wanted.resource.clone(),
+            selection: wanted.selection.clone(),
+            worker: wanted.worker.clone(),
+            reports: self.reports.clone(),
+            kinds: self.kinds.clone(),
+            broken: self.broken.clone(),
+            stop: stop.clone(),
+        };
+        let task = self.tasks.spawn(async move {
+            let alive = match before {
+                // This also returns if the previous watch panicked.
+                Some(before) => before.await.unwrap_or_default(),
+                None => Alive::default(),
+            };
+            // This fails if the target was deleted, which is fine.
+            let _ = ends.send(stream.run(alive).await);
+        });
+        Running { wanted, stop, task }
+    }
+}
+
+/// A client whose responses keep `managedFields`, which tell who changed an object.
+fn with_managed_fields(client: Client) -> Client {
+    let namespace = client.default_namespace().to_owned();
+    let service = tower::service_fn(move |mut request: http::Request<Body>| {
+        request.extensions_mut().insert(KeepManagedFields);
+        let client = client.clone();
+        async move { client.send(request).await }
+    });
+    Client::new(service, namespace)
+}
+
+impl Wanted {
+    fn is(&self, other: &Self) -> bool {
+        self.selection == other.selection
+            && self.resource == other.resource
+            && self.round == other.round
+            && self.worker.is(&other.worker)
+    }
+}
