@@ -1121,6 +1121,12 @@ spec:
                 - OnEvent
                 - Always
                 type: string
+              substituted:
+                description: Whether the tool that applies the folder replaces `${NAME}`,
+                  as Flux does with `postBuild`. A live `${NAME}` is then written
+                  as `$${NAME}`. Without this, the operator does so once it has seen
+                  a replaced variable in the folder.
+                type: boolean
             required:
             - branch
             - path

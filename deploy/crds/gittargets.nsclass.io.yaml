@@ -254,6 +254,12 @@ spec:
                 - Never
                 - OnEvent
                 - Always
+              substituted:
+                description: >-
+                  Whether the tool that applies the folder replaces `${NAME}`, as Flux does with
+                  `postBuild`. A live `${NAME}` is then written as `$${NAME}`. Without this, the
+                  operator does so once it has seen a replaced variable in the folder.
+                type: boolean
           status:
             description: The state of the folder. Only the controller writes it.
             type: object

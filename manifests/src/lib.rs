@@ -58,7 +58,7 @@ pub mod record;
 pub mod render;
 pub mod scan;
 pub mod source;
-mod substitution;
+pub mod substitution;
 pub mod verdict;
 pub mod yaml;
 

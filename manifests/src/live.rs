@@ -21,7 +21,35 @@ pub use same::means_the_same;
 pub fn for_document(live: &Value, own: Option<&Value>) -> Value {
     let mut cleaned = clean(live, own);
     defaults::remove(&mut cleaned, own);
+    if live["metadata"]["managedFields"] == STATED {
+        restore_ports(&mut cleaned, live);
+    }
     cleaned
+}
+
+/// In place of `managedFields`, this says that somebody has chosen the node ports of a Service.
+const STATED: &str = "stated";
+
+/// Makes [`for_document`] keep the node ports of a Service, which otherwise count as allocated.
+pub fn state_ports(object: &mut Value) {
+    if kind(object) == ("", "Service") {
+        object["metadata"]["managedFields"] = STATED.into();
+    }
+}
+
+/// Puts the node ports of a live Service back into the result of [`for_document`].
+pub fn restore_ports(cleaned: &mut Value, live: &Value) {
+    let count = live["spec"]["ports"].as_array().map_or(0, Vec::len);
+    let ports = (0..count).map(|at| (format!("/spec/ports/{at}"), "nodePort"));
+    for (path, key) in
+        ports.chain([("/spec".to_owned(), "healthCheckNodePort")]).filter(|_| kind(live) == ("", "Service"))
+    {
+        if let (Some(Value::Object(own)), Some(port)) =
+            (cleaned.pointer_mut(&path), live.pointer(&format!("{path}/{key}")))
+        {
+            own.insert(key.to_owned(), port.clone());
+        }
+    }
 }
 
 /// Returns the live object without its status, server-set metadata and the annotations of controllers. If `own`, the

@@ -9,6 +9,26 @@ pub(crate) fn has_variable(text: &str) -> bool {
     variables(text).next().is_some()
 }
 
+/// Whether the text contains a variable that is not escaped.
+pub fn is_substituted(text: &str) -> bool {
+    text.contains("${") && has_variable(&text.replace("$$", ""))
+}
+
+/// The text that substitution turns into this live text. A variable that one of the `own` texts has stays a variable.
+pub fn escape(text: &str, own: &[&str]) -> String {
+    let own: Vec<&str> = own.iter().flat_map(|own| variables(own).map(|range| &own[range])).collect();
+    let (mut escaped, mut rest) = (String::new(), text);
+    while let Some(at) = rest.find('$') {
+        let after = rest[at..].trim_start_matches('$');
+        let signs = &rest[at..rest.len() - after.len()];
+        let is_special =
+            (signs.len() > 1 || after.starts_with('{')) && !own.iter().any(|own| rest[at..].starts_with(own));
+        escaped.extend([&rest[..at], signs, if is_special { signs } else { "" }]);
+        rest = after;
+    }
+    escaped + rest
+}
+
 /// Whether the live text still contains every variable, so that nothing replaces them.
 pub(crate) fn keeps_variables(text: &str, live: &Value) -> bool {
     let Some(live) = live.as_str() else { return false };

@@ -13,7 +13,7 @@ use std::{
 };
 
 use anyhow::bail;
-use nsclass_shared::mutex::lock;
+use nsclass_shared::{mutex::lock, runtime::ScopedClient};
 use thiserror::Error;
 use tokio::{
     sync::{mpsc, watch},
@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::worker::Settings;
 use self::worker::{Assigned, BranchRemote, Cluster, Input, Watched, Worker as Task};
 use crate::{
-    change::{Message, Remote, RepositoryKey},
+    change::{Basis, Message, Remote, RepositoryKey},
     merge::store::Store,
 };
 
@@ -38,6 +38,7 @@ pub struct Workers(Arc<Inner>);
 struct Inner {
     settings: Arc<Settings>,
     store: Option<Arc<Store>>,
+    client: Option<ScopedClient>,
     watched: watch::Sender<Arc<Watched>>,
     open: Mutex<HashMap<RepositoryKey, Open>>,
     tasks: mpsc::UnboundedSender<Task>,
@@ -68,6 +69,12 @@ impl Worker {
         self.0.send(Input::Message(message)).await.map_err(|_| Closed)
     }
 
+    /// Sends a message of a watch.
+    pub(crate) async fn send_from(&self, message: Message, basis: &Arc<Basis>) -> Result<(), Closed> {
+        let Message::Resync(list) = message else { return self.send(message).await };
+        self.0.send(Input::Listed(list, basis.clone())).await.map_err(|_| Closed)
+    }
+
     /// Sends a new or changed `GitTarget`.
     pub(crate) async fn assign(&self, target: Assigned) -> Result<(), Closed> {
         self.0.send(Input::Assigned(target)).await.map_err(|_| Closed)
@@ -82,16 +89,18 @@ impl Worker {
 impl Workers {
     /// Creates the manager, without any workers.
     pub fn new(settings: Settings) -> Self {
-        Self::with_store(settings, None)
+        Self::in_cluster(settings, None)
     }
 
-    /// As [`Self::new`], with a store for agreed states.
-    pub(crate) fn with_store(settings: Settings, store: Option<Arc<Store>>) -> Self {
+    /// As [`Self::new`], with a store for agreed states and a client.
+    pub(crate) fn in_cluster(settings: Settings, cluster: Option<(Arc<Store>, ScopedClient)>) -> Self {
+        let (store, client) = cluster.unzip();
         let (tasks, starting) = mpsc::unbounded_channel();
         let (settings, starting) = (Arc::new(settings), Mutex::new(Some(starting)));
         Self(Arc::new(Inner {
             settings,
             store,
+            client,
             watched: watch::Sender::default(),
             open: Mutex::default(),
             tasks,
@@ -113,7 +122,8 @@ impl Workers {
         }
         let (messages, inbox) = mpsc::channel(QUEUE);
         let (remote, remotes) = watch::channel(Arc::new(remote));
-        let cluster = Cluster { store: self.0.store.clone(), watched: self.0.watched.subscribe() };
+        let cluster =
+            Cluster { store: self.0.store.clone(), client: self.0.client.clone(), watched: self.0.watched.subscribe() };
         let task = Task::new(key.clone(), self.0.settings.clone(), remotes, inbox, cluster);
         open.insert(key.clone(), Open { remote, messages: messages.clone() });
         // This fails only while the process stops.

@@ -10,7 +10,11 @@ use serde_json::Value;
 use thiserror::Error;
 
 use crate::spec::{
-    credentials::Credentials, message::MessageTemplate, person::Person, url::RepositoryUrl, world::StreamId,
+    credentials::Credentials,
+    message::MessageTemplate,
+    person::Person,
+    url::RepositoryUrl,
+    world::{Selection, StreamId},
 };
 
 /// The name of a namespaced object.
@@ -154,10 +158,24 @@ pub struct Resync {
     pub unselected: Vec<LiveId>,
     /// Objects that exist but cannot be written. Their documents are kept unchanged.
     pub refused: Vec<(LiveId, Unfit)>,
-    /// Objects that existed before and are missing now, which means that they were deleted (F50).
+    /// Objects that existed before and are missing now. The agreed state decides whether their documents go (F50).
     pub deleted: Vec<LiveId>,
     /// The kinds and namespaces for which `objects` is complete. Only their documents may be deleted.
     pub streamed: Vec<Streamed>,
+}
+
+/// Where and how the objects of a [`Resync`] were listed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Basis {
+    pub(crate) namespace_uid: Option<String>,
+    pub(crate) selection: Selection,
+}
+
+impl Basis {
+    /// A text that changes with the selectors.
+    pub(crate) fn selectors(&self) -> String {
+        self.selection.0.iter().map(ToString::to_string).collect::<Vec<_>>().join(";")
+    }
 }
 
 /// The objects of one kind in one namespace, or of one cluster-scoped kind.
@@ -176,8 +194,8 @@ pub struct Streamed {
 pub enum Message {
     /// A target was added or its spec changed. Its folder is validated again.
     ///
-    /// The folder of a target that is sent in this way mirrors the cluster: live values win conflicts, and the agreed
-    /// state is only kept in memory.
+    /// A target that is sent in this way has the default options of a `GitTarget`. Its agreed state is kept in memory, as
+    /// long as its worker runs.
     Target(Arc<Target>),
     /// A target was deleted. Its pending changes are dropped, and the folder is kept (F60).
     Forget(TargetKey),
@@ -219,6 +237,11 @@ impl Streamed {
             resource: id.kind.resource.as_str().into(),
             namespace: id.namespace.as_deref().map(Into::into),
         }
+    }
+
+    /// What covers this object.
+    pub(crate) fn around(id: &LiveId) -> Self {
+        Self { group: id.group.clone(), resource: id.resource.clone(), namespace: id.namespace.clone() }
     }
 
     /// Whether the object has this kind and namespace.

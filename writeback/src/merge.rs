@@ -1,17 +1,22 @@
 //! Decides which live changes are written, without I/O (folders.md F37, F50, F57). A document and its live object are
 //! compared with the state in which they last agreed. What changed live is written, and what changed in Git stays.
 //!
-//! [`decide()`] handles a batch, [`object`] one object, and [`fields`] its fields. [`writers`] tells who made a change.
+//! [`decide()`] handles a batch, [`object`] one object, and [`fields`] its fields. [`writers`] tells who made a change,
+//! [`present`] what is true now, and [`hidden`] what must stay out of Git.
 
 mod agreed;
+mod conflict;
 mod decide;
 mod deletions;
+mod documents;
 mod fields;
+mod hidden;
 mod ignore;
 mod key;
 mod object;
 mod options;
 mod origin;
+mod present;
 mod record;
 mod shape;
 pub(crate) mod store;
@@ -21,8 +26,9 @@ mod writers;
 
 pub(crate) use agreed::{Agreed, Records};
 pub(crate) use decide::{Decided, decide};
+pub(crate) use documents::is_secret;
 pub(crate) use key::Key;
-pub(crate) use object::is_secret;
 pub(crate) use options::{Inputs, Options, Owner};
 pub(crate) use origin::Origin;
+pub(crate) use present::Present;
 pub(crate) use record::Record;

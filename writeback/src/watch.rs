@@ -23,9 +23,9 @@ use tokio_util::sync::CancellationToken;
 use self::{listing::Alive, stream::Stream};
 use crate::{
     branch::Worker,
-    change::TargetKey,
+    change::{Basis, TargetKey},
     report::latest::LatestReports,
-    spec::world::{Selection, StreamId},
+    spec::world::StreamId,
 };
 
 /// Identifies a watch.
@@ -34,8 +34,8 @@ pub type Key = (TargetKey, StreamId);
 /// The desired settings of a watch.
 #[derive(Clone)]
 pub struct Wanted {
-    /// The objects that are written.
-    pub selection: Selection,
+    /// The objects that are written, and the UID of their namespace.
+    pub basis: Arc<Basis>,
     /// The API resource of the kind.
     pub resource: ApiResource,
     /// The worker that receives the changes.
@@ -127,7 +127,7 @@ impl Streams {
             target: key.0.clone(),
             id: key.1.clone(),
             resource: wanted.resource.clone(),
-            selection: wanted.selection.clone(),
+            basis: wanted.basis.clone(),
             worker: wanted.worker.clone(),
             reports: self.reports.clone(),
             kinds: self.kinds.clone(),
@@ -160,7 +160,7 @@ fn with_managed_fields(client: Client) -> Client {
 
 impl Wanted {
     fn is(&self, other: &Self) -> bool {
-        self.selection == other.selection
+        self.basis == other.basis
             && self.resource == other.resource
             && self.round == other.round
             && self.worker.is(&other.worker)

@@ -261,6 +261,19 @@ groups:
         The log of the pod says what is wrong. Correct the values and run helm upgrade. The pods read the file again within
         seconds after it changes. Changes of controller, webhook, writeback and leaderElection need new pods, which helm upgrade creates.
       runbook_section: docs/monitoring.md#nsclassconfigurationrefused
+  - alert: NsclassWritebackNotReady
+    expr: max by (namespace, app_kubernetes_io_instance, reason) (nsclass_writeback_targets_not_ready) > 0
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: Live changes do not reach Git.
+      description: >-
+        {{ $value }} GitTargets have not been ready for 15 minutes, with the reason {{ $labels.reason }}.
+      runbook: >-
+        Run kubectl get gittargets -A. The message of the condition Ready names the cause and the remedy. Meanwhile, the tool
+        that applies the folder can undo live changes that are not written.
+      runbook_section: docs/monitoring.md#nsclasswritebacknotready
   - alert: NsclassLicenceNearEnd
     expr: |
       max by (namespace, app_kubernetes_io_instance) (nsclass_licence_expiry_seconds) > 0

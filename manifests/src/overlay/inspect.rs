@@ -28,6 +28,8 @@ pub(super) struct Inspected {
     pub(super) entries: Vec<String>,
     /// Every text that can be a path.
     pub(super) paths: Vec<String>,
+    /// Whether none of its texts leads out of the repository, if kustomize takes it for a path.
+    pub(super) stays_inside: bool,
     /// Why kustomize may not run with it, and what to change.
     pub(super) fault: Option<String>,
 }
@@ -45,6 +47,10 @@ pub(super) fn inspect(directory: &FolderPath, bytes: &[u8]) -> Result<Inspected,
         return Err("the kustomization is not a mapping; write it as keys and values".to_owned());
     };
     let mut inspected = Inspected::default();
+    // We render with this option anyway, and its annotation is never written.
+    if keys.get("buildMetadata").is_some_and(|options| *options == serde_json::json!(["originAnnotations"])) {
+        keys.remove("buildMetadata");
+    }
     // kustomize ignores the case of keys, and then others than the ones below could have an effect.
     if let Some(key) = keys.keys().find(|key| !is_key(key)) {
         inspected.fault = Some(format!("kustomize has no key {key:?}; correct or remove it"));
@@ -60,6 +66,7 @@ pub(super) fn inspect(directory: &FolderPath, bytes: &[u8]) -> Result<Inspected,
         entries(directory, key, &mut keys, &mut inspected);
     }
     inspected.value = Value::Object(keys);
+    inspected.stays_inside = stays_inside(directory, &inspected.value);
     texts(&inspected.value, &mut inspected.paths);
     if let Some(url) = inspected.paths.iter().find(|path| is_url(path)) {
         let fault = format!("it loads {url}; copy it into the repository and use the local path");
@@ -86,6 +93,24 @@ fn entries(directory: &FolderPath, key: &str, keys: &mut Map<String, Value>, ins
         }
         true
     });
+}
+
+/// Looks at every text but the literals of generators, because later versions of kustomize can read more of them as paths.
+fn stays_inside(directory: &FolderPath, value: &Value) -> bool {
+    let is_inside = |path: &str| {
+        let depth = path.split('/').try_fold(directory.components().count(), |depth, name| match name.trim() {
+            ".." => depth.checked_sub(1),
+            "" | "." => Some(depth),
+            _ => Some(depth + 1),
+        });
+        depth.is_some() && !path.trim_start().starts_with('/')
+    };
+    match value {
+        Value::String(text) => is_inside(text) && text.split_once('=').is_none_or(|(_, path)| is_inside(path)),
+        Value::Array(items) => items.iter().all(|item| stays_inside(directory, item)),
+        Value::Object(map) => map.iter().all(|(key, value)| key == "literals" || stays_inside(directory, value)),
+        _ => true,
+    }
 }
 
 fn says_something(value: &Value) -> bool {
@@ -135,7 +160,7 @@ mod tests {
         for text in [
             "transformers: [a.yaml]",
             "Transformers: [a.yaml]",
-            "buildMetadata: [originAnnotations]",
+            "buildMetadata: [originAnnotations, managedByLabel]",
             "patches: [{path: 'HTTPS://example.com/a.yaml'}]",
             "configMapGenerator: [{name: a, files: ['b=http://example.com']}]",
             "openapi: {path: 'http://localhost:10250/'}",
@@ -144,6 +169,7 @@ mod tests {
         ] {
             assert!(read(text).fault.is_some(), "{text}");
         }
+        assert_eq!(read("buildMetadata: [originAnnotations]").fault, None);
         assert_eq!(read("commonAnnotations: {a: 'https://example.com'}").fault, None);
         assert_eq!(read("configMapGenerator: [{name: a, literals: ['b=https://example.com']}]").fault, None);
     }

@@ -51,7 +51,9 @@ impl Kustomize {
     ) -> Result<Objects, String> {
         let program = self.find().ok_or("the program kustomize is not installed; install it, so that overlays work")?;
         let scratch = Scratch::new(&self.scratch).map_err(|error| format!("no scratch directory: {error}"))?;
-        copy(files, &scratch.0.join(COPY))?;
+        // The copy has no links. If no path can leave it, a kustomization may name any file in it, as with Flux.
+        let stays_inside = copy(files, &scratch.0.join(COPY))?;
+        let restrictor = if stays_inside { "LoadRestrictionsNone" } else { "LoadRestrictionsRootOnly" };
         // The annotations tell from which file each object comes. A kustomization above the overlay adds them, so that
         // the overlay itself stays as it is.
         let wrapper = serde_json::json!({
@@ -61,7 +63,7 @@ impl Kustomize {
         });
         let attempt = || -> io::Result<(Option<ExitStatus>, String)> {
             fs::write(scratch.0.join(FILE_NAMES[0]), wrapper.to_string())?;
-            let status = run(&program, &scratch.0)?;
+            let status = run(&program, &scratch.0, restrictor)?;
             let name = if status.is_some_and(|status| status.success()) { "output" } else { "error" };
             Ok((status, fs::read_to_string(scratch.0.join(name))?))
         };
@@ -83,12 +85,15 @@ impl Kustomize {
 }
 
 /// Writes the files to the directory `to`. Kustomizations are written without what kustomize may not load.
-fn copy<'f>(files: impl Iterator<Item = (&'f FolderPath, &'f Arc<[u8]>)>, to: &Path) -> Result<(), String> {
+/// Returns whether all their paths stay inside it.
+fn copy<'f>(files: impl Iterator<Item = (&'f FolderPath, &'f Arc<[u8]>)>, to: &Path) -> Result<bool, String> {
+    let mut stays_inside = true;
     for (path, bytes) in files {
         let inspected = if FILE_NAMES.contains(&path.name()) {
             let at = |error| format!("{path}: {error}");
             let inspected = inspect(&path.parent(), bytes).map_err(at)?;
             inspected.fault.map_or(Ok(()), |fault| Err(at(fault)))?;
+            stays_inside &= inspected.stays_inside;
             Some(inspected.value.to_string())
         } else {
             None
@@ -100,13 +105,13 @@ fn copy<'f>(files: impl Iterator<Item = (&'f FolderPath, &'f Arc<[u8]>)>, to: &P
         };
         write().map_err(|error| format!("{path} cannot be copied: {error}"))?;
     }
-    Ok(())
+    Ok(stays_inside)
 }
 
 /// Runs the program until it ends. Returns `None` if it took too long.
-fn run(program: &Path, scratch: &Path) -> io::Result<Option<ExitStatus>> {
+fn run(program: &Path, scratch: &Path, restrictor: &str) -> io::Result<Option<ExitStatus>> {
     let mut child = Command::new(program)
-        .args(["build", "--load-restrictor", "LoadRestrictionsRootOnly", "."])
+        .args(["build", "--load-restrictor", restrictor, "."])
         .env_clear()
         // Nothing listens on port 1. This is a second barrier: no address gets this far.
         .envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, "http://127.0.0.1:1")))
@@ -155,6 +160,11 @@ fn explain(status: ExitStatus, printed: &str, scratch: &Path) -> String {
         return format!("kustomize ended with {status}");
     }
     // The outer parts of the message only tell the way to the kustomization with the error.
+    if text.contains("security; file") {
+        return "a kustomization names a file outside its directory, which is allowed only if no text in the kustomizations begins \
+                with / or leads out of the repository; move the file, or remove that text"
+            .to_owned();
+    }
     let inner = text.rsplit("recursed accumulation of path '").next().unwrap_or(text);
     let inner = inner.replacen("': ", ": ", 1).replace("; ", ", ");
     // The next lines have the entry of the patch, and then its contents, which do not belong into a status.

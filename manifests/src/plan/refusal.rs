@@ -25,7 +25,8 @@ pub enum Refusal {
     UnknownKind(String),
     /// The document and the live object have different API versions.
     #[error(
-        "{document} has the apiVersion {written}, but the live object has {live}; read the live object as {written}"
+        "{document} has the apiVersion {written}, but the live object has {live}; read the live object as {written}, or \
+         change the document if that version is no longer served"
     )]
     Version {
         /// The document.

@@ -220,6 +220,25 @@ fn f71_nothing_outside_of_the_repository_is_read() {
 }
 
 #[test]
+fn f71_a_file_beside_the_overlay_is_read_but_none_beside_the_repository() {
+    let with = |kustomization: &str| {
+        let mut files = repository();
+        files.insert("shared/a.yaml".to_owned(), b"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n".to_vec());
+        let text = format!(
+            "namespace: pay\nbuildMetadata: [originAnnotations]\nresources: [../../shared/a.yaml]\n{kustomization}"
+        );
+        files.insert("apps/prod/kustomization.yaml".to_owned(), text.into_bytes());
+        evaluated(&files, "apps/prod", kustomize::find().to_str().unwrap())
+    };
+    assert_eq!(with("").documents().len(), 1, "{}", with("").verdict().message());
+    // The first two are our own kustomization, beside the copy of the repository.
+    for path in ["../../../kustomization.yaml", "b=x\\n/../../../../kustomization.yaml", "b=/etc/hostname"] {
+        let message = with(&format!("configMapGenerator: [{{name: b, files: [\"{path}\"]}}]")).verdict().message();
+        assert!(message.contains("names a file outside its directory"), "{message}");
+    }
+}
+
+#[test]
 fn f73_a_value_is_changed_where_the_overlay_sets_it() {
     let container = |web: &mut Value, index: usize, key: &str, value: Value| {
         web["spec"]["template"]["spec"]["containers"][index][key] = value;

@@ -8,6 +8,7 @@ mod faults;
 mod folder;
 mod guide;
 mod overlay;
+mod present;
 mod readers;
 mod rights;
 mod scope;

@@ -90,7 +90,8 @@ impl Sealer {
             "--age",
             &recipients,
             "--encrypted-regex",
-            "^(data|stringData)$",
+            // Tools keep copies of the values in annotations.
+            "^(data|stringData|annotations)$",
             "--input-type",
             "yaml",
             "--output-type",

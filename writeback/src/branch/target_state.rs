@@ -1,7 +1,7 @@
 //! The state of one target in its worker.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashSet},
+    collections::{BTreeMap, BTreeSet},
     sync::Arc,
     time::Instant,
 };
@@ -48,8 +48,6 @@ pub(crate) struct TargetState {
     /// What was resynced since changes were last dropped. Only there does the commit for a change contain nothing from
     /// other authors.
     pub(crate) resynced: BTreeSet<Streamed>,
-    /// Objects whose deletion was observed, but whose pending changes were dropped. Each has a document.
-    pub(crate) deleted: HashSet<LiveId>,
     /// The resync that is needed before the folder matches the live objects again.
     pub(crate) needed_resync: Option<NeededResync>,
     pub(crate) last_push: Option<(String, Timestamp)>,
@@ -95,7 +93,6 @@ impl TargetState {
             orphans_checked: Instant::now(),
             refused: BTreeMap::new(),
             resynced: BTreeSet::new(),
-            deleted: HashSet::new(),
             needed_resync: None,
             last_push: None,
             reported: None,
@@ -128,7 +125,7 @@ impl TargetState {
     /// Tells the agreed state about a new folder, with the objects that have changed in it if these are known.
     pub(crate) fn follow_folder(&mut self, edited: Option<&[LiveId]>) {
         if let Some(folder) = self.writable().map(|judged| judged.folder.clone()) {
-            self.agreed.follow(&folder, edited, Instant::now());
+            self.agreed.follow(&self.key(), &folder, edited, Instant::now());
         }
     }
 

@@ -13,6 +13,7 @@ mod plan_batch;
 mod refresh;
 mod reporting;
 mod settings;
+mod surroundings;
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -215,8 +216,8 @@ impl Worker {
     async fn try_flush(&mut self) {
         self.push_error = self.flush().await.err();
         self.record_result(self.push_error.clone());
-        // A push that failed may have arrived, so its objects keep their mark.
-        if self.push_error.is_none() {
+        // A push that failed may have arrived, so its objects keep their mark. One that was refused has not.
+        if self.push_error.as_ref().is_none_or(|error| !verdict::is_temporary(error.failure)) {
             self.save_states(&[]).await;
         }
     }
@@ -280,7 +281,7 @@ impl Worker {
         if let Some(deadline) = self.author_deadline() {
             wake = wake.min(deadline);
         }
-        if self.has_work() {
+        if self.has_work() || self.targets.values().any(|entry| entry.is_stale) {
             wake = wake.min(self.not_before);
         }
         wake

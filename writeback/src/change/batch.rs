@@ -5,7 +5,7 @@ use std::{collections::HashSet, fmt, sync::Arc};
 use nsclass_manifests::identity::LiveId;
 use serde_json::Value;
 
-use super::{Resync, TargetKey, What, window};
+use super::{Basis, Resync, TargetKey, What, window};
 use crate::spec::person::{Person, UNKNOWN};
 
 /// The author of a change (folders.md F52).
@@ -53,6 +53,8 @@ pub(crate) struct Batch {
     pub(crate) target: TargetKey,
     pub(crate) author: Author,
     pub(crate) work: Work,
+    /// Where and how a resync was listed.
+    pub(crate) basis: Option<Arc<Basis>>,
     /// The approximate size in memory, in bytes.
     pub(crate) bytes: usize,
 }
@@ -67,22 +69,12 @@ impl Batch {
     pub(crate) fn of_window(closed: window::Batch<Author, TargetKey, Step>) -> Self {
         let window::Batch { author, target, changes } = closed;
         let bytes = changes.iter().map(Step::bytes).sum();
-        Self { target, author, work: Work::Changes(changes), bytes }
+        Self { target, author, work: Work::Changes(changes), basis: None, bytes }
     }
 
-    pub(crate) fn of_resync(resync: Resync, author: Author) -> Self {
+    pub(crate) fn of_resync(resync: Resync, basis: Option<Arc<Basis>>, author: Author) -> Self {
         let bytes = resync.objects.iter().map(|(_, value)| weight(value)).sum();
-        Self { target: resync.target.clone(), author, work: Work::Resync(resync), bytes }
-    }
-
-    /// The objects that were deleted.
-    pub(crate) fn deleted(&self) -> Vec<LiveId> {
-        match &self.work {
-            Work::Changes(steps) => {
-                steps.iter().filter(|step| matches!(step.what, What::Delete)).map(|step| step.id.clone()).collect()
-            }
-            Work::Resync(resync) => resync.deleted.clone(),
-        }
+        Self { target: resync.target.clone(), author, work: Work::Resync(resync), basis, bytes }
     }
 
     /// The objects that the batch names.

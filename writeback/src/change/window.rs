@@ -115,6 +115,11 @@ impl<A: PartialEq, T: PartialEq, C> Window<A, T, C> {
         self.open.as_ref().map(|open| &open.batch.target)
     }
 
+    /// The changes in the open window.
+    pub(crate) fn changes(&self) -> &[C] {
+        self.open.as_ref().map_or(&[], |open| &open.batch.changes)
+    }
+
     fn is_due(&self, now: Duration) -> bool {
         self.deadline().is_some_and(|deadline| deadline <= now)
     }

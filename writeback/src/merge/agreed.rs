@@ -1,17 +1,25 @@
 //! The agreed state of a target.
 
 use std::{
-    collections::BTreeSet,
-    fmt,
+    collections::{BTreeMap, BTreeSet, HashSet},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use nsclass_manifests::{folder::Folder, identity::LiveId};
-use nsclass_shared::text::{few, first_few};
+use nsclass_shared::text::few;
 use rpds::{RedBlackTreeMapSync as Map, RedBlackTreeSetSync as Set};
+use serde_json::Value;
 
-use super::record::Record;
-use crate::change::Streamed;
+use super::{
+    conflict::Conflict,
+    documents::{Documents, content, includers},
+    hidden::Hidden,
+    key::{ABSENT, Key, UNKNOWN},
+    record::{ROOT, Record},
+    shape::paths,
+};
+use crate::change::{Basis, Streamed};
 
 /// How long a document waits for an applier before `prune: Always` removes it.
 pub(super) const ORPHAN_DELAY: Duration = Duration::from_secs(3600);
@@ -28,32 +36,21 @@ pub(crate) struct Agreed {
     pub(crate) conflicts: Map<LiveId, Conflict>,
     /// What was listed completely since its watch started.
     pub(crate) listed: BTreeSet<Streamed>,
+    /// Where and how it was listed.
+    pub(super) bases: BTreeMap<Streamed, Arc<Basis>>,
+    /// The states of objects that an applier has made from another folder. Their documents can move into this one.
+    pub(super) foreign: Map<LiveId, Record>,
     /// Objects that a list lacks. They wait for the lists of other kinds, which tell how much of the target is gone.
     pub(crate) missing: Set<LiveId>,
     /// Documents whose object was never seen, and since when they are unchanged.
     pub(super) orphans: Map<LiveId, Instant>,
 }
 
-/// Why a live change is not written.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Conflict {
-    Fields(Vec<String>),
-    Encrypted,
-    DocumentDeleted,
-    ObjectDeleted,
-    ManyDeleted,
-}
+/// Begins the group in the name of the record with what an object has hidden. No API group does.
+const HIDDEN: &str = "~";
 
-impl fmt::Display for Conflict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Fields(paths) => write!(f, "Git and the live object disagree on {:.600}", first_few(paths, ", ")),
-            Self::Encrypted => f.write_str("both the encrypted document and the live object have changed"),
-            Self::DocumentDeleted => f.write_str("its document was deleted, but the live object has changed"),
-            Self::ObjectDeleted => f.write_str("the live object is gone, but its document may still be needed"),
-            Self::ManyDeleted => f.write_str("the live object is gone, like most objects of this target"),
-        }
-    }
+fn of_hidden(id: &LiveId) -> LiveId {
+    LiveId { group: format!("{HIDDEN}{}", id.group).into(), ..id.clone() }
 }
 
 impl Agreed {
@@ -84,10 +81,19 @@ impl Agreed {
     }
 
     /// Notes commits of others to a valid folder. `edited` is `None` if the previous folder is not known.
-    pub(crate) fn follow(&mut self, folder: &Folder, edited: Option<&[LiveId]>, now: Instant) {
-        // If a deleted document comes back, a late applier can still delete its object.
-        for (id, _) in self.records.clone().iter().filter(|(id, _)| folder.find(id).is_none()) {
-            self.update(id, |record| record.is_held = true);
+    pub(crate) fn follow(&mut self, key: &Key, folder: &Folder, edited: Option<&[LiveId]>, now: Instant) {
+        // If a document comes back, a late applier can still delete its object.
+        for (id, record) in self.records.clone().iter().filter(|(_, record)| record.hidden.is_none()) {
+            if folder.find(id).is_none() || record.is_switched_off(&includers(key, folder, id)) {
+                self.update(id, |record| record.is_held = true);
+            }
+        }
+        let (mut documents, only) = (Documents::new(folder), edited.map(HashSet::<&LiveId>::from_iter));
+        let ids = folder.documents().iter().filter_map(|placed| placed.live.as_ref());
+        for id in ids.filter(|id| only.as_ref().is_none_or(|only| only.contains(id))) {
+            let Some(document) = documents.take(id) else { continue };
+            self.observe(key, id, &document, None);
+            self.update(id, |record| withdraw(key, record, &content(document)));
         }
         let all: Vec<LiveId> = self.orphans.keys().cloned().collect();
         for id in edited.unwrap_or(&all) {
@@ -99,6 +105,24 @@ impl Agreed {
         }
     }
 
+    /// Learns what a document hides.
+    pub(super) fn observe(&mut self, key: &Key, id: &LiveId, document: &Value, live: Option<&Value>) {
+        let mut hidden = self.hidden(id).cloned().unwrap_or_default();
+        hidden.observe(key, document, live);
+        let hidden = (hidden != Hidden::default()).then(|| Box::new(hidden));
+        self.set(&of_hidden(id), hidden.map(|hidden| Record { hidden: Some(hidden), ..Record::default() }));
+    }
+
+    pub(super) fn hidden(&self, id: &LiveId) -> Option<&Hidden> {
+        self.records.get(&of_hidden(id))?.hidden.as_deref()
+    }
+
+    /// Whether an object shows that the variables of the folder are replaced.
+    pub(super) fn is_substituted(&self) -> bool {
+        let first = LiveId { group: HIDDEN.into(), resource: "".into(), namespace: None, name: "".into() };
+        self.records.range(first..).any(|(_, record)| record.hidden.as_ref().is_some_and(|it| it.is_substituted))
+    }
+
     /// Whether a document without an object has become old enough for `prune: Always` between these times.
     pub(crate) fn has_new_orphans(&self, from: Instant, to: Instant) -> bool {
         self.orphans.values().any(|since| (from..to).contains(&(*since + ORPHAN_DELAY)))
@@ -107,7 +131,8 @@ impl Agreed {
     /// Drops the findings about objects that are no longer watched. Their records stay for the next rule.
     pub(crate) fn retain_watched(&mut self, watched: &BTreeSet<Streamed>) {
         self.listed.retain(|listed| watched.contains(listed));
-        let ids = self.conflicts.keys().chain(&self.missing).filter(|id| !watched.iter().any(|one| one.covers(id)));
+        let ids = self.conflicts.keys().chain(&self.missing).chain(self.foreign.keys());
+        let ids = ids.filter(|id| !watched.contains(&Streamed::around(id)));
         for id in ids.cloned().collect::<Vec<_>>() {
             self.clear_findings(&id);
         }
@@ -118,12 +143,21 @@ impl Agreed {
         let count = Some(self.conflicts.size()).filter(|count| *count > 0)?;
         let objects = if count == 1 { "object is" } else { "objects are" };
         let named = few(self.conflicts.iter().map(|(id, conflict)| format!("{id}: {conflict}")), MAX_SHOWN, ". ");
-        Some(format!("{count} {objects} in conflict; apply the folder, or commit the live state. {named}"))
+        Some(format!("{count} {objects} in conflict. {named}"))
+    }
+
+    /// Keeps the document of a deleted object. Otherwise the last ones would go while an applier restores the others.
+    pub(super) fn hold(&mut self, id: &LiveId, conflict: Conflict) {
+        self.clear_findings(id);
+        let record = self.records.get(id).cloned().unwrap_or_default();
+        self.set(id, Some(Record { is_held: true, ..record }));
+        self.conflicts.insert_mut(id.clone(), conflict);
     }
 
     pub(super) fn clear_findings(&mut self, id: &LiveId) {
         self.conflicts.remove_mut(id);
         self.missing.remove_mut(id);
+        self.foreign.remove_mut(id);
         self.orphans.remove_mut(id);
     }
 
@@ -141,4 +175,18 @@ impl Agreed {
             self.set(id, Some(record));
         }
     }
+}
+
+/// Notes the live fields that a changed document no longer has.
+fn withdraw(key: &Key, record: &mut Record, document: &Value) {
+    if key.value(ROOT, Some(document)) == record.document {
+        return;
+    }
+    let mut stated = HashSet::from_iter(record.withdrawn.iter().copied());
+    paths(key, ROOT, document, &mut stated);
+    let agreed = record
+        .fields
+        .iter()
+        .filter(|it| it.git != ABSENT && it.live != ABSENT && (it.live != UNKNOWN || it.shape != 0));
+    record.withdrawn.extend(agreed.map(|field| field.path).filter(|path| !stated.contains(path)));
 }

@@ -1,25 +1,28 @@
 //! Turns a batch of live objects into the changes that are written.
 
-use std::{
-    collections::{HashMap, HashSet},
-    sync::Arc,
-};
+use std::{collections::HashSet, sync::Arc};
 
 use nsclass_manifests::{folder::Folder, identity::LiveId};
+use nsclass_shared::text::first_few;
 use serde_json::Value;
 
 use super::{
-    agreed::{Agreed, Conflict},
+    agreed::Agreed,
+    conflict::Conflict,
     deletions,
+    documents::{Documents, document_hash, includers, is_secret},
     key::Key,
-    object::{compare, document_hash, is_secret},
+    object::{Outcome, Version, compare},
     options::Inputs,
-    record::Record,
+    record::{ROOT, Record},
 };
 use crate::change::{
-    Prune, What,
+    Prune, Streamed, What,
     batch::{Step, Work},
 };
+
+/// The maximum number of notes about one batch.
+const MAX_NOTES: usize = 10;
 
 /// The decision about a batch.
 #[derive(Default)]
@@ -30,6 +33,8 @@ pub(crate) struct Decided {
     pub(crate) overwritten: HashSet<LiveId>,
     /// Whether Git stays somewhere although the live object differs. A newer commit could explain that.
     pub(crate) differs: bool,
+    /// Changes of people that are not written, and need no remedy.
+    pub(crate) notes: Vec<String>,
     before: Agreed,
     after: Agreed,
 }
@@ -41,6 +46,9 @@ pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work) -> Decide
     match work {
         Work::Changes(steps) => decider.all(steps.iter().map(|step| (&step.id, step.what.clone())), false),
         Work::Resync(list) => {
+            let bases =
+                inputs.basis.into_iter().flat_map(|it| list.streamed.iter().map(|one| (one.clone(), it.clone())));
+            decider.out.after.bases.extend(bases);
             decider.all(list.objects.iter().map(|(id, object)| (id, What::Put(object.clone()))), true);
             decider.all(list.refused.iter().map(|(id, unfit)| (id, What::Refuse(*unfit))), true);
             let deleted = deletions::find(inputs, &mut decider.out.after, list);
@@ -67,28 +75,6 @@ impl Decided {
     }
 }
 
-/// The rendered documents of a folder. Only those of one file are in memory.
-struct Documents<'f> {
-    folder: &'f Folder,
-    parsed: HashMap<&'f LiveId, Value>,
-}
-
-impl<'f> Documents<'f> {
-    fn new(folder: &'f Folder) -> Self {
-        Self { folder, parsed: HashMap::new() }
-    }
-
-    fn take(&mut self, id: &LiveId) -> Option<Value> {
-        let folder = self.folder;
-        if !self.parsed.contains_key(id) {
-            let values = folder.values(&folder.find(id)?.file.path).ok()?.into_iter();
-            self.parsed =
-                values.filter_map(|(at, value)| Some((folder.documents()[at].live.as_ref()?, value))).collect();
-        }
-        self.parsed.remove(id)
-    }
-}
-
 struct Decider<'a> {
     inputs: &'a Inputs<'a>,
     documents: Documents<'a>,
@@ -99,23 +85,26 @@ impl Decider<'_> {
     fn all<'i>(&mut self, changes: impl Iterator<Item = (&'i LiveId, What)>, is_listed: bool) {
         let folder = self.inputs.folder;
         let mut changes: Vec<_> = changes.collect();
-        // By file, so that each is parsed once. The changes of an object keep their order.
-        changes.sort_by_cached_key(|(id, _)| (folder.find(id).map(|placed| &placed.file.path), *id));
+        // By file, so that each is parsed once. The changes of an object keep their order. New objects come last,
+        // when the others have shown whether the folder is substituted.
+        changes.sort_by_cached_key(|(id, _)| (folder.find(id).map(|placed| &placed.file.path).ok_or(()), *id));
         for changes in changes.chunk_by(|one, next| one.0 == next.0) {
             self.object(changes[0].0, changes, is_listed);
         }
     }
 
-    /// Merges every version of an object, because a person's change can be followed by that of an applier.
+    /// Merges every version of an object, because only the versions tell who removed a field.
     fn object(&mut self, id: &LiveId, changes: &[(&LiveId, What)], is_listed: bool) {
         let mut document = self.documents.take(id);
         let mut step = None;
         for (at, (_, what)) in changes.iter().enumerate() {
+            let foreign = self.out.after.foreign.get(id).filter(|_| document.is_some()).cloned();
             self.out.after.clear_findings(id);
             match what {
-                What::Put(object) => step = self.put(id, object, &mut document, is_listed).or(step),
+                What::Put(object) => step = self.put(id, object, &mut document, foreign, is_listed).or(step),
                 // An object that is deleted and created again was replaced, and keeps its document.
                 _ if at + 1 < changes.len() && document.is_some() => {}
+                What::Delete if document.is_some() && self.inputs.present.exists(id) => {}
                 What::Delete if !self.delete(id, document.as_ref(), is_listed) => {}
                 What::Delete | What::Refuse(_) => step = Some(what.clone()),
             }
@@ -124,17 +113,40 @@ impl Decider<'_> {
     }
 
     /// Updates the document, and returns what to write if it has changed.
-    fn put(&mut self, id: &LiveId, object: &Value, document: &mut Option<Value>, is_listed: bool) -> Option<What> {
-        let record = self.out.after.records.get(id);
-        let mut outcome = compare(self.inputs, id, object, document.as_ref(), record, is_listed);
-        if outcome.overwrites && record.is_some() {
+    fn put(
+        &mut self,
+        id: &LiveId,
+        object: &Arc<Value>,
+        document: &mut Option<Value>,
+        foreign: Option<Record>,
+        is_listed: bool,
+    ) -> Option<What> {
+        let Inputs { key, present, .. } = self.inputs;
+        let (later, object) = (present.after(id, object), &**present.converted.get(id).unwrap_or(object));
+        if let Some(document) = document {
+            self.out.after.observe(key, id, document, Some(object));
+        }
+        let before = self.out.after.records.get(id).cloned().or(foreign);
+        let version = Version { id, object, later, is_listed, escapes: self.escapes(id, object) };
+        let mut outcome = compare(self.inputs, version, document.as_ref(), before.as_ref());
+        if outcome.write.is_some() && present.is_gone(id) {
+            return None;
+        }
+        self.hide(id, document.as_ref(), before.as_ref(), &mut outcome);
+        if outcome.overwrites {
             self.out.overwritten.insert(id.clone());
         }
         if let (Some(record), Some(new), true) = (&mut outcome.record, &outcome.write, is_secret(id)) {
-            record.document = document_hash(self.inputs.key, new);
+            record.document = document_hash(key, new);
         }
+        self.note(id, &outcome.undone, "an applier has undone it");
+        self.note(id, &outcome.variables, "the document has a variable there; change the value of the variable");
         self.out.differs |= outcome.differs;
-        self.out.after.set(id, outcome.record);
+        let record = outcome.record.map(|record| self.placed(id, record, before.as_ref()));
+        self.out.after.set(id, record);
+        if let Some(record) = outcome.foreign {
+            self.out.after.foreign.insert_mut(id.clone(), record);
+        }
         if let Some(conflict) = outcome.conflict {
             self.out.after.conflicts.insert_mut(id.clone(), conflict);
         }
@@ -142,25 +154,75 @@ impl Decider<'_> {
         Some(What::Put(Arc::new(outcome.substituted.unwrap_or_else(|| new.clone()))))
     }
 
+    /// Whether the tool that applies the folder would replace a `${NAME}` in this object (F62).
+    fn escapes(&self, id: &LiveId, object: &Value) -> bool {
+        let is_off = |map: &str| object["metadata"][map]["kustomize.toolkit.fluxcd.io/substitute"] == "disabled";
+        (self.inputs.options.is_substituted || self.out.after.is_substituted())
+            && !(is_secret(id) || is_off("labels") || is_off("annotations"))
+    }
+
+    /// Withholds a write that would show what the document has hidden (F62). No setting changes that.
+    fn hide(&self, id: &LiveId, document: Option<&Value>, before: Option<&Record>, outcome: &mut Outcome) {
+        let Some(hidden) = self.out.after.hidden(id) else { return };
+        // The folder engine refuses to edit a document that somebody else has encrypted, and says why.
+        let is_refused = !is_secret(id) && document.is_some_and(|document| document["sops"].is_object());
+        let new = outcome.write.as_ref().filter(|_| !is_refused);
+        let paths = new.map(|new| hidden.revealed(self.inputs.key, document, new)).unwrap_or_default();
+        if !paths.is_empty() {
+            let (record, conflict) = (before.filter(|_| document.is_some()).cloned(), Some(Conflict::Hidden(paths)));
+            *outcome = Outcome { record, conflict, differs: true, ..Outcome::default() };
+        } else if let Some(Conflict::Fields(paths)) = &outcome.conflict {
+            outcome.conflict = Some(Conflict::FieldsNearHidden(paths.clone()));
+        }
+    }
+
+    /// Adds where the object and its document are, as the proof for a later deletion (F50).
+    fn placed(&self, id: &LiveId, mut record: Record, before: Option<&Record>) -> Record {
+        let Inputs { key, folder, .. } = self.inputs;
+        if let Some(basis) = self.out.after.bases.get(&Streamed::around(id)) {
+            record.namespace = basis.namespace_uid.as_ref().map_or(0, |uid| key.text(ROOT, uid));
+            record.selection = key.text(ROOT, &basis.selectors());
+        }
+        let includers = includers(key, folder, id);
+        let off = before.filter(|before| before.uid == record.uid && before.is_switched_off(&includers));
+        Record { includer: off.map_or(includers.last().copied().unwrap_or_default(), |off| off.includer), ..record }
+    }
+
+    fn note(&mut self, id: &LiveId, paths: &[String], why: &str) {
+        if !paths.is_empty() && self.out.notes.len() < MAX_NOTES {
+            self.out
+                .notes
+                .push(format!("{id}: the change of {:.300} is not written, because {why}", first_few(paths, ", ")));
+        }
+    }
+
     /// Whether the document of a deleted object is removed (F50).
     fn delete(&mut self, id: &LiveId, document: Option<&Value>, is_listed: bool) -> bool {
+        let Inputs { key, folder, present, options, prune, .. } = self.inputs;
         let record = self.out.after.records.get(id).cloned();
         self.out.after.set(id, None);
-        let Some(document) = document.filter(|_| self.inputs.prune != Prune::Never) else { return false };
-        let options = self.inputs.options;
+        let Some(document) = document.filter(|_| *prune != Prune::Never) else { return false };
         // Without a record, the document is newer than the object, unless a list has found that it is an old orphan.
-        let Some(record) = record else { return is_listed || options.is_mirror };
-        let hash = document_hash(self.inputs.key, document);
-        let is_unchanged = hash == record.document || hash == record.root().live;
-        if record.is_held && !options.is_mirror || !is_unchanged && !options.keeps_live() {
-            self.out.after.set(id, Some(record));
-            self.out.after.conflicts.insert_mut(id.clone(), Conflict::ObjectDeleted);
-            self.out.differs = true;
+        let Some(record) = record else { return is_listed };
+        if record.is_switched_off(&includers(key, folder, id)) {
+            self.note(id, &["its existence".into()], "a commit has taken its file out of the kustomization");
             return false;
         }
-        if !is_unchanged {
-            self.out.overwritten.insert(id.clone());
+        let namespace = id.namespace.as_ref().and_then(|name| present.namespaces.get(name));
+        let is_same = |uid: &String| [0, key.text(ROOT, uid)].contains(&record.namespace);
+        let hash = document_hash(key, document);
+        let is_unchanged = hash == record.document || hash == record.root().live;
+        if namespace.is_some_and(|uid| !uid.as_ref().is_some_and(is_same)) {
+            self.out.after.set(id, Some(record));
+            self.out.after.hold(id, Conflict::NamespaceDeleted);
+        } else if record.is_held || !is_unchanged && !options.keeps_live() {
+            self.out.after.set(id, Some(record));
+            self.out.after.conflicts.insert_mut(id.clone(), Conflict::ObjectDeleted);
+        } else {
+            self.out.overwritten.extend((!is_unchanged).then(|| id.clone()));
+            return true;
         }
-        true
+        self.out.differs = true;
+        false
     }
 }

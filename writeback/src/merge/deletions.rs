@@ -1,14 +1,21 @@
 //! Finds the deleted objects in a complete list (folders.md F50).
 
+use std::collections::BTreeMap;
+
 use nsclass_manifests::identity::LiveId;
+use serde::Deserialize;
 
 use super::{
-    agreed::{Agreed, Conflict, ORPHAN_DELAY},
+    agreed::{Agreed, ORPHAN_DELAY},
+    conflict::Conflict,
+    documents::{Documents, includers},
     options::Inputs,
+    record::{ROOT, Record},
 };
-use crate::change::{Prune, Resync};
+use crate::change::{Prune, Resync, Streamed};
 
-/// So many objects can always be missing. More are a conflict if they are also more than half of the target.
+/// So many objects can always be missing. More are a conflict if they are also more than half of the target or of a
+/// namespace.
 const FEW: usize = 3;
 
 /// Returns the objects that count as deleted now. The objects of the list must be compared already.
@@ -20,11 +27,22 @@ pub(super) fn find(inputs: &Inputs<'_>, agreed: &mut Agreed, list: &Resync) -> V
     agreed.listed.extend(list.streamed.iter().cloned());
     let existing = list.existing();
     let is_absent = |id: &&LiveId| list.covers(id) && !existing.contains(*id);
-    for id in agreed.conflicts.clone().keys().filter(is_absent).filter(|id| inputs.folder.find(id).is_none()) {
+    let noted: Vec<_> = agreed.conflicts.keys().chain(agreed.foreign.keys()).filter(is_absent).cloned().collect();
+    for id in noted.iter().filter(|id| inputs.folder.find(id).is_none()) {
         agreed.clear_findings(id);
     }
+    let mut documents = Documents::new(inputs.folder);
+    // If the selectors have changed since the object was seen, only its document can tell whether they select it.
+    let mut is_selected = |id: &LiveId, record: &Record| {
+        inputs.basis.filter(|basis| record.selection != inputs.key.text(ROOT, &basis.selectors())).is_none_or(|basis| {
+            let labels = documents.take(id).and_then(|it| Deserialize::deserialize(&it["metadata"]["labels"]).ok());
+            basis.selection.picks(&labels.unwrap_or_default())
+        })
+    };
     for (id, record) in agreed.records.clone().iter().filter(|(id, _)| is_absent(id)) {
-        if record.is_unselected || inputs.prune == Prune::Never || inputs.folder.find(id).is_none() {
+        let is_applied =
+            inputs.folder.find(id).is_some() && !record.is_switched_off(&includers(inputs.key, inputs.folder, id));
+        if record.is_unselected || inputs.prune == Prune::Never || !is_applied || !is_selected(id, record) {
             agreed.clear_findings(id);
             agreed.set(id, None);
         } else {
@@ -38,43 +56,53 @@ pub(super) fn find(inputs: &Inputs<'_>, agreed: &mut Agreed, list: &Resync) -> V
         let since = agreed.orphans.get(id).copied().unwrap_or(inputs.now);
         agreed.clear_findings(id);
         agreed.orphans.insert_mut(id.clone(), since);
-        let is_old = inputs.options.is_mirror || since + ORPHAN_DELAY <= inputs.now;
-        if inputs.prune == Prune::Always && is_old || inputs.options.is_mirror && list.deleted.contains(id) {
+        if inputs.prune == Prune::Always && since + ORPHAN_DELAY <= inputs.now {
             agreed.missing.insert_mut(id.clone());
         }
     }
     release(inputs, agreed)
 }
 
-/// Returns the missing objects as soon as it is certain that they are not most of the target.
+/// How many objects are gone, are present, and wait for their list.
+#[derive(Clone, Copy, Default)]
+struct Count {
+    gone: usize,
+    present: usize,
+    unlisted: usize,
+}
+
+/// Returns the missing objects as soon as it is certain that they are not most of the target or of their namespace.
 fn release(inputs: &Inputs<'_>, agreed: &mut Agreed) -> Vec<LiveId> {
-    let missing: Vec<LiveId> = agreed.missing.iter().cloned().collect();
+    let mut missing: Vec<LiveId> = agreed.missing.iter().cloned().collect();
     if missing.is_empty() {
         return missing;
     }
-    let (mut present, mut unlisted, mut gone) = (0, 0, missing.len());
-    for (id, _) in agreed.records.iter().filter(|(id, record)| !record.is_unselected && !agreed.missing.contains(id)) {
-        if agreed.conflicts.get(id) == Some(&Conflict::ManyDeleted) {
-            gone += 1;
-        } else if agreed.listed.iter().any(|listed| listed.covers(id)) {
-            present += 1;
-        } else if inputs.watched.is_none_or(|watched| watched.iter().any(|watched| watched.covers(id))) {
-            unlisted += 1;
+    let (mut all, mut namespaces) = (Count::default(), BTreeMap::<_, Count>::new());
+    let others = agreed
+        .records
+        .iter()
+        .filter(|(id, it)| it.hidden.is_none() && !it.is_unselected && !agreed.missing.contains(id));
+    for id in others.map(|(id, _)| id).chain(&missing) {
+        let (around, conflict) = (Streamed::around(id), agreed.conflicts.get(id));
+        for count in [&mut all, namespaces.entry(id.namespace.clone()).or_default()] {
+            if agreed.missing.contains(id)
+                || matches!(conflict, Some(Conflict::ManyDeleted | Conflict::NamespaceDeleted))
+            {
+                count.gone += 1;
+            } else if agreed.listed.contains(&around) {
+                count.present += 1;
+            } else if inputs.watched.is_none_or(|watched| watched.contains(&around)) {
+                count.unlisted += 1;
+            }
         }
     }
-    let are_many = |gone: usize, present: usize| gone > FEW && gone > present && !inputs.options.is_mirror;
-    if !are_many(gone + unlisted, present) {
-        return missing;
-    }
-    if are_many(gone, present + unlisted) {
-        for id in missing {
-            agreed.clear_findings(&id);
-            // Otherwise the last ones would be deleted while an applier restores the others.
-            let mut record = agreed.records.get(&id).cloned().unwrap_or_default();
-            record.is_held = true;
-            agreed.set(&id, Some(record));
-            agreed.conflicts.insert_mut(id, Conflict::ManyDeleted);
+    let are_many = |gone: usize, present: usize| gone > FEW && gone > present;
+    missing.retain(|id| {
+        let counts = [all, namespaces[&id.namespace]];
+        if counts.iter().any(|count| are_many(count.gone, count.present + count.unlisted)) {
+            agreed.hold(id, Conflict::ManyDeleted);
         }
-    }
-    Vec::new()
+        !counts.iter().any(|count| are_many(count.gone + count.unlisted, count.present))
+    });
+    missing
 }

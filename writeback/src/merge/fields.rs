@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{
     key::{ABSENT, Key, UNKNOWN},
     record::{Field, Record},
-    shape::{Children, Shape, Step, display, interleave, is_collection},
+    shape::{Children, Shape, Step, display, interleave, is_blank, is_collection, is_replicas},
     writers::{Writer, Writers},
 };
 
@@ -20,6 +20,8 @@ pub(super) struct Sides<'v> {
     pub(super) live: Option<&'v Value>,
     /// The live value as this document would state it, for example without defaults.
     pub(super) wanted: Option<&'v Value>,
+    /// The live value in the latest version of the object.
+    pub(super) present: Option<&'v Value>,
 }
 
 /// What a merge has found.
@@ -30,6 +32,12 @@ pub(super) struct Found {
     pub(super) fields: Vec<Field>,
     /// The paths of the fields in conflict.
     pub(super) conflicts: Vec<String>,
+    /// The paths of changes that a later version has undone.
+    pub(super) undone: Vec<String>,
+    /// The paths of changes that only gave a variable another value.
+    pub(super) variables: Vec<String>,
+    /// Whether the replicas have changed, and nothing shows who did it.
+    pub(super) is_scaled: bool,
     /// Whether a live value was taken.
     pub(super) is_changed: bool,
     /// Whether a live value has won a conflict.
@@ -76,16 +84,28 @@ impl Merge<'_> {
             return self.children(shape, sides, before, now);
         }
         if means_the_same(sides.git, sides.wanted) {
-            self.found.is_edited = self.found.is_edited
-                || before.live != now.live && self.writers.of(&self.path, sides.live) == Writer::Person;
+            let is_edited = self.is_edited(before, now, sides);
+            self.found.is_edited |= is_edited;
+            let is_variable = is_edited && before.live != UNKNOWN && sides.git.is_some_and(Value::is_string);
+            self.found.variables.extend((is_variable && sides.git != sides.wanted).then(|| display(&self.path)));
             self.found.fields.push(now);
             return sides.git.cloned();
         }
-        if !self.takes_live(before, now, sides.live) {
+        if !self.takes_live(before, now, sides.live, sides.present == sides.live) {
             return sides.git.cloned();
         }
-        let sides = Sides { git: sides.wanted, ..sides };
-        self.field(sides, before, self.hashes(now.path, sides))
+        let taken = sides.wanted.map(|wanted| self.writers.owned(&mut self.path, wanted, sides.live));
+        let sides = Sides { git: taken.as_ref(), ..sides };
+        let now = self.hashes(now.path, sides);
+        if let Some(shape) = self.shape(sides) {
+            return self.children(shape, sides, before, now);
+        }
+        self.found.fields.push(now);
+        taken
+    }
+
+    fn is_edited(&self, before: Field, now: Field, sides: Sides<'_>) -> bool {
+        before.live != now.live && self.writers.of(&self.path, sides.live) == Writer::Person
     }
 
     /// A structure that one side lacks is one field, because a part of it would not be valid.
@@ -98,7 +118,7 @@ impl Merge<'_> {
     }
 
     /// Decides about a field whose sides differ. If Git stays, records the state of the field.
-    fn takes_live(&mut self, before: Field, now: Field, live: Option<&Value>) -> bool {
+    fn takes_live(&mut self, before: Field, now: Field, live: Option<&Value>, is_current: bool) -> bool {
         let git_changed = before.git != now.git;
         // A default that came from a field that was just written, such as `targetPort`, must be stated now.
         let is_implied = before.live == now.live && before.is_equal && !git_changed && self.found.is_changed;
@@ -109,18 +129,25 @@ impl Merge<'_> {
         let mut after = Field { git: before.git, is_equal: false, ..now };
         match writer {
             // The default of a custom resource, for example. No apply would end that conflict.
-            _ if before.live == UNKNOWN && now.git == ABSENT && self.writers.is_from_server(&self.path) => {
-                after.git = ABSENT;
+            Some(Writer::Nobody) if before.live == UNKNOWN => after.git = now.git,
+            // The state stays as it was, so that the next version is decided again.
+            Some(Writer::Nobody) if is_replicas(&self.path) => {
+                (self.found.is_scaled, after) = (true, Field { shape: 0, ..before });
+            }
+            Some(Writer::Person | Writer::Unclear) if !is_current => {
+                self.found.undone.push(display(&self.path));
+                after = Field { shape: 0, ..before };
             }
             // An autoscaler never agrees with the document, so there is no agreement to wait for.
             Some(Writer::Controller) if before.git == UNKNOWN => after.git = now.git,
-            None | Some(Writer::Applier | Writer::Controller) => {}
+            None | Some(Writer::Applier | Writer::Controller | Writer::Nobody) => {}
             Some(writer) => {
                 let is_conflict = git_changed || writer == Writer::Unclear;
                 // What an applier set can contain the values of variables that the document no longer names.
                 let would_restore =
                     now.git == ABSENT && (is_conflict || !before.is_equal) && self.writers.has_applied(&self.path);
-                if !would_restore && (!is_conflict || self.keeps_live) {
+                let is_explained = live.is_none() && self.before.withdrawn.contains(&now.path);
+                if !would_restore && !is_explained && (!is_conflict || self.keeps_live) {
                     self.found.is_changed = true;
                     self.found.overwrites |= is_conflict;
                     return true;
@@ -139,21 +166,16 @@ impl Merge<'_> {
         let now = Field { shape: shape.number(), ..now };
         let (conflicts, unapplied) = (self.found.conflicts.len(), self.found.unapplied);
         let [git, wanted, live] = [sides.git, sides.wanted, sides.live].map(|side| shape.children(side));
+        let later = (sides.present != sides.live).then(|| shape.children(sides.present));
+        let present = later.as_ref().unwrap_or(&live);
         let mut merged = BTreeMap::new();
         for name in git.names.iter().chain(&wanted.names).chain(&live.names) {
             if merged.contains_key(name) {
                 continue;
             }
-            self.path.push(match shape {
-                Shape::Mapping => Step::Key(name.clone()),
-                Shape::List(_) => Step::Item { name: name.clone(), live_index: live.index(name) },
-            });
-            let [own, wanted, live] =
-                [&git, &wanted, &live].map(|side| side.get(name).filter(|value| !value.is_null()));
-            let child = Sides { git: own, live, wanted };
-            let hashes = self.hashes(self.key.text(now.path, name), child);
-            let value = self.field(child, self.state_of(hashes, before, now), hashes);
-            merged.insert(name, value.or_else(|| git.get(name).filter(|own| own.is_null()).cloned()));
+            self.path.push(live.step(shape, name));
+            let [git, wanted, live, present] = [&git, &wanted, &live, present].map(|side| side.get(name));
+            merged.insert(name, self.child(name, Sides { git, live, wanted, present }, before, now));
             self.path.pop();
         }
         let mut merged: BTreeMap<_, _> = merged.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
@@ -161,7 +183,7 @@ impl Merge<'_> {
         let value = if shape == Shape::Mapping {
             Value::Object(merged.into_iter().map(|(name, value)| (name.clone(), value)).collect())
         } else {
-            let order = self.order(&git, &wanted, &merged, before, now);
+            let order = self.order([&git, &wanted], present.names == live.names, &merged, before, now);
             order.into_iter().filter_map(|name| merged.remove(name)).collect()
         };
         let value = (!is_absent).then_some(value);
@@ -172,6 +194,21 @@ impl Merge<'_> {
         };
         let live = if self.found.conflicts.len() > conflicts { UNKNOWN } else { now.live };
         self.found.fields.push(Field { live, git, is_equal: false, ..now });
+        value
+    }
+
+    /// Absent, `null`, `[]` and `{}` count as the same, unless a person has changed one into another.
+    fn child(&mut self, name: &str, whole: Sides<'_>, parent_before: Field, parent_now: Field) -> Option<Value> {
+        let [git, wanted] = [whole.git, whole.wanted].map(|side| side.filter(|value| !value.is_null()));
+        let sides = Sides { git, wanted, ..whole };
+        let now = self.hashes(self.key.text(parent_now.path, name), sides);
+        let before = self.state_of(now, parent_before, parent_now);
+        let value = self.field(sides, before, now).or_else(|| whole.git.filter(|own| own.is_null()).cloned());
+        let is_blank = is_blank(value.as_ref()) && is_blank(whole.wanted) && !is_collection(name);
+        if is_blank && before.live != UNKNOWN && whole.present == whole.live && self.is_edited(before, now, whole) {
+            self.found.is_changed |= whole.wanted != whole.git;
+            return whole.wanted.cloned();
+        }
         value
     }
 
@@ -192,8 +229,8 @@ impl Merge<'_> {
     /// Merges the order of a list like one more field.
     fn order<'c>(
         &mut self,
-        git: &'c Children<'_>,
-        wanted: &'c Children<'_>,
+        [git, wanted]: [&'c Children<'_>; 2],
+        is_current: bool,
         merged: &BTreeMap<&String, Value>,
         list_before: Field,
         list_now: Field,
@@ -203,7 +240,7 @@ impl Merge<'_> {
         let [own, live] = [git, wanted].map(|side| hash(side.names.iter().collect()));
         let now = Field { path, live, git: own, shape: 0, is_equal: false };
         let is_same = git.names.iter().filter_map(|name| wanted.index(name)).is_sorted();
-        let takes_live = !is_same && self.takes_live(self.state_of(now, list_before, list_now), now, None);
+        let takes_live = !is_same && self.takes_live(self.state_of(now, list_before, list_now), now, None, is_current);
         let mut order = if takes_live { interleave(wanted, git) } else { interleave(git, wanted) };
         order.retain(|name| merged.contains_key(name));
         if is_same || takes_live {

@@ -1,21 +1,20 @@
 //! Decides about one version of a live object (folders.md F37, F57).
 
 use nsclass_manifests::{field_path::FieldPath, identity::LiveId, live, plan::stamp};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
-    agreed::Conflict,
+    conflict::Conflict,
+    documents::{IDENTITY, content, document_hash, is_secret},
     fields::{Found, Merge, Sides},
-    key::{Key, UNKNOWN},
+    hidden::escape,
+    key::{ABSENT, UNKNOWN},
     options::Inputs,
     origin::Origin,
     record::{ROOT, Record},
     shape::{Step, substituted},
     writers::{Writer, Writers},
 };
-
-/// The fields that identify an object. They are not merged.
-const IDENTITY: [&[&str]; 4] = [&["apiVersion"], &["kind"], &["metadata", "name"], &["metadata", "namespace"]];
 
 /// The decision about an object.
 #[derive(Default)]
@@ -27,6 +26,12 @@ pub(super) struct Outcome {
     pub(super) substituted: Option<Value>,
     /// The agreed state once that is written. An object that has no document and gets none has no state.
     pub(super) record: Option<Record>,
+    /// The state of an applier's object without a document.
+    pub(super) foreign: Option<Record>,
+    /// The paths of a person's changes that an applier has undone since.
+    pub(super) undone: Vec<String>,
+    /// The paths at which a person has only changed the value of a variable.
+    pub(super) variables: Vec<String>,
     pub(super) conflict: Option<Conflict>,
     /// Whether the live object has won a conflict.
     pub(super) overwrites: bool,
@@ -34,51 +39,62 @@ pub(super) struct Outcome {
     pub(super) differs: bool,
 }
 
-/// The hash of a document, for [`Record::document`].
-pub(super) fn document_hash(key: &Key, document: &Value) -> u64 {
-    key.value(ROOT, Some(&content(document.clone())))
+/// One version of a live object, from an event or a list.
+#[derive(Clone, Copy)]
+pub(super) struct Version<'a> {
+    pub(super) id: &'a LiveId,
+    pub(super) object: &'a Value,
+    /// The latest version, if this one is not.
+    pub(super) later: Option<&'a Value>,
+    pub(super) is_listed: bool,
+    /// Whether its texts must be escaped, because its document is substituted.
+    pub(super) escapes: bool,
 }
 
-/// Whether the document of this object is encrypted, so that its fields cannot be compared.
-pub(crate) fn is_secret(id: &LiveId) -> bool {
-    id.group.is_empty() && &*id.resource == "secrets"
-}
-
-/// Compares an object from an event or a list with its rendered document and its agreed state.
+/// Compares a version with the rendered document and the agreed state.
 pub(super) fn compare(
     inputs: &Inputs<'_>,
-    id: &LiveId,
-    object: &Value,
+    version: Version<'_>,
     document: Option<&Value>,
     record: Option<&Record>,
-    is_listed: bool,
 ) -> Outcome {
+    let Version { id, object, later, is_listed, escapes } = version;
     let origin = Origin::attached(object);
     let uid = inputs.key.text(ROOT, &origin.uid);
     // If both are gone and the object is created again, it is a new one.
     let record = record.filter(|record| document.is_some() || record.uid == uid || record.fields.is_empty());
     let blank = Record::default();
     let before = record.unwrap_or(&blank);
-    let live = comparable(inputs, live::clean(object, None), None);
-    let writers = Writers::new(&live, &origin, &inputs.options.managers, before.applied, is_listed);
-    let one = Object { inputs, whole: object, live: &live, before, writers: &writers, uid, is_secret: is_secret(id) };
-    let may_create = !origin.is_derived && !writers.is_from_applier();
-    match document {
+    let cleaned = |object| comparable(inputs, live::clean(object, None), None);
+    let live = cleaned(object);
+    let writers = Writers::new(&live, &origin, &inputs.options.managers, before.applied, is_listed)
+        .with(&object["apiVersion"], inputs.present.is_autoscaled(id, object));
+    let is_overwritten = later.is_some_and(|later| {
+        let origin = Origin::attached(later);
+        Writers::new(later, &origin, &inputs.options.managers, writers.applied, false).last != Writer::Person
+    });
+    // If the author is known, each person's change keeps its commit, unless it was taken back (F52).
+    let is_undone = |present: &Value| inputs.key.value(ROOT, Some(present)) == before.root().live;
+    let present = later.map(cleaned).filter(|present| !inputs.has_author || is_overwritten || is_undone(present));
+    let (present, is_secret) = (present.as_ref().unwrap_or(&live), is_secret(id));
+    let one =
+        Object { inputs, whole: object, live: &live, present, before, writers: &writers, uid, is_secret, escapes };
+    let is_untouched = object["kind"] == "ServiceAccount" && &*id.name == "default" && live == json!({"metadata": {}});
+    let is_derived = origin.is_derived || is_untouched;
+    let may_create = !is_derived && !writers.is_from_applier();
+    let mut outcome = match document {
         None if record.is_some() => one.without_document(may_create),
         None if may_create => one.whole(),
-        None => Outcome { differs: !origin.is_derived, ..Outcome::default() },
+        None if is_derived => Outcome::default(),
+        None => Outcome { foreign: one.whole().record, differs: true, ..Outcome::default() },
         // The folder engine refuses it, and says why.
         Some(document) if document["apiVersion"] != object["apiVersion"] => one.whole(),
         Some(document) if one.is_secret || document["sops"].is_object() => one.encrypted(document),
         Some(document) => one.by_field(document),
-    }
-}
-
-fn content(mut object: Value) -> Value {
-    for path in IDENTITY {
-        FieldPath::keys(path).remove(&mut object);
-    }
-    object
+    };
+    // What a person has changed again needs no word.
+    outcome.undone.retain(|_| is_overwritten);
+    outcome
 }
 
 /// The content of a live object, with the ignored fields as the document has them.
@@ -92,21 +108,41 @@ struct Object<'a> {
     whole: &'a Value,
     /// Its comparable content.
     live: &'a Value,
+    /// That of its latest version.
+    present: &'a Value,
     before: &'a Record,
     writers: &'a Writers<'a>,
     uid: u64,
     is_secret: bool,
+    escapes: bool,
 }
 
 impl Object<'_> {
+    /// The live object as this document would state it.
+    fn wanted(&self, document: Option<&Value>) -> Value {
+        let mut wanted = live::for_document(self.whole, document);
+        if self.writers.is_complete {
+            live::restore_ports(&mut wanted, self.whole);
+        }
+        if self.escapes {
+            escape(&mut wanted, document.as_slice());
+        }
+        comparable(self.inputs, wanted, document)
+    }
+
     fn by_field(&self, document: &Value) -> Outcome {
-        let wanted = comparable(self.inputs, live::for_document(self.whole, Some(document)), Some(document));
+        let wanted = self.wanted(Some(document));
         let (merged, record, found) = self.merge(&content(document.clone()), &wanted);
         Outcome {
             substituted: found.is_changed.then(|| self.identified(substituted(&merged, Some(&wanted)))),
             write: found.is_changed.then(|| self.identified(merged)),
             record: Some(record),
-            conflict: (!found.conflicts.is_empty()).then_some(Conflict::Fields(found.conflicts)),
+            foreign: None,
+            undone: found.undone,
+            variables: found.variables,
+            conflict: (!found.conflicts.is_empty())
+                .then_some(Conflict::Fields(found.conflicts))
+                .or(found.is_scaled.then_some(Conflict::Replicas)),
             overwrites: found.overwrites,
             differs: found.differs,
         }
@@ -114,13 +150,14 @@ impl Object<'_> {
 
     /// Writes the whole object.
     fn whole(&self) -> Outcome {
-        let mut new = comparable(self.inputs, live::for_document(self.whole, None), None);
+        let mut wanted = self.wanted(None);
         let keys = ["spec", "replicas"];
         let replicas = FieldPath::keys(&keys);
-        if self.writers.of(&keys.map(|key| Step::Key(key.into())), replicas.find(&new)) != Writer::Person {
-            replicas.remove(&mut new);
+        if self.writers.of(&keys.map(|key| Step::Key(key.into())), replicas.find(&wanted)) != Writer::Person {
+            replicas.remove(&mut wanted);
         }
-        let (_, mut record, _) = self.merge(&new, &new);
+        let new = self.writers.owned(&mut Vec::new(), &wanted, Some(self.live));
+        let (_, mut record, _) = self.merge(&new, &wanted);
         let replicas = keys.iter().fold(ROOT, |path, key| self.inputs.key.text(path, key));
         record.fields.iter_mut().filter(|field| field.path == replicas).for_each(|field| field.is_equal = false);
         // A Secret is encrypted as it is, with its defaults.
@@ -154,6 +191,13 @@ impl Object<'_> {
         let live_changed = !is_first && record.root().live != self.before.root().live;
         let is_edited = live_changed && (found.is_edited || self.writers.last == Writer::Person);
         let has_other_recipients = mark.is_some_and(|mark| !mark.ends_with(self.inputs.recipients));
+        if is_edited && self.inputs.key.value(ROOT, Some(self.present)) == self.before.root().live {
+            return Outcome {
+                record: Some(self.before.clone()),
+                undone: vec!["its content".into()],
+                ..Outcome::default()
+            };
+        }
         // The folder engine refuses to replace a document without our mark, and says why.
         if is_edited && git_changed && mark.is_some() {
             return self.conflict(Conflict::Encrypted, true);
@@ -178,17 +222,24 @@ impl Object<'_> {
         let Self { inputs, before, writers, uid, .. } = *self;
         let keeps_live = inputs.options.keeps_live();
         let merge = Merge { key: inputs.key, before, writers, keeps_live, path: Vec::new(), found: Found::default() };
-        let (merged, mut found) = merge.run(Sides { git: Some(git), live: Some(self.live), wanted: Some(wanted) });
+        let (merged, mut found) = merge.run(Sides {
+            git: Some(git),
+            live: Some(self.live),
+            wanted: Some(wanted),
+            present: Some(self.present),
+        });
         let (fields, is_held) = (std::mem::take(&mut found.fields).into(), before.is_held && before.uid == uid);
         let mut record = Record { uid, applied: writers.applied, is_held, fields, ..Record::default() };
         record.document = if record.root().git == UNKNOWN { before.document } else { record.root().git };
+        let is_live = |path: &u64| record.field(*path).is_some_and(|field| field.live != ABSENT);
+        record.withdrawn = before.withdrawn.iter().copied().filter(is_live).collect();
         (merged, record, found)
     }
 
     /// Adds the identity of the live object, and for a Secret the version that its document records.
     fn identified(&self, mut content: Value) -> Value {
         if !content["metadata"].is_object() {
-            content["metadata"] = serde_json::json!({});
+            content["metadata"] = json!({});
         }
         let version: &[&[&str]] =
             if self.is_secret { &[&["metadata", "uid"], &["metadata", "resourceVersion"]] } else { &[] };
@@ -197,6 +248,7 @@ impl Object<'_> {
                 path.set(&mut content, value.clone());
             }
         }
+        live::state_ports(&mut content);
         content
     }
 }

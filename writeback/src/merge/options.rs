@@ -1,12 +1,12 @@
 //! The settings of a target that decide what is written.
 
-use std::{collections::BTreeSet, time::Instant};
+use std::{collections::BTreeSet, sync::Arc, time::Instant};
 
 use nsclass_manifests::folder::Folder;
 use nsclass_shared::api::{Conflicts, GitTargetSpec};
 
-use super::{ignore::Pattern, key::Key};
-use crate::change::{Prune, Streamed};
+use super::{ignore::Pattern, key::Key, present::Present};
+use crate::change::{Basis, Prune, Streamed};
 
 /// What a stored agreed state belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,9 +23,8 @@ pub(crate) struct Options {
     pub(crate) conflicts: Conflicts,
     pub(super) managers: Vec<String>,
     pub(super) fields: Vec<Pattern>,
-    /// Whether the folder is a copy of the cluster that nothing applies. Then no document waits for an applier, and a
-    /// lost folder is written again.
-    pub(crate) is_mirror: bool,
+    /// Whether the target says that its variables are replaced.
+    pub(super) is_substituted: bool,
 }
 
 impl Options {
@@ -36,13 +35,8 @@ impl Options {
             conflicts: spec.conflicts,
             managers: spec.ignore_managers.clone(),
             fields: spec.ignore_fields.iter().filter_map(|path| Pattern::parse(path)).collect(),
-            is_mirror: false,
+            is_substituted: spec.substituted,
         }
-    }
-
-    /// The options of a target that a program sends to a worker without a `GitTarget`.
-    pub(crate) fn mirror() -> Self {
-        Self { conflicts: Conflicts::KeepLive, is_mirror: true, ..Self::default() }
     }
 
     pub(super) fn keeps_live(&self) -> bool {
@@ -56,6 +50,11 @@ pub(crate) struct Inputs<'a> {
     pub(crate) options: &'a Options,
     pub(crate) key: &'a Key,
     pub(crate) prune: Prune,
+    /// Whether the audit log names who made the changes of the batch.
+    pub(crate) has_author: bool,
+    pub(crate) present: &'a Present,
+    /// Where and how the batch was listed, if it is a list.
+    pub(crate) basis: Option<&'a Arc<Basis>>,
     /// What the rules of the target watch, if that is known.
     pub(crate) watched: Option<&'a BTreeSet<Streamed>>,
     /// How the mark of a Secret's document ends if it is encrypted for the current recipients.

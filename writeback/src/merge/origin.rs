@@ -1,6 +1,7 @@
 //! What the metadata of a live object says about where it comes from.
 
 use jiff::Timestamp;
+use nsclass_manifests::live;
 use nsclass_shared::names::{MANAGED_BY_LABEL, MANAGED_LABEL};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -20,6 +21,8 @@ pub(crate) struct Origin {
 pub(super) struct Manager {
     #[serde(rename = "manager")]
     pub(super) name: String,
+    #[serde(rename = "apiVersion")]
+    pub(super) version: String,
     pub(super) operation: String,
     pub(super) subresource: String,
     pub(super) time: Option<Timestamp>,
@@ -29,7 +32,7 @@ pub(super) struct Manager {
 
 impl Origin {
     /// Reads an object as the API server returns it.
-    pub(crate) fn of(object: &Value) -> Self {
+    fn of(object: &Value) -> Self {
         let metadata = &object["metadata"];
         let items = |key: &str| metadata[key].as_array().into_iter().flatten();
         let is_derived = items("ownerReferences").any(|owner| owner["controller"] == true)
@@ -45,14 +48,26 @@ impl Origin {
         }
     }
 
+    /// An object from the API server as a worker gets it.
+    pub(crate) fn cleaned(object: &Value) -> Value {
+        let mut cleaned = live::clean(object, None);
+        Self::of(object).attach(&mut cleaned);
+        cleaned
+    }
+
+    /// Whether somebody has used its subresource `scale`.
+    pub(crate) fn was_scaled(&self) -> bool {
+        self.managers.iter().any(|manager| manager.subresource == "scale")
+    }
+
     /// Puts this into a cleaned object for its way to the worker. It takes the place of `managedFields`, which is never
     /// written. As text, it needs a tenth of the memory.
-    pub(crate) fn attach(&self, cleaned: &mut Value) {
+    fn attach(&self, cleaned: &mut Value) {
         cleaned["metadata"]["managedFields"] = json!(self).to_string().into();
     }
 
     /// Reads what [`Self::attach`] has put into an object, or else its metadata.
-    pub(super) fn attached(object: &Value) -> Self {
+    pub(crate) fn attached(object: &Value) -> Self {
         let text = object["metadata"]["managedFields"].as_str();
         text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_else(|| Self::of(object))
     }

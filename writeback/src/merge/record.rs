@@ -3,7 +3,7 @@
 use base64::{Engine, engine::general_purpose::STANDARD};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
-use super::key::UNKNOWN;
+use super::{hidden::Hidden, key::UNKNOWN};
 
 /// The hash of the path of the whole object.
 pub(super) const ROOT: u64 = 0;
@@ -24,6 +24,18 @@ pub(crate) struct Record {
     pub(super) is_held: bool,
     /// Whether no rule selects the object any longer.
     pub(super) is_unselected: bool,
+    /// The hash of the UID of its namespace. This and the next two are 0 if they are not known.
+    pub(super) namespace: u64,
+    /// The hash of the selectors with which it was last seen.
+    pub(super) selection: u64,
+    /// The hash of the outermost kustomization that included its document.
+    pub(super) includer: u64,
+    /// The paths of live fields that a commit has removed. An applier can still remove them, also after a revert.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) withdrawn: Vec<u64>,
+    /// Only in the second record of an object, which has nothing else.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) hidden: Option<Box<Hidden>>,
     /// In a stored record: the commit on top of which a change of this object is being pushed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) pushing: Option<Box<str>>,
@@ -54,6 +66,11 @@ impl Field {
 impl Record {
     pub(super) fn field(&self, path: u64) -> Option<Field> {
         self.fields.binary_search_by_key(&path, |field| field.path).ok().map(|at| self.fields[at])
+    }
+
+    /// Whether a commit has taken the document out of its kustomization. `includers` include it now.
+    pub(super) fn is_switched_off(&self, includers: &[u64]) -> bool {
+        self.includer != 0 && !includers.contains(&self.includer)
     }
 
     pub(super) fn root(&self) -> Field {

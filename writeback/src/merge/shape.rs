@@ -1,11 +1,13 @@
 //! Divides a value into the fields that are merged one by one: the entries of a mapping, and the items of a list that
 //! have an identity (folders.md F41). Any other list is one field.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use nsclass_manifests::edit::{ITEM_KEYS, item_names};
 use nsclass_manifests::live::means_the_same;
-use serde_json::Value;
+use serde_json::{Map, Value};
+
+use super::key::Key;
 
 /// One step of the path to a field.
 #[derive(Clone, Debug)]
@@ -26,6 +28,24 @@ pub(super) fn display(path: &[Step]) -> String {
         Step::Item { name, .. } => format!("[{name}]"),
     };
     path.iter().map(step).collect::<String>().trim_start_matches('.').to_owned()
+}
+
+pub(super) fn is_replicas(path: &[Step]) -> bool {
+    matches!(path, [Step::Key(spec), Step::Key(replicas)] if spec == "spec" && replicas == "replicas")
+}
+
+/// Whether a value is absent, `null`, `[]` or `{}`.
+pub(super) fn is_blank(value: Option<&Value>) -> bool {
+    value.is_none_or(|it| {
+        it.is_null() || it.as_array().is_some_and(Vec::is_empty) || it.as_object().is_some_and(Map::is_empty)
+    })
+}
+
+/// Adds the hashes of the paths of all fields below `path`, and of the order of each list.
+pub(super) fn paths(key: &Key, path: u64, value: &Value, all: &mut HashSet<u64>) {
+    all.extend([path, key.text(path, "")]);
+    let children = Shape::of(&[Some(value)]).map(|shape| shape.children(Some(value))).unwrap_or_default();
+    children.by_name.iter().for_each(|(name, (_, child))| paths(key, key.text(path, name), child, all));
 }
 
 /// Whether the entries of the mapping with this key are independent, so that it means the same absent and empty.
@@ -52,6 +72,14 @@ pub(super) struct Children<'v> {
 impl<'v> Children<'v> {
     pub(super) fn get(&self, name: &str) -> Option<&'v Value> {
         self.by_name.get(name).map(|(_, value)| *value)
+    }
+
+    /// The step to one of them, if these are the fields of the live value.
+    pub(super) fn step(&self, shape: Shape, name: &str) -> Step {
+        match shape {
+            Shape::Mapping => Step::Key(name.to_owned()),
+            Shape::List(_) => Step::Item { name: name.to_owned(), live_index: self.index(name) },
+        }
     }
 
     pub(super) fn index(&self, name: &str) -> Option<usize> {

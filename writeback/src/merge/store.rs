@@ -184,11 +184,11 @@ impl Store {
 }
 
 impl StoreError {
-    fn has_code(&self, code: u16) -> bool {
+    pub(crate) fn has_code(&self, code: u16) -> bool {
         matches!(self, Self::Request(error) if matches!(&**error, kube::Error::Api(status) if status.code == code))
     }
 }
 
-async fn request<T>(request: impl Future<Output = kube::Result<T>>) -> Result<T, StoreError> {
+pub(crate) async fn request<T>(request: impl Future<Output = kube::Result<T>>) -> Result<T, StoreError> {
     Ok(tokio::time::timeout(TIMEOUT, Box::pin(request)).await.map_err(|_| StoreError::TimedOut)?.map_err(Box::new)?)
 }

@@ -3,4 +3,5 @@
 mod deletions;
 mod fields;
 mod histories;
+mod rules;
 mod world;

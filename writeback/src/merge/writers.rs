@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use super::{
     origin::{Manager, Origin},
-    shape::Step,
+    shape::{Shape, Step, is_replicas},
 };
 
 /// The field managers of Flux and Argo CD.
@@ -23,6 +23,8 @@ pub(super) enum Writer {
     Person,
     Applier,
     Controller,
+    /// The API server, or admission.
+    Nobody,
     /// A person or an applier, while the object was not watched.
     Unclear,
 }
@@ -44,8 +46,12 @@ pub(super) struct Writers<'a> {
     managers: Vec<(Writer, &'a Manager)>,
     /// When an applier last wrote the object, in seconds.
     pub(super) applied: i64,
-    /// Who changed the fields that nobody owns.
+    /// Who removed fields.
     pub(super) last: Writer,
+    /// Whether an autoscaler scales the object, if that is known.
+    is_autoscaled: Option<bool>,
+    /// Whether the managers tell of every field that a person has set. Those of another API version do not.
+    pub(super) is_complete: bool,
 }
 
 impl<'a> Writers<'a> {
@@ -64,7 +70,21 @@ impl<'a> Writers<'a> {
             (true, false) => Writer::Applier,
             (true, true) => Writer::Unclear,
         };
-        Self { object, managers, applied, last }
+        Self { object, managers, applied, last, is_autoscaled: Some(false), is_complete: false }
+    }
+
+    /// Adds what is known besides the managers. `version` is the `apiVersion` of the object.
+    pub(super) fn with(mut self, version: &Value, is_autoscaled: Option<bool>) -> Self {
+        let is_other = |(writer, manager): &(Writer, &Manager)| {
+            *writer == Writer::Person && !manager.version.is_empty() && *version != manager.version
+        };
+        self.is_complete = !self.managers.is_empty() && !self.managers.iter().any(is_other);
+        for (writer, _) in
+            self.managers.iter_mut().filter(|it| is_autoscaled == Some(true) && it.1.subresource == "scale")
+        {
+            *writer = Writer::Controller;
+        }
+        Self { is_autoscaled, ..self }
     }
 
     /// Who gave the field its live value, or removed it.
@@ -74,6 +94,9 @@ impl<'a> Writers<'a> {
             [Writer::Person, Writer::Applier, Writer::Controller].map(|writer| self.share(writer, path));
         match applier {
             _ if controller > person.max(applier) => Writer::Controller,
+            _ if is_replicas(path) && self.is_autoscaled == Some(true) => Writer::Controller,
+            Share::Nothing if is_replicas(path) && self.is_autoscaled.is_none() => Writer::Nobody,
+            Share::Nothing if person == Share::Nothing && self.is_complete => Writer::Nobody,
             _ if person > applier => Writer::Person,
             Share::Whole => Writer::Applier,
             // Somebody else can have removed an item.
@@ -83,15 +106,24 @@ impl<'a> Writers<'a> {
         }
     }
 
+    /// The value without the fields in it that nobody owns.
+    pub(super) fn owned(&self, path: &mut Vec<Step>, value: &Value, live: Option<&Value>) -> Value {
+        let Some(shape) = Shape::of(&[Some(value), live]).filter(|_| self.is_complete) else { return value.clone() };
+        let (own, live) = (shape.children(Some(value)), shape.children(live));
+        let kept = own.names.iter().filter_map(|name| {
+            let child = own.get(name)?;
+            path.push(live.step(shape, name));
+            let is_owned = live.get(name).is_none() || self.of(path, Some(child)) != Writer::Nobody;
+            let kept = is_owned.then(|| (name, self.owned(path, child, live.get(name))));
+            path.pop();
+            kept
+        });
+        if shape == Shape::Mapping { kept.collect() } else { kept.map(|(_, item)| item).collect() }
+    }
+
     /// Whether an applier set the field or a part of it.
     pub(super) fn has_applied(&self, path: &[Step]) -> bool {
         self.share(Writer::Applier, path) >= Share::Whole
-    }
-
-    /// Whether the API server or an admission plugin has added the field, because no manager owns it.
-    pub(super) fn is_from_server(&self, path: &[Step]) -> bool {
-        !self.managers.is_empty()
-            && self.managers.iter().all(|(_, manager)| share(&manager.fields, self.object, path).is_none())
     }
 
     /// Whether the object comes from an applier, which has done more than to annotate or scale it.

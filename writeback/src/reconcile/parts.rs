@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use nsclass_shared::api::{GitTarget, get_condition};
 use nsclass_shared::runtime::Latch;
-use prometheus::IntGauge;
+use prometheus::{IntGauge, IntGaugeVec, Opts};
 use tokio::sync::Semaphore;
 
 use super::{objects::Objects, process::Process};
@@ -28,6 +29,7 @@ pub struct WriteBack {
     pub asking: Arc<Semaphore>,
     /// The number of watches.
     pub streams: IntGauge,
+    not_ready: IntGaugeVec,
 }
 
 /// Whether the first list of each write-back kind is complete.
@@ -58,7 +60,11 @@ impl WriteBack {
     pub fn new(process: Process, reports: Arc<LatestReports>, workers: Workers) -> prometheus::Result<Self> {
         let streams = IntGauge::new("nsclass_writeback_streams", "Watches of live objects that are written to Git.")?;
         process.registry.register(Box::new(streams.clone()))?;
+        let help = "GitTargets that are not ready, by reason. Only the leader reports them.";
+        let not_ready = IntGaugeVec::new(Opts::new("nsclass_writeback_targets_not_ready", help), &["reason"])?;
+        process.registry.register(Box::new(not_ready.clone()))?;
         Ok(Self {
+            not_ready,
             process,
             objects: Arc::default(),
             listed: Listed::default(),
@@ -67,5 +73,14 @@ impl WriteBack {
             asking: Arc::new(Semaphore::new(MAX_CONCURRENT_CHECKS)),
             streams,
         })
+    }
+
+    /// Sets the metric from the statuses of all targets.
+    pub fn count_not_ready(&self, targets: &[Arc<GitTarget>]) {
+        let ready = targets.iter().filter_map(|target| get_condition(&target.status.as_ref()?.conditions, "Ready"));
+        self.not_ready.reset();
+        for ready in ready.filter(|ready| ready.status != "True") {
+            self.not_ready.with_label_values(&[&ready.reason]).inc();
+        }
     }
 }

@@ -21,7 +21,7 @@ use super::{
     target::{assigned, key_of},
 };
 use crate::{
-    change::{ObjectKey, RepositoryKey, TargetKey},
+    change::{Basis, ObjectKey, RepositoryKey, TargetKey},
     report::State,
     spec::{
         status::{self, Progress, TargetFacts},
@@ -106,14 +106,16 @@ impl Reconciler {
         for target in self.parts.reports.take_resyncs() {
             *self.rounds.entry(target).or_default() += 1;
         }
-        let mut streams = BTreeMap::new();
+        let (mut streams, scope) = (BTreeMap::new(), self.parts.process.scope.handle().load());
         for (name, judged) in &evaluation.targets {
             let target = key(name);
             let Some(worker) = self.assignments.worker(&target) else { continue };
             for (id, selection) in &judged.streams {
                 let Some(resource) = self.parts.process.kinds.preferred(&id.kind) else { continue };
                 let round = self.rounds.get(&target).copied().unwrap_or_default();
-                let wanted = watch::Wanted { selection: selection.clone(), resource, worker: worker.clone(), round };
+                let namespace_uid = id.namespace.as_ref().and_then(|name| scope.namespace(name)?.uid());
+                let basis = Arc::new(Basis { namespace_uid, selection: selection.clone() });
+                let wanted = watch::Wanted { basis, resource, worker: worker.clone(), round };
                 streams.insert((target.clone(), id.clone()), wanted);
             }
         }
@@ -124,6 +126,7 @@ impl Reconciler {
     /// Writes changed statuses and publishes events.
     async fn write_statuses(&mut self, seen: &Snapshot, evaluation: &Evaluation) {
         let drafts = self.drafts(seen, evaluation);
+        self.parts.count_not_ready(&seen.targets);
         let due = self.statuses.due(drafts, Timestamp::now());
         let client = &self.parts.process.client;
         let write = |due: Due| async move {

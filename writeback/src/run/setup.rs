@@ -9,6 +9,7 @@ use nsclass_manifests::{
     limits::Limits,
     overlay::Kustomize,
 };
+use nsclass_shared::runtime::ScopedClient;
 use nsclass_shared::{
     config::{AuditConfig, WritebackConfig},
     kinds::Scope,
@@ -61,8 +62,11 @@ pub async fn set_up(
     });
     let whole = &(process.settings)().config;
     let store = Arc::new(Store::new(process.client.clone(), &whole.operator_namespace, &whole.instance));
-    let workers =
-        Workers::with_store(settings(&process, &config, audit, reports.clone(), folder_kinds, metrics), Some(store));
+    let client = ScopedClient::new(process.client.clone(), process.scope.handle().clone());
+    let workers = Workers::in_cluster(
+        settings(&process, &config, audit, reports.clone(), folder_kinds, metrics),
+        Some((store, client)),
+    );
     Ok(Arc::new(WriteBack::new(process, reports, workers)?))
 }
 

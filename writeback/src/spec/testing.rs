@@ -40,6 +40,7 @@ pub fn target(namespace: &str, name: &str, branch: &str, path: &str) -> GitTarge
         base_branch: None,
         path: path.to_owned(),
         prune: nsclass_shared::api::Prune::default(),
+        substituted: false,
         conflicts: nsclass_shared::api::Conflicts::default(),
         ignore_managers: vec![],
         ignore_fields: vec![],

@@ -10,7 +10,7 @@ use std::{
 };
 
 use kube::{ResourceExt, api::ApiResource, runtime::watcher::Event};
-use nsclass_manifests::{identity::LiveId, live};
+use nsclass_manifests::identity::LiveId;
 use nsclass_shared::json::is_private_key;
 use serde_json::{Value, json};
 
@@ -209,11 +209,9 @@ impl Listing {
         }
         value["apiVersion"] = json!(self.resource.api_version);
         value["kind"] = json!(self.resource.kind);
-        let mut cleaned = live::clean(&value, None);
         let managers = managers.iter().filter_map(|entry| serde_json::from_str::<Value>(entry.get()).ok());
         value["metadata"]["managedFields"] = managers.collect();
-        Origin::of(&value).attach(&mut cleaned);
-        Ok((cleaned, weight))
+        Ok((Origin::cleaned(&value), weight))
     }
 
     /// Keeps `uid` and `resourceVersion` of a Secret, because its document records them (F39). The folder engine

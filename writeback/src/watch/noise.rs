@@ -1,9 +1,13 @@
-//! Objects that the control plane creates in every namespace. They are not written to Git.
+//! Objects that the control plane or a platform creates in every namespace. They are not written to Git.
 
 use nsclass_shared::identity::GroupResource;
 
 /// The group, resource and name of each.
-const PUBLISHED: [(&str, &str, &str); 1] = [("", "configmaps", "kube-root-ca.crt")];
+const PUBLISHED: [(&str, &str, &str); 3] = [
+    ("", "configmaps", "kube-root-ca.crt"),
+    ("", "configmaps", "istio-ca-root-cert"),
+    ("", "configmaps", "openshift-service-ca.crt"),
+];
 
 /// Whether the control plane creates this object in every namespace. If it has a document in the folder, the document
 /// is kept unchanged.
@@ -16,9 +20,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_root_ca_configmap_is_published_by_the_control_plane() {
+    fn f37_the_certificates_that_platforms_publish_are_not_written() {
         let kind = |group: &str| GroupResource { group: group.to_owned(), resource: "configmaps".to_owned() };
-        assert!(is_published(&kind(""), "kube-root-ca.crt"));
+        assert!(is_published(&kind(""), "kube-root-ca.crt") && is_published(&kind(""), "istio-ca-root-cert"));
         assert!(!is_published(&kind(""), "settings") && !is_published(&kind("example.com"), "kube-root-ca.crt"));
     }
 }

@@ -18,12 +18,9 @@ use super::{
 };
 use crate::{
     branch::Worker,
-    change::TargetKey,
+    change::{Basis, TargetKey},
     report::latest::LatestReports,
-    spec::{
-        status::Progress,
-        world::{Selection, StreamId},
-    },
+    spec::{status::Progress, world::StreamId},
 };
 
 /// The pause before an incomplete list is repeated.
@@ -43,8 +40,8 @@ pub struct Stream {
     pub id: StreamId,
     /// The API resource of the kind.
     pub resource: ApiResource,
-    /// The objects that are written.
-    pub selection: Selection,
+    /// The objects that are written, and the UID of their namespace.
+    pub basis: Arc<Basis>,
     /// The worker that receives the changes. If its queue is full, the watch waits.
     pub worker: Worker,
     /// Receives the progress of the watch.
@@ -62,7 +59,7 @@ impl Stream {
     /// previous watch. Returns them for the next one.
     pub async fn run(self, alive: Alive) -> Alive {
         let (target, id, resource) = (self.target.clone(), self.id.clone(), self.resource.clone());
-        let mut listing = Listing::new(target, id, resource, self.selection.clone(), alive);
+        let mut listing = Listing::new(target, id, resource, self.basis.selection.clone(), alive);
         self.follow(&mut listing).await;
         listing.into_alive()
     }
@@ -86,7 +83,7 @@ impl Stream {
                     let is_complete = matches!(event, Event::InitDone);
                     // Send the message even after a stop, because a deletion is reported only once.
                     if let Some(message) = listing.take(event)
-                        && self.worker.send(message).await.is_err()
+                        && self.worker.send_from(message, &self.basis).await.is_err()
                     {
                         return;
                     }

@@ -2,5 +2,6 @@
 - { apiGroups: [nsclass.io], resources: [gitproviders, gittargets, watchrules, clusterwatchrules], verbs: [list, watch] }
 - { apiGroups: [nsclass.io], resources: [gitproviders/status, gittargets/status, watchrules/status, clusterwatchrules/status], verbs: [patch] }
 - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
+- { apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list] }
 - { apiGroups: [''], resources: [secrets], verbs: [get] }
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }

@@ -216,6 +216,8 @@ impl Grant {
                     &["patch"],
                 ),
                 rule(REVIEW_GROUP, &["subjectaccessreviews"], &["create"]),
+                // The replicas of their targets are not written.
+                rule("autoscaling", &["horizontalpodautoscalers"], &["list"]),
                 // Each GitProvider names a Secret in its own namespace.
                 rule("", &["secrets"], &["get"]),
                 events,

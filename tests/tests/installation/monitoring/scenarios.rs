@@ -264,6 +264,16 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
         at: &[("9m", false), ("14m", false), ("16m", true), ("71m", false)],
     },
     Scenario {
+        alert: "NsclassWritebackNotReady",
+        about: "pushes are refused for an hour",
+        wrong: &[Is(
+            "nsclass_writeback_targets_not_ready",
+            "pod=\"controller-a\",reason=\"PushRefused\"",
+            "0x9 1x59 0x1430",
+        )],
+        at: &[("24m", false), ("26m", true), ("71m", false)],
+    },
+    Scenario {
         alert: "NsclassLicenceNearEnd",
         about: "two weeks are left from minute ten on",
         wrong: &[Is("nsclass_licence_expiry_seconds", "pod=\"controller-a\"", "1210200x1500")],

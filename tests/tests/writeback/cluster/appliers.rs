@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::apps::v1::{ControllerRevision, Deployment};
+use k8s_openapi::api::autoscaling::v1::HorizontalPodAutoscaler;
 use k8s_openapi::api::events::v1::Event;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
@@ -148,7 +149,10 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
     stage.until("GitTarget", "pay", "web", "Ready", "True", "Pushed").await?;
 
     push(&stage, path, &text(&web(3, &["A", "B"])))?;
-    scale("kube-controller-manager", 5).await?;
+    let target = json!({ "apiVersion": "apps/v1", "kind": "Deployment", "name": "web" });
+    // Nothing acts on it here, because there are no metrics.
+    stage.make::<HorizontalPodAutoscaler>("pay", "web", json!({ "maxReplicas": 9, "scaleTargetRef": target })).await?;
+    scale("k3s", 5).await?;
     let restart = json!({ "kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z" });
     edit("kubectl-rollout", json!({ "template": { "metadata": { "annotations": restart } } })).await?;
     edit("pipeline", json!({ "minReadySeconds": 9 })).await?;
@@ -162,9 +166,19 @@ async fn f37_changes_of_appliers_and_autoscalers_are_not_written_but_those_of_pe
     apply(web(1, &["A"])).await?;
     let env = json!([{ "name": "A", "$patch": "delete" }]);
     edit("kubectl", json!({ "template": { "spec": { "containers": [{ "name": "web", "env": env }] } } })).await?;
-    scale("kubectl", 7).await?;
-    let written = stage.file_says(path, "replicas: 7").await?;
-    ensure!(written.replace("  replicas: 7\n", "") == text(&web(3, &["B"])), "{written}");
+    stage.file_says(path, &text(&web(3, &["B"]))).await?;
+    stage.until("GitTarget", "pay", "web", "Ready", "True", "Pushed").await?;
+
+    // Kubernetes records no manager for a scale while nobody owns the field.
+    stage.of::<HorizontalPodAutoscaler>("pay").delete("web", &DeleteParams::default()).await?;
+    scale("kubectl", 6).await?;
+    let status = stage.until("GitTarget", "pay", "web", "Ready", "False", "Conflict").await?.to_string();
+    ensure!(status.contains("who has changed spec.replicas") && stage.commits()? == 4, "{status}");
+    edit("kubectl", json!({ "replicas": 7 })).await?;
+    stage.file_says(path, "replicas: 7").await?;
+    scale("kubectl", 8).await?;
+    let written = stage.file_says(path, "replicas: 8").await?;
+    ensure!(written.replace("  replicas: 8\n", "") == text(&web(3, &["B"])), "{written}");
     stage.until("GitTarget", "pay", "web", "Ready", "True", "Pushed").await?;
     Ok(())
 }

@@ -97,16 +97,26 @@ async fn f50_objects_deleted_without_a_rule_are_removed_with_the_next_one() -> R
     let _operator = stage.operator().await?;
     stage.wire().await?;
     stage.ready().await?;
+    let label = kube::api::Patch::Merge(json!({ "metadata": { "labels": { "tier": "web" } } }));
+    stage.maps("pay").patch("one", &kube::api::PatchParams::default(), &label).await?;
+    stage.file_says("apps/settings.yaml", "tier: web").await?;
+    eventually("the push is reported", async || {
+        ensure!(stage.ready().await?["commit"] == stage.origin.tip()?);
+        Ok(())
+    })
+    .await?;
     let rules: kube::Api<WatchRule> = stage.of("pay");
     rules.delete("maps", &DeleteParams::default()).await?;
     stage.until("GitTarget", "pay", "apps", "Streaming", "False", "NoRules").await?;
-    stage.maps("pay").delete("one", &DeleteParams::default()).await?;
+    for name in ["one", "two"] {
+        stage.maps("pay").delete(name, &DeleteParams::default()).await?;
+    }
     let spec = json!({
         "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
         "rules": [{ "apiGroups": [""], "resources": ["configmaps"], "labelSelector": { "matchLabels": { "tier": "web" } } }],
     });
     stage.make::<WatchRule>("pay", "web", spec).await?;
-    eventually("the document of the deleted object is removed, and that of an unselected one is kept", async || {
+    eventually("only the document that the new rule selects is removed", async || {
         let text = stage.origin.files()?["apps/settings.yaml"].clone();
         ensure!(!text.contains("name: one") && text.contains("name: two"), "{text}");
         Ok(())

@@ -13,7 +13,10 @@ use serde_json::json;
 use crate::writeback::cluster::stage::Stage;
 
 /// Permissions that this test does not use, and why they are granted.
-const UNUSED_HERE: [(&str, &str); 1] = [("patch events.events.k8s.io", "an event that repeats for minutes")];
+const UNUSED_HERE: [(&str, &str); 2] = [
+    ("list horizontalpodautoscalers.autoscaling", "objects with replicas"),
+    ("patch events.events.k8s.io", "an event that repeats for minutes"),
+];
 
 #[tokio::test]
 async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -> Result<()> {

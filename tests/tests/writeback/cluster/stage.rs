@@ -108,6 +108,7 @@ impl Stage {
             ("", "configmaps"),
             ("", "secrets"),
             ("apps", "deployments"),
+            ("autoscaling", "horizontalpodautoscalers"),
             ("scheduling.k8s.io", "priorityclasses"),
             (&*own, "widgets"),
         ];

@@ -20,7 +20,7 @@ fn noise(bytes: usize) -> String {
 #[tokio::test]
 async fn f56_a_repository_that_is_too_large_is_reported() -> Result<()> {
     let origin = Origin::with(&[FILES, &[("noise.txt", &*noise(6 << 20))]].concat())?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let wanted = Wanted { repository_bytes: 1 << 20, ..Wanted::default() };
     let stage = Stage::start(local(&origin)?, &live, wanted).await?;
     let report = stage.report("refused", |report| report.synced.reason.as_str() == "TooLarge").await?;
@@ -36,7 +36,7 @@ async fn f56_a_file_that_is_too_large_makes_the_folder_invalid() -> Result<()> {
         noise(70_000)
     );
     let origin = Origin::with(&[FILES, &[("apps/big.yaml", &*large)]].concat())?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let limits = Limits { file_bytes: 65_536, ..Limits::default() };
     let stage = Stage::start(local(&origin)?, &live, Wanted { limits, ..Wanted::default() }).await?;
     let report = stage.report("refused", |report| report.repository_valid.status == Some(false)).await?;

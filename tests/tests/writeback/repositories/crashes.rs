@@ -51,6 +51,7 @@ async fn fault_a_killed_worker_loses_and_repeats_no_change() -> Result<()> {
         }
         stage.kill().await;
         server.fault(Fault::None);
+        live.change_unseen("info", "debug");
         let stage = Stage::start(https(&server)?, &live, wanted(Duration::ZERO)).await?;
         stage.arrived(&origin).await?;
         stage.report("pushed", |report| report.synced.reason.as_str() == "Pushed" && report.pending == 0).await?;
@@ -73,6 +74,7 @@ async fn fault_a_replaced_leader_pushes_nothing_and_the_next_one_does() -> Resul
     leads.0.store(false, Ordering::SeqCst);
     let report = old.report("the change waits", |report| report.pending == 1).await?;
     ensure!(report.synced.reason.as_str() == "Pending" && server.pushes() == 0, "{report:?}");
+    live.change_unseen("info", "debug");
     let new = Stage::start(https(&server)?, &live, Wanted::default()).await?;
     new.arrived(&origin).await?;
     let log = origin.log()?;
@@ -98,14 +100,14 @@ async fn fault_a_locked_or_damaged_clone_is_repaired() -> Result<()> {
     std::fs::write(copy.join("shallow.lock"), "")?;
     std::fs::create_dir_all(copy.join("refs/nsclass"))?;
     std::fs::write(copy.join("refs/nsclass/tip.lock"), "")?;
-    live.set("one", "debug");
+    live.change_unseen("info", "debug");
     let stage = Stage::start(local(&origin)?, &live, wanted()).await?;
     stage.arrived(&origin).await?;
     stage.stop().await?;
     // All Git objects are lost as well.
     std::fs::remove_dir_all(copy.join("objects"))?;
     std::fs::create_dir_all(copy.join("objects"))?;
-    live.set("one", "trace");
+    live.change_unseen("debug", "trace");
     let stage = Stage::start(local(&origin)?, &live, wanted()).await?;
     stage.arrived(&origin).await?;
     ensure!(origin.log()?.len() == 3, "{:?}", origin.log()?);
@@ -130,7 +132,7 @@ async fn fault_a_full_disk_is_reported_and_writes_continue_when_there_is_space()
     let origin = Origin::with(&[FILES, &[("noise.txt", &noise[..])]].concat())?;
     let fill = disk.path().join("fill");
     std::fs::write(&fill, vec![7_u8; 1_800_000])?;
-    let live = Live::with(&[("one", "debug"), ("two", "info")]);
+    let live = Live::changed();
     let wanted = Wanted { directory: Some(disk.path().join("copies")), ..Wanted::default() };
     let stage = Stage::start(local(&origin)?, &live, wanted).await?;
     let report = stage.report("it is reported", |report| report.synced.reason.as_str() == "DiskFull").await?;

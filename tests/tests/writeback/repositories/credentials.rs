@@ -51,7 +51,7 @@ async fn f55_https_accepts_a_token_as_password_or_bearer_and_never_stores_it() -
         server.admit("git", "t0k3n-s3cr3t", Right::Write);
         server.admit_bearer("b34rer-s3cr3t", Right::Write);
         let directory = tempfile::tempdir()?;
-        let live = Live::with(&[("one", "debug")]);
+        let live = Live::changed();
         let wanted = Wanted { directory: Some(directory.path().to_owned()), ..Wanted::default() };
         let stage = Stage::start(over_https(&server, entries)?, &live, wanted).await?;
         stage.arrived(&origin).await?;
@@ -70,7 +70,7 @@ async fn bad20_an_invalid_token_and_a_read_only_token_have_their_own_reasons() -
     let server = Https::start(&origin).await?;
     server.admit("git", "reads", Right::Read);
     server.admit("git", "writes", Right::Write);
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let stage = Stage::start(over_https(&server, &[("token", "wrong-t0ken")])?, &live, Wanted::default()).await?;
     let report = stage.report("refused", |report| report.synced.reason.as_str() == "AuthenticationFailed").await?;
     ensure!(report.repository_valid.status.is_none(), "the folder cannot have been read: {report:?}");
@@ -95,7 +95,7 @@ async fn f55_a_server_with_an_untrusted_ca_gets_no_credentials() -> Result<()> {
     let mut data = secret(&[("token", "t")]);
     data.insert("ca.crt".into(), other.ca().into());
     let remote = remote(&server.url(), Credentials::read(Transport::Https, Some(&data))?)?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let stage = Stage::start(remote, &live, Wanted::default()).await?;
     stage.report("refused", |report| report.synced.reason.as_str() == "CertificateNotTrusted").await?;
     ensure!(server.shown().is_empty() && server.requests() == 0);
@@ -109,7 +109,7 @@ async fn bad20_a_missing_repository_is_reported() -> Result<()> {
     server.admit("git", "t", Right::Write);
     let mut wrong = over_https(&server, &[("token", "t")])?;
     wrong = remote(&server.url().replace("apps.git", "other.git"), wrong.credentials)?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let stage = Stage::start(wrong, &live, Wanted::default()).await?;
     stage.report("refused", |report| report.synced.reason.as_str() == "RepositoryNotFound").await?;
     stage.stop().await
@@ -119,7 +119,7 @@ async fn bad20_a_missing_repository_is_reported() -> Result<()> {
 async fn f55_ssh_needs_a_known_key_and_a_known_host() -> Result<()> {
     let origin = Origin::with(FILES)?;
     let mut ssh = Ssh::start(&origin).await?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let wanted = Wanted { git: ssh.git(), ..Wanted::default() };
     let stage = Stage::start(over_ssh(&ssh, &ssh.stranger()?, &ssh.known_hosts()?)?, &live, wanted).await?;
     stage.report("the key is not known", |report| report.synced.reason.as_str() == "AuthenticationFailed").await?;

@@ -36,7 +36,7 @@ async fn f21_an_invalid_folder_is_not_written_until_it_is_valid_again() -> Resul
 }
 
 #[tokio::test]
-async fn fault_the_live_objects_are_written_again_after_the_path_was_deleted() -> Result<()> {
+async fn fault_a_deleted_folder_is_not_written_again() -> Result<()> {
     let origin = Origin::with(FILES)?;
     let live = Live::with(&[("one", "info"), ("two", "info")]);
     let stage = Stage::start(local(&origin)?, &live, Wanted::default()).await?;
@@ -44,15 +44,14 @@ async fn fault_the_live_objects_are_written_again_after_the_path_was_deleted() -
     let ann = origin.person("ann")?;
     ann.remove("apps")?;
     ann.push("Clean up")?;
-    stage.arrived(&origin).await?;
-    let files = origin.files()?;
-    ensure!(files.contains_key("apps/team-a/core/configmaps/one.yaml") && files.len() == 3, "{:?}", files.keys());
-    ensure!(
-        stage.recorder.notices().iter().any(|notice| notice.reason == "FolderGone"),
-        "{:?}",
-        stage.recorder.notices()
-    );
-    ensure!(origin.log()?[0].subject == "reconciled 2 objects of team-a/prod", "{:?}", origin.log()?);
+    eventually("it is reported, and all objects are compared again", async || {
+        let (notices, report) = (stage.recorder.notices(), stage.recorder.last());
+        ensure!(notices.iter().any(|notice| notice.reason == "FolderGone"), "{notices:?}");
+        ensure!(report.is_some_and(|report| report.documents == 0 && report.synced.reason.as_str() == "Pushed"));
+        Ok(())
+    })
+    .await?;
+    ensure!(origin.files()?.keys().eq(["README.md"]), "{:?}", origin.log()?);
     stage.stop().await
 }
 
@@ -72,7 +71,7 @@ async fn f56_the_first_commit_goes_to_an_empty_repository() -> Result<()> {
 #[tokio::test]
 async fn bad20_a_missing_branch_is_created_only_if_the_provider_allows_it() -> Result<()> {
     let origin = Origin::with(FILES)?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let wanted = |creates_branches| Wanted { branch: "live", creates_branches, ..Wanted::default() };
     let stage = Stage::start(local(&origin)?, &live, wanted(false)).await?;
     let report = stage.report("refused", |report| report.repository_valid.status == Some(false)).await?;
@@ -96,7 +95,7 @@ async fn bad20_a_missing_branch_is_created_only_if_the_provider_allows_it() -> R
 #[tokio::test]
 async fn bad20_a_path_that_is_a_file_is_reported() -> Result<()> {
     let origin = Origin::with(FILES)?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let stage = Stage::start(local(&origin)?, &live, Wanted { path: "README.md", ..Wanted::default() }).await?;
     let report = stage.report("refused", |report| report.repository_valid.status == Some(false)).await?;
     ensure!(report.repository_valid.reason.as_str() == "NoDirectory", "{report:?}");

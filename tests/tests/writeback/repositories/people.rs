@@ -49,7 +49,7 @@ async fn f57_a_users_commit_is_fetched_without_a_write() -> Result<()> {
 }
 
 #[tokio::test]
-async fn f57_an_edit_that_is_overwritten_is_named_in_the_commit() -> Result<()> {
+async fn f57_a_commit_that_was_not_fetched_yet_is_not_overwritten() -> Result<()> {
     let origin = Origin::with(FILES)?;
     let live = Live::with(&[("one", "info"), ("two", "info")]);
     let stage = Stage::start(local(&origin)?, &live, never_polls()).await?;
@@ -58,25 +58,9 @@ async fn f57_an_edit_that_is_overwritten_is_named_in_the_commit() -> Result<()> 
     ann.write("apps/settings.yaml", &SETTINGS.replace("level: info #", "level: trace #").replace("'info'", "'fatal'"))?;
     ann.push("Edit both")?;
     stage.set("one", "debug").await?;
-    eventually("the live object decides", async || {
-        let text = origin.files()?["apps/settings.yaml"].clone();
-        ensure!(text.contains("level: debug # or debug"), "{text}");
-        ensure!(text.contains("'fatal'"), "the other document has no conflict: {text}");
-        Ok(())
-    })
-    .await?;
-    let log = origin.log()?;
-    ensure!(
-        log[0].body.contains("replaces") && log[0].body.contains("settings.yaml#1 v1/configmaps team-a/one"),
-        "{log:?}"
-    );
-    ensure!(!log[0].body.contains("two"), "{log:?}");
-    eventually("it is reported", async || {
-        let notices = stage.recorder.notices();
-        ensure!(notices.iter().any(|notice| notice.reason == "EditReplaced" && notice.is_warning), "{notices:?}");
-        Ok(())
-    })
-    .await?;
+    let report = stage.report("a conflict", |report| report.synced.reason.as_str() == "Conflict").await?;
+    ensure!(report.synced.message.contains("team-a/one") && !report.synced.message.contains("two"), "{report:?}");
+    ensure!(origin.log()?.len() == 2, "{:?}", origin.log()?);
     stage.stop().await
 }
 
@@ -184,7 +168,11 @@ async fn fault_commits_removed_from_a_rewritten_branch_do_not_return() -> Result
     ann.rewrite(&begin)?;
     ensure!(origin.log()?.len() == 1);
     stage.set("two", "warn").await?;
-    stage.arrived(&origin).await?;
+    eventually("the new change is written, and the removed one is not", async || {
+        ensure!(origin.files()?["apps/settings.yaml"] == SETTINGS.replace("'info'", "'warn'"));
+        Ok(())
+    })
+    .await?;
     let log = origin.log()?;
     ensure!(!origin.files()?.contains_key("docs/secret.md"), "the removed file was restored");
     ensure!(log.iter().all(|commit| commit.subject != "A mistake"), "{log:?}");

@@ -58,7 +58,7 @@ impl Recipient {
 fn secret(version: &str, password: &str) -> Value {
     json!({
         "apiVersion": "v1", "kind": "Secret", "type": "Opaque",
-        "metadata": { "name": "pass", "namespace": "team-a", "uid": "u", "resourceVersion": version, "labels": { "b": "yes", "a": "1" } },
+        "metadata": { "name": "pass", "namespace": "team-a", "uid": "u", "resourceVersion": version, "labels": { "b": "yes", "a": "1" }, "annotations": { "example.com/copy": password } },
         "data": { "password": password, "user": "Ym90", "empty": "" },
     })
 }
@@ -82,6 +82,7 @@ async fn f39_a_secret_is_encrypted_for_its_recipients() -> Result<()> {
             ensure!(!text.contains(password) && !text.contains("Ym90"), "in clear: {text}");
             let opened = recipient.opens(text)?;
             ensure!(opened["data"]["password"] == password && opened["data"]["user"] == "Ym90", "{opened}");
+            ensure!(opened["metadata"]["annotations"]["example.com/copy"] == password, "{opened}");
             ensure!(opened["metadata"]["uid"].is_null() && opened["type"] == "Opaque", "{opened}");
             Ok(())
         })

@@ -94,7 +94,7 @@ async fn f55_loopback_addresses_need_allow_local() -> Result<()> {
     let server = Https::start(&origin).await?;
     let allowed = https(&server)?;
     let url = RepositoryUrl::parse(&server.url(), false).map_err(|fault| anyhow::anyhow!("{fault}"))?;
-    let live = Live::with(&[("one", "debug")]);
+    let live = Live::changed();
     let stage = Stage::start(Remote { url, ..allowed.clone() }, &live, Wanted::default()).await?;
     let report = stage.report("it is reported", |report| report.synced.reason.as_str() == "LocalNotAllowed").await?;
     ensure!(report.synced.message.contains("writeback.allowLocal"), "{report:?}");

@@ -159,6 +159,11 @@ impl Stage {
         worker.send(Message::Target(Arc::new(target.clone()))).await?;
         let stage =
             Self { live: live.clone(), recorder, worker, target, workers, running, shutdown, _directory: directory };
+        // A worker without a cluster keeps its agreed state in memory. So it learns the earlier one first.
+        let agreed = lock(&live.agreed).clone();
+        for change in agreed {
+            stage.worker.send(Message::Change(change)).await?;
+        }
         stage.worker.send(live.resync()).await?;
         Ok(stage)
     }
@@ -291,6 +296,8 @@ pub(crate) fn remote(url: &str, credentials: Credentials) -> Result<Remote> {
 pub(crate) struct Live {
     objects: Mutex<BTreeMap<LiveId, Arc<Value>>>,
     version: AtomicU64,
+    /// The objects as they were when they last agreed with the folder, if they have changed since.
+    agreed: Mutex<Vec<Change>>,
 }
 
 impl Live {
@@ -301,6 +308,19 @@ impl Live {
             live.set(name, level);
         }
         live
+    }
+
+    /// The objects of [`FILES`], after `one` has changed to `debug`.
+    pub(crate) fn changed() -> Arc<Self> {
+        let live = Self::with(&[("one", "info"), ("two", "info")]);
+        live.change_unseen("info", "debug");
+        live
+    }
+
+    /// Changes the level of `one` from what the folder has, while no worker runs.
+    pub(crate) fn change_unseen(&self, from: &str, to: &str) {
+        *lock(&self.agreed) = vec![self.set("one", from)];
+        self.set("one", to);
     }
 
     pub(crate) fn set(&self, name: &str, level: &str) -> Change {

@@ -103,14 +103,15 @@ async fn f35_new_objects_get_files_and_deleted_ones_lose_them() -> Result<()> {
 }
 
 #[tokio::test]
-async fn f50_a_resync_removes_orphans_only_with_prune_always() -> Result<()> {
+async fn f50_a_new_orphan_stays_and_with_prune_never_so_does_a_deleted_object() -> Result<()> {
     for prune in [Prune::OnEvent, Prune::Always] {
         let origin = Origin::with(FILES)?;
-        let live = Live::with(&[("one", "debug")]);
+        let live = Live::changed();
+        live.delete("two");
         let stage = Stage::start(local(&origin)?, &live, Wanted { prune, ..Wanted::default() }).await?;
         stage.arrived(&origin).await?;
         let text = origin.files()?["apps/settings.yaml"].clone();
-        ensure!(text.contains("name: two") == (prune == Prune::OnEvent), "{prune:?}: {text}");
+        ensure!(text.contains("name: two"), "{prune:?}: {text}");
         stage.stop().await?;
     }
     let origin = Origin::with(FILES)?;

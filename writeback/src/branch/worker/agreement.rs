@@ -59,13 +59,13 @@ impl Worker {
         let Some(entry) = self.targets.get_mut(key) else { return };
         let new = agreed.conflicts.iter().filter(|(id, conflict)| entry.agreed.conflicts.get(*id) != Some(conflict));
         for (id, conflict) in new.take(MAX_EVENTS) {
-            let message = format!("{id}: {conflict}; Git is not changed");
+            let message = format!("{id}: {conflict}");
             self.settings.reports.notice(key, Notice { is_warning: true, reason: "Conflict", message });
         }
         entry.agreed = agreed;
     }
 
-    fn record_store_result(&mut self, key: &TargetKey, result: Result<(), StoreError>) {
+    pub(super) fn record_store_result(&mut self, key: &TargetKey, result: Result<(), StoreError>) {
         if let Err(error) = &result {
             tracing::warn!(target = %key, %error, "could not read or save the agreed state; retrying");
             self.not_before = Instant::now() + RETRY;

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::{
     Tip, Worker,
     plan_batch::{BatchPlan, plan_batch},
+    surroundings,
 };
 use crate::{
     branch::{commit_message, prepare::Prepared},
@@ -19,7 +20,7 @@ use crate::{
         batch::{Batch, Work},
     },
     git::{GitError, NewCommit, Pushed},
-    merge::Agreed,
+    merge::{Agreed, Present},
     report::Notice,
     spec::failure::Failure,
 };
@@ -63,7 +64,8 @@ impl Worker {
             if self.tip == Tip::Unknown {
                 self.refresh().await?;
             }
-            let round = self.plan().await?;
+            let Some(present) = self.present().await else { return Ok(()) };
+            let round = self.plan(&present).await?;
             let tip = if round.needs_tip { self.read_tip().await? } else { self.tip.clone() };
             if tip != self.tip {
                 self.update_to(tip).await?;
@@ -99,8 +101,26 @@ impl Worker {
         })
     }
 
+    /// What is true now for each target with a batch. `None` if the API server does not answer.
+    async fn present(&mut self) -> Option<BTreeMap<TargetKey, Arc<Present>>> {
+        // A fetch can have taken long.
+        self.receive_queued();
+        self.assign_authors(false);
+        let mut all = BTreeMap::new();
+        for (key, mut present) in self.queued() {
+            if let (Some(client), Some(entry)) = (&self.cluster.client, self.targets.get(&key))
+                && let Err(error) = surroundings::ask(client, entry, &mut present).await
+            {
+                self.record_store_result(&key, Err(error));
+                return None;
+            }
+            all.insert(key, Arc::new(present));
+        }
+        Some(all)
+    }
+
     /// Plans the batches in order, each on the result of the previous ones.
-    async fn plan(&self) -> Result<Round, GitError> {
+    async fn plan(&self, present: &BTreeMap<TargetKey, Arc<Present>>) -> Result<Round, GitError> {
         let mut round = Round::default();
         let time = Timestamp::now();
         for batch in &self.batches {
@@ -108,8 +128,16 @@ impl Worker {
             let Some(judged) = entry.writable() else { continue };
             let folder = round.folders.get(&batch.target).unwrap_or(&judged.folder).clone();
             let agreed = round.agreed.remove(&batch.target).unwrap_or_else(|| entry.agreed.clone());
-            let BatchPlan { prepared, agreed, overwritten, differs } =
-                plan_batch(entry, judged, self.settings.sealer.as_ref(), folder, agreed, batch.clone()).await?;
+            let BatchPlan { prepared, agreed, overwritten, differs } = plan_batch(
+                entry,
+                judged,
+                self.settings.sealer.as_ref(),
+                folder,
+                agreed,
+                batch.clone(),
+                present[&batch.target].clone(),
+            )
+            .await?;
             round.agreed.insert(batch.target.clone(), agreed);
             round.needs_tip |= differs || prepared.folder.is_some();
             let commit = prepared.folder.as_ref().map(|folder| {

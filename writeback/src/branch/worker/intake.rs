@@ -2,7 +2,6 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use nsclass_manifests::identity::LiveId;
 use tokio::time::Instant;
 
 use super::Worker;
@@ -10,7 +9,7 @@ use crate::{
     author::evidence::Authorship,
     branch::target_state::TargetState,
     change::{
-        Change, Message, Resync, Target, TargetKey, What,
+        Basis, Change, Message, Resync, Target, TargetKey, What,
         batch::{Author, Batch, Step, Work},
     },
     merge::Options,
@@ -30,19 +29,25 @@ pub(crate) struct Assigned {
 pub(crate) enum Input {
     Message(Message),
     Assigned(Assigned),
+    Listed(Resync, Arc<Basis>),
 }
 
 /// A message that waits until the author is known. The order of messages is kept.
 pub(super) enum Waiting {
     Change(Change, Instant),
-    Resync(Resync),
+    Resync(Resync, Option<Arc<Basis>>),
 }
 
 impl Worker {
     /// Handles a message, and all others that are already in the queue.
     pub(super) fn receive_all(&mut self, first: Input) {
         self.receive(first);
-        for _ in 1..MAX_MESSAGES {
+        self.receive_queued();
+    }
+
+    /// Handles the messages that are in the queue.
+    pub(super) fn receive_queued(&mut self) {
+        for _ in 0..MAX_MESSAGES {
             let Ok(message) = self.messages.try_recv() else { break };
             self.receive(message);
         }
@@ -60,12 +65,13 @@ impl Worker {
     }
 
     fn receive(&mut self, input: Input) {
-        let message = match input {
-            Input::Message(message) => message,
+        let (message, basis) = match input {
+            Input::Message(message) => (message, None),
+            Input::Listed(list, basis) => (Message::Resync(list), Some(basis)),
             Input::Assigned(target) => return self.set_target(target),
         };
         match message {
-            Message::Target(spec) => self.set_target(Assigned { spec, options: Arc::new(Options::mirror()) }),
+            Message::Target(spec) => self.set_target(Assigned { spec, options: Arc::default() }),
             Message::Forget(target) => {
                 self.targets.remove(&target);
                 self.drop_pending(&target);
@@ -74,7 +80,7 @@ impl Worker {
                 self.waiting.push_back(Waiting::Change(change, Instant::now()));
             }
             Message::Resync(resync) if self.targets.contains_key(&resync.target) => {
-                self.waiting.push_back(Waiting::Resync(resync));
+                self.waiting.push_back(Waiting::Resync(resync, basis));
             }
             // The target was deleted, or is not known yet.
             Message::Change(_) | Message::Resync(_) => {}
@@ -87,7 +93,7 @@ impl Worker {
         while let Some(front) = self.waiting.front() {
             let author = match front {
                 Waiting::Change(change, since) => self.author(change, *since, at_once),
-                Waiting::Resync(_) => Some(self.default_author()),
+                Waiting::Resync(..) => Some(self.default_author()),
             };
             let Some(author) = author else { break };
             match self.waiting.pop_front() {
@@ -97,7 +103,7 @@ impl Worker {
                     let ended = self.window.add(now, author, change.target, step, bytes);
                     self.batches.extend(ended.into_iter().map(Batch::of_window).map(Arc::new));
                 }
-                Some(Waiting::Resync(resync)) => self.add_resync(resync, author),
+                Some(Waiting::Resync(resync, basis)) => self.add_resync(resync, basis, author),
                 None => {}
             }
         }
@@ -107,7 +113,7 @@ impl Worker {
     }
 
     /// Adds a resync, which includes all earlier changes of the same objects.
-    fn add_resync(&mut self, mut resync: Resync, author: Author) {
+    fn add_resync(&mut self, resync: Resync, basis: Option<Arc<Basis>>, author: Author) {
         self.batches.extend(self.window.close().map(Batch::of_window).map(Arc::new));
         // Replace a pending resync of the same kind, unless changes followed it. Their commits would then contain
         // changes of other authors.
@@ -117,18 +123,12 @@ impl Worker {
             Work::Changes(_) => None,
         });
         let older = sets.find(|(_, set)| !set.streamed.is_empty() && set.streamed == resync.streamed).map(|(at, _)| at);
-        let older = older.and_then(|older| self.batches.remove(older));
-        // Keep deletions that were not written yet, because the new resync does not include them.
-        let mut deleted = older.map_or(vec![], |older| older.deleted());
+        older.and_then(|older| self.batches.remove(older));
         if let Some(entry) = self.targets.get_mut(&resync.target).filter(|_| !resync.streamed.is_empty()) {
             entry.resynced.extend(resync.streamed.iter().cloned());
             entry.needed_resync = None;
-            deleted.extend(entry.deleted.extract_if(|id| resync.covers(id)));
         }
-        let existing = resync.existing();
-        deleted.retain(|id| !existing.contains(id));
-        resync.deleted.extend(deleted);
-        self.batches.push_back(Arc::new(Batch::of_resync(resync, author)));
+        self.batches.push_back(Arc::new(Batch::of_resync(resync, basis, author)));
     }
 
     /// The author if no audit event can name one.
@@ -160,7 +160,7 @@ impl Worker {
     pub(super) fn author_deadline(&self) -> Option<Instant> {
         match self.waiting.front()? {
             Waiting::Change(_, since) => Some(*since + self.settings.audit.as_ref()?.wait()),
-            Waiting::Resync(_) => None,
+            Waiting::Resync(..) => None,
         }
     }
 
@@ -169,7 +169,7 @@ impl Worker {
         self.batches.retain(|batch| batch.target != *target);
         self.waiting.retain(|waiting| match waiting {
             Waiting::Change(change, _) => change.target != *target,
-            Waiting::Resync(resync) => resync.target != *target,
+            Waiting::Resync(resync, _) => resync.target != *target,
         });
         if self.window.target() == Some(target) {
             self.window.close();
@@ -193,15 +193,8 @@ impl Worker {
             let Some(target) = heaviest.map(|(target, _)| target.clone()) else { break };
             tracing::warn!(repository = %self.key, %target, "too many pending changes; dropping them, and listing all objects of the target again later");
             self.batches.extend(self.window.close().map(Batch::of_window).map(Arc::new));
-            let own = self.batches.iter().filter(|batch| batch.target == target);
-            let deleted: Vec<LiveId> = own.flat_map(|batch| batch.deleted()).collect();
             self.drop_pending(&target);
             if let Some(entry) = self.targets.get_mut(&target) {
-                // Remember deletions, because a resync does not repeat them. Objects without a document need no
-                // deletion.
-                let folder = entry.judged.as_ref().map(|judged| &judged.folder);
-                let has_document = |id: &LiveId| folder.is_some_and(|folder| folder.find(id).is_some());
-                entry.deleted.extend(deleted.into_iter().filter(has_document));
                 entry.need_resync("too many changes were pending");
             }
         }

@@ -10,9 +10,9 @@ use crate::{
         seal::{AllSealed, Sealer},
         target_state::{Judged, TargetState},
     },
-    change::batch::Batch,
+    change::batch::{Author, Batch},
     git::GitError,
-    merge::{Agreed, Decided, Inputs, decide},
+    merge::{Agreed, Decided, Inputs, Present, decide},
     spec::failure::Failure,
 };
 
@@ -35,6 +35,7 @@ pub(super) async fn plan_batch(
     folder: Arc<Folder>,
     agreed: Agreed,
     batch: Arc<Batch>,
+    present: Arc<Present>,
 ) -> Result<BatchPlan, GitError> {
     let decided: Decided = {
         let (folder, options, key, watched) =
@@ -42,8 +43,18 @@ pub(super) async fn plan_batch(
         let (prune, recipients) = (entry.spec.prune, sealer.map(Sealer::recipients).unwrap_or_default());
         blocking(move || {
             let (watched, now) = (watched.as_deref(), Instant::now());
-            let inputs =
-                Inputs { folder: &folder, options: &options, key: &key, prune, watched, recipients: &recipients, now };
+            let inputs = Inputs {
+                folder: &folder,
+                options: &options,
+                key: &key,
+                prune,
+                watched,
+                recipients: &recipients,
+                now,
+                present: &present,
+                has_author: matches!(batch.author, Author::User(_)),
+                basis: batch.basis.as_ref(),
+            };
             decide(&inputs, agreed, &batch.work)
         })
         .await?
@@ -54,7 +65,8 @@ pub(super) async fn plan_batch(
     };
     let (kinds, options, policy, key) = (judged.kinds.clone(), judged.options.clone(), entry.spec.policy, entry.key());
     blocking(move || {
-        let prepared = prepare(&folder, &*kinds, &options, policy, &decided.steps, &secrets);
+        let mut prepared = prepare(&folder, &*kinds, &options, policy, &decided.steps, &secrets);
+        prepared.notes.extend(decided.notes.iter().cloned());
         let refused: HashSet<_> = prepared.refused.iter().map(|(id, _)| id).collect();
         let agreed = decided.agreed(&key, prepared.folder.as_ref().unwrap_or(&folder), &refused);
         let replaced = prepared.written.iter().filter(|one| decided.overwritten.contains(&one.id));

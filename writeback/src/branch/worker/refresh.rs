@@ -18,7 +18,6 @@ use crate::{
     },
     change::{Target, TargetKey},
     git::{GitError, GitSource, Listing, Repository},
-    merge::Agreed,
     report::{Notice, verdict},
     spec::failure::Failure,
 };
@@ -209,12 +208,8 @@ impl Worker {
         }
         if let Some((reason, what)) = loss {
             entry.need_resync(what);
-            let message = if entry.options.is_mirror {
-                entry.agreed = Agreed::default();
-                format!("{what}; writing all live objects again")
-            } else {
-                format!("{what}; what was removed is not written again, unless you create the GitTarget again")
-            };
+            let message =
+                format!("{what}; what was removed is not written again, unless you create the GitTarget again");
             self.settings.reports.notice(key, Notice { is_warning: true, reason, message });
         }
     }

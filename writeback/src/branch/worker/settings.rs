@@ -6,6 +6,7 @@ use std::{
 };
 
 use nsclass_manifests::{kinds::KindTable, limits::Limits, overlay::Kustomize};
+use nsclass_shared::runtime::ScopedClient;
 use tokio::sync::watch;
 
 use crate::{
@@ -56,5 +57,6 @@ pub(crate) type Watched = BTreeMap<TargetKey, Arc<BTreeSet<Streamed>>>;
 /// What workers get from the cluster, besides their messages.
 pub(crate) struct Cluster {
     pub(crate) store: Option<Arc<Store>>,
+    pub(crate) client: Option<ScopedClient>,
     pub(crate) watched: watch::Receiver<Arc<Watched>>,
 }

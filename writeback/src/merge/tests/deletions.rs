@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::world::{World, id, list, map};
 use crate::change::{Prune, Resync, batch::Work};
+use crate::merge::Key;
 
 fn maps(count: usize) -> Vec<Value> {
     (0..count).map(|at| map(&format!("m{at}"), &json!({"a": "1"}))).collect()
@@ -77,11 +78,51 @@ fn f50_prune_always_removes_a_document_that_was_unchanged_for_an_hour() {
     world.list_maps(&[]);
     let start = world.now;
     world.now += Duration::from_secs(3599);
-    world.agreed.follow(&world.folder(), Some(&[id(&all[1])]), world.now);
+    world.agreed.follow(&Key::new(b"key"), &world.folder(), Some(&[id(&all[1])]), world.now);
     world.list_maps(&[]);
     assert!(world.git.len() == 2 && !world.agreed.has_new_orphans(start, world.now));
     world.now += Duration::from_secs(2);
     assert!(world.agreed.has_new_orphans(start, world.now));
     world.list_maps(&[]);
     assert_eq!(world.git.keys().collect::<Vec<_>>(), ["m1"]);
+}
+
+#[test]
+fn f50_a_file_that_a_commit_has_taken_out_of_the_kustomization_stays() {
+    let all = maps(2);
+    for is_watched in [true, false] {
+        let mut world = World::new(&all);
+        world.kustomization = Some(json!({"resources": ["m0.yaml", "m1.yaml"]}));
+        world.list_maps(&all);
+        world.kustomization = Some(json!({"resources": ["m1.yaml"]}));
+        world.restart();
+        world.list_maps(&all);
+        if is_watched {
+            world.delete(&all[0]);
+        }
+        world.list_maps(&all[1..]);
+        assert_eq!((world.git.len(), &*world.conflicts()), (2, ""));
+    }
+}
+
+#[test]
+fn f50_a_missing_object_keeps_its_document_if_a_narrowed_rule_does_not_select_it() {
+    let mut all = maps(2);
+    all[0]["metadata"]["labels"] = json!({"keep": "yes"});
+    let mut world = World::agreed_on(&all);
+    world.list_maps(&all);
+    world.restart();
+    world.basis.selection.0 = vec!["keep=yes".parse().unwrap()];
+    world.list_maps(&[]);
+    assert!(world.git.keys().eq(["m1"]) && world.conflicts().is_empty());
+}
+
+#[test]
+fn f50_most_objects_of_one_namespace_gone_is_a_conflict() {
+    let mut all = maps(10);
+    all[4..].iter_mut().for_each(|object| object["metadata"]["namespace"] = json!("shop"));
+    let mut world = World::agreed_on(&all);
+    world.run(&Work::Resync(list(&all[4], &all[4..])));
+    world.list_maps(&[]);
+    assert_eq!((world.git.len(), world.agreed.conflicts.size()), (10, 4));
 }

@@ -46,7 +46,7 @@ fn f57_a_conflict_names_the_field_and_lasts_until_both_agree() {
     world.restart();
     world.put(&live);
     assert_eq!(world.git["web"], web("web:2", "A=2"));
-    insta::assert_snapshot!(world.conflicts(), @"1 object is in conflict; apply the folder, or commit the live state. deployments.apps pay/web: Git and the live object disagree on spec.template.spec.containers[name=web].image");
+    insta::assert_snapshot!(world.conflicts(), @"1 object is in conflict. deployments.apps pay/web: Git and the live object disagree on spec.template.spec.containers[name=web].image; apply the folder, undo the live change, or commit the live value");
     world.put(&web("web:2", "A=2"));
     world.put(&web("web:4", "A=2"));
     assert_eq!((&world.git["web"], &*world.conflicts()), (&web("web:4", "A=2"), ""));
@@ -66,7 +66,7 @@ fn f57_an_item_that_one_side_removed_and_the_other_changed_is_a_conflict() {
     for (git, live) in [("B=1", "A=2 B=1"), ("A=2 B=1", "B=1")] {
         let world = merged(&web("web:1", "A=1 B=1"), web("web:1", git), &web("web:1", live));
         assert_eq!(world.git["web"], web("web:1", git));
-        assert!(world.conflicts().ends_with("env[name=A]"), "{}", world.conflicts());
+        assert!(world.conflicts().contains("env[name=A];"), "{}", world.conflicts());
     }
 }
 
@@ -76,7 +76,7 @@ fn f57_without_a_state_new_objects_are_written_and_differences_are_conflicts() {
     let mut world = World::new(std::slice::from_ref(&old));
     world.list_maps(&[map("old", &json!({"a": "2", "c": "1"})), new.clone()]);
     assert_eq!((&world.git["old"], &world.git["new"]), (&old, &new));
-    assert!(world.conflicts().ends_with("data.a, data.b, data.c"), "{}", world.conflicts());
+    assert!(world.conflicts().contains("data.a, data.b, data.c;"), "{}", world.conflicts());
 }
 
 #[test]
@@ -123,7 +123,11 @@ fn f37_a_new_document_never_gets_the_replicas_of_an_autoscaler() {
         let mut live = web(image, "A=1");
         live["spec"]["replicas"] = json!(5);
         live["metadata"]["managedFields"] =
-            json!([manager("kube-controller-manager", 1, &json!({"f:spec": {"f:replicas": {}}}))]);
+            json!([("kube-controller-manager", "f:replicas"), ("kubectl", "f:template")].map(|(name, field)| manager(
+                name,
+                1,
+                &json!({"f:spec": {field: {}}})
+            )));
         world.put(&live);
         assert_eq!((&world.git["web"], &*world.conflicts()), (&web(image, "A=1"), ""));
     }

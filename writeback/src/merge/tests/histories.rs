@@ -1,5 +1,5 @@
-//! Random histories of commits, a late applier, live edits and restarts. Every value is used once and begins with its
-//! source, so the laws need no second merge to compare with.
+//! Random histories of commits, a late applier, live edits, admission, outages and restarts. Every value is used once and
+//! names its source, so the laws need no second merge to compare with.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -7,9 +7,10 @@ use std::{
 };
 
 use fastrand::Rng;
+use nsclass_shared::api::Conflicts;
 use serde_json::{Map, Value, json};
 
-use super::world::{FLUX, Objects, World, id, manager, map};
+use super::world::{FLUX, Objects, World, id, list, manager, map};
 use crate::change::{
     What,
     batch::{Step, Work},
@@ -27,50 +28,58 @@ struct Live {
     /// Each value, and whether the applier owns it.
     data: BTreeMap<&'static str, (Value, bool)>,
     applied: Option<i64>,
+    /// When admission added a value.
+    injected: Option<i64>,
 }
+
+/// The documents of a commit, and whether the operator has fetched it. It cannot know one that came and went while it was
+/// down, so such a commit has no variables, and is not applied by replacing.
+#[derive(Clone)]
+struct Revision(Objects, bool);
 
 struct History {
     world: World,
     live: BTreeMap<&'static str, Live>,
     /// The revisions that the applier has yet to apply.
-    revisions: Vec<Objects>,
-    /// The events that the operator has yet to handle, or `None` while it is down.
-    events: Option<Vec<Step>>,
+    revisions: Vec<Revision>,
+    /// The batches that the operator has yet to push, or `None` while it is down.
+    queue: Option<Vec<Work>>,
     clock: i64,
     /// Values that were live at some time.
     were_live: BTreeSet<String>,
     /// Values that were in Git at some time.
     were_in_git: BTreeSet<String>,
+    /// The last value of a variable in each place.
+    marked: BTreeMap<Place, Value>,
+    /// The places where a person has committed a literal after the last variable.
+    freed: BTreeSet<Place>,
     /// Fields that a person has removed live, and that the operator may therefore remove.
     removed: BTreeSet<Place>,
     /// Live edits that the operator has yet to write or report.
     open: BTreeMap<Place, Option<Value>>,
-    written: usize,
-    reported: usize,
+    /// How many changes were written, reported, and withheld because they had a marked value.
+    counts: [usize; 3],
 }
 
 fn value(git: &Objects, (name, key): Place) -> Option<&Value> {
     git.get(name)?["data"].get(key)
 }
 
+fn places() -> impl Iterator<Item = Place> {
+    NAMES.into_iter().flat_map(|name| KEYS.map(|key| (name, key)))
+}
+
+fn substituted(value: &Value) -> Value {
+    json!(value.as_str().unwrap().replace("${V", "marked-").replace('}', ""))
+}
+
 impl History {
-    fn new() -> Self {
-        let world = World::new(&NAMES.map(|name| map(name, &json!({"a": format!("git-{name}")}))));
-        let (live, were_live, were_in_git, removed, open) = Default::default();
-        let revisions = vec![world.git.clone()];
-        Self {
-            world,
-            live,
-            revisions,
-            events: None,
-            clock: 1,
-            were_live,
-            were_in_git,
-            removed,
-            open,
-            written: 0,
-            reported: 0,
-        }
+    fn new(conflicts: Conflicts) -> Self {
+        let mut world = World::new(&NAMES.map(|name| map(name, &json!({"a": format!("git-{name}")}))));
+        world.options.conflicts = conflicts;
+        let (live, were_live, were_in_git, marked, freed, removed, open, counts) = Default::default();
+        let (revisions, queue) = (vec![Revision(world.git.clone(), true)], None);
+        Self { world, live, revisions, queue, clock: 1, were_live, were_in_git, marked, freed, removed, open, counts }
     }
 
     fn object(&self, name: &str) -> Option<Value> {
@@ -78,23 +87,36 @@ impl History {
         let mut object = map(name, &live.data.iter().map(|(key, (value, _))| (*key, value.clone())).collect());
         let fields = |of_applier| {
             let own = live.data.iter().filter(|(_, (_, is_applied))| *is_applied == of_applier);
-            let own: Map<_, _> = own.map(|(key, _)| (format!("f:{key}"), json!({}))).collect();
-            json!({"f:data": own})
+            let own = own.map(|(key, _)| format!("f:{key}")).chain([".".to_owned()]);
+            json!({"f:data": own.map(|key| (key, json!({}))).collect::<Map<_, _>>()})
         };
         let applier = live.applied.map(|time| manager(FLUX, time, &fields(true)));
         object["metadata"]["managedFields"] =
             applier.into_iter().chain([manager("kubectl", 1, &fields(false))]).collect();
         object["metadata"]["uid"] = json!(live.uid.to_string());
+        if let Some(time) = live.injected {
+            object["data"]["injected"] = json!(format!("admission-{time}"));
+        }
         Some(object)
+    }
+
+    fn listed(&self) -> Work {
+        let objects: Vec<_> = NAMES.iter().filter_map(|name| self.object(name)).collect();
+        Work::Resync(list(&map("any", &json!({})), &objects))
     }
 
     fn changed(&mut self, name: &'static str) {
         let what = self.object(name).map_or(What::Delete, |object| What::Put(Arc::new(object)));
         let data = self.live.get(name).into_iter().flat_map(|live| live.data.values());
         self.were_live.extend(data.map(|(value, _)| value.to_string()));
-        if let Some(events) = &mut self.events {
-            events.push(Step { id: id(&map(name, &json!({}))), what });
+        if let Some(Work::Changes(steps)) = self.queue.as_mut().and_then(|queue| queue.last_mut()) {
+            steps.push(Step { id: id(&map(name, &json!({}))), what });
         }
+    }
+
+    /// A window closes, but Git is away or refuses the push.
+    fn stall(&mut self) {
+        self.queue.iter_mut().for_each(|queue| queue.push(Work::Changes(Vec::new())));
     }
 
     fn commit(&mut self, (name, key): Place, dice: &mut Rng) {
@@ -103,22 +125,43 @@ impl History {
         match dice.u8(..10) {
             0 => drop(self.world.git.remove(name)),
             1 | 2 => drop(document["data"].as_object_mut().unwrap().remove(key)),
+            3 | 4 if self.queue.is_some() => {
+                document["data"][key] = json!(format!("pw{0}-${{V{0}}}", self.clock));
+                self.freed.remove(&(name, key));
+            }
+            // A revert.
+            5 => self.world.git = dice.choice(&self.revisions).unwrap().0.clone(),
             _ => {}
         }
-        self.revisions.push(self.world.git.clone());
+        let is_literal = |place: &Place| value(&self.world.git, *place).is_some_and(|it| *it == substituted(it));
+        self.freed.extend(places().filter(is_literal).collect::<Vec<_>>());
+        self.pushed();
+    }
+
+    fn pushed(&mut self) {
+        if self.queue.is_some() {
+            self.world.fetch();
+        }
+        self.revisions.push(Revision(self.world.git.clone(), self.queue.is_some()));
     }
 
     fn edit(&mut self, (name, key): Place, dice: &mut Rng) {
         let live = self.live.entry(name).or_insert_with(|| Live { uid: self.clock, ..Live::default() });
-        match dice.u8(..12) {
-            0 => self.delete(name),
-            1 | 2 => {
+        match (dice.u8(..16), self.marked.get(&(name, key))) {
+            (0, _) => self.delete(name),
+            (1 | 2, _) => {
                 if live.data.remove(key).is_some() {
                     self.removed.insert((name, key));
                     // While the operator is down, it cannot see a value that comes and goes.
                     self.open.remove(&(name, key));
-                    self.open.extend(self.events.as_ref().map(|_| ((name, key), None)));
+                    self.open.extend(self.queue.as_ref().map(|_| ((name, key), None)));
                 }
+            }
+            (3, _) => live.injected = Some(self.clock),
+            // As `kubectl rollout undo` does, or a saved copy of the object.
+            (4..=9, Some(value)) => {
+                live.data.insert(key, (value.clone(), false));
+                self.open.remove(&(name, key));
             }
             _ => {
                 let value = json!(format!("live-{}", self.clock));
@@ -135,19 +178,31 @@ impl History {
         self.open.retain(|place, _| place.0 != name);
     }
 
-    /// Applies the oldest waiting revision as server-side apply does, and prunes.
-    fn apply(&mut self) {
-        let revision = if self.revisions.len() > 1 { self.revisions.remove(0) } else { self.revisions[0].clone() };
+    /// Applies the oldest waiting revision, and prunes. It applies on the server, or replaces. Kubernetes records no time for
+    /// a replacement that only removes.
+    fn apply(&mut self, replaces: bool) {
+        let Revision(revision, is_fetched) =
+            if self.revisions.len() > 1 { self.revisions.remove(0) } else { self.revisions[0].clone() };
+        let replaces = replaces && is_fetched;
         for name in NAMES {
             let before = self.live.get(name).cloned();
             if revision.contains_key(name) {
                 let live = self.live.entry(name).or_insert_with(|| Live { uid: self.clock, ..Live::default() });
-                live.data.retain(|_, (_, is_applied)| !*is_applied);
-                live.data
-                    .extend(KEYS.iter().filter_map(|key| Some((*key, (value(&revision, (name, key))?.clone(), true)))));
-                self.open.retain(|place, edit| place.0 != name || edit.is_some() && value(&revision, *place).is_none());
+                // Nothing tells the removal of a value that only the operator has committed from a person's.
+                let of_people = live.data.iter().filter(|(_, (_, is_applied))| replaces && !is_applied);
+                self.removed.extend(of_people.map(|(key, _)| (name, *key)));
+                live.data.retain(|_, (_, is_applied)| !*is_applied && !replaces);
+                for (key, own) in KEYS.iter().filter_map(|key| Some((*key, value(&revision, (name, key))?))) {
+                    self.marked.extend((substituted(own) != *own).then(|| ((name, key), substituted(own))));
+                    live.data.insert(key, (substituted(own), true));
+                }
+                let stays = |place: &Place| !replaces && value(&revision, *place).is_none();
+                self.open.retain(|place, edit| place.0 != name || edit.is_some() && stays(place));
                 if before.as_ref() != Some(live) {
-                    live.applied = Some(self.clock);
+                    let is_kept = |(key, value)| before.as_ref().is_some_and(|it| it.data.get(key) == Some(value));
+                    if !replaces || !live.data.iter().all(is_kept) || live.applied.is_none() {
+                        live.applied = Some(self.clock);
+                    }
                     self.changed(name);
                 }
             } else if before.is_some_and(|live| live.applied.is_some()) {
@@ -157,48 +212,78 @@ impl History {
         }
     }
 
-    /// Lets the operator work, and checks the laws.
+    /// The namespace is deleted, and comes back empty.
+    fn renew_namespace(&mut self, is_watched: bool) {
+        self.operate();
+        let git = self.world.git.clone();
+        if !is_watched {
+            self.stop();
+        }
+        for name in NAMES {
+            self.live.remove(name);
+            self.changed(name);
+        }
+        self.world.basis.namespace_uid = Some(self.clock.to_string());
+        let list = self.listed();
+        self.queue.iter_mut().zip([list]).for_each(|(queue, list)| queue.push(list));
+        self.operate();
+        assert_eq!(self.world.git, git, "a namespace is restored from its documents");
+    }
+
+    /// Lets the operator push what is queued, and checks the laws for each commit.
     fn operate(&mut self) {
-        let before = self.world.git.clone();
-        match self.events.replace(Vec::new()) {
-            Some(events) => self.world.run(&Work::Changes(events)),
-            None => self.world.list_maps(&NAMES.iter().filter_map(|name| self.object(name)).collect::<Vec<_>>()),
+        let (first, mut said) = (self.world.git.clone(), String::new());
+        let queue = self.queue.replace(vec![Work::Changes(Vec::new())]).unwrap_or_else(|| vec![self.listed()]);
+        for (at, work) in queue.iter().enumerate() {
+            let before = self.world.git.clone();
+            self.world.run_before(work, &queue[at + 1..]);
+            said.extend(self.world.refused.drain(..).chain(self.world.notes.drain(..)));
+            self.check_commit(&before);
         }
-        assert_eq!(self.world.refused, [""; 0]);
-        for place in NAMES.into_iter().flat_map(|name| KEYS.map(|key| (name, key))) {
-            let [old, new] = [&before, &self.world.git].map(|git| value(git, place).map(Value::to_string));
-            if old == new {
-                continue;
-            }
-            self.written += 1;
-            assert!(
-                old.as_ref().is_none_or(|old| self.were_live.contains(old)),
-                "{old:?} was undone before it was applied"
-            );
-            match new {
-                Some(new) => assert!(new.contains("live") && self.were_in_git.insert(new.clone()), "{new} came back"),
-                None => assert!(self.removed.contains(&place), "no person has removed {place:?}"),
-            }
-        }
+        let conflicts = self.world.conflicts();
+        self.counts[2] += conflicts.matches("had a variable").count();
         for (place, edit) in std::mem::take(&mut self.open) {
-            let is_reported = self.world.conflicts().contains(&format!("pay/{}", place.0));
+            let is_reported = [&conflicts, &said].iter().any(|text| text.contains(&format!("pay/{}", place.0)));
             // An object of the applier that has no document belongs to another folder, as far as anyone can tell.
             let is_foreign = !self.world.git.contains_key(place.0)
                 && self.live[place.0].applied.is_some()
                 && !self.world.agreed.records.contains_key(&id(&map(place.0, &json!({}))));
-            assert!(
-                value(&self.world.git, place) == edit.as_ref() || is_reported || is_foreign,
-                "{edit:?} in {place:?} is lost"
-            );
-            self.reported += usize::from(is_reported);
+            let is_written = value(&self.world.git, place) == edit.as_ref();
+            assert!(is_written || is_reported || is_foreign, "{edit:?} in {place:?} is lost");
+            self.counts[1] += usize::from(is_reported);
         }
-        if before != self.world.git {
-            self.revisions.push(self.world.git.clone());
+        if first != self.world.git {
+            self.pushed();
+        }
+    }
+
+    fn check_commit(&mut self, before: &Objects) {
+        let git = &self.world.git;
+        assert!(!json!(git).to_string().contains("admission"), "a value without an author is written");
+        for name in NAMES.into_iter().filter(|name| self.live.contains_key(name)) {
+            assert!(git.contains_key(name) || !before.contains_key(name), "{name} exists, and has lost its document");
+        }
+        for place in places().filter(|place| value(before, *place) != value(git, *place)) {
+            self.counts[0] += 1;
+            let keeps_git = self.world.options.conflicts == Conflicts::KeepGit;
+            let old = value(before, place).filter(|_| keeps_git).map(|old| substituted(old).to_string());
+            assert!(
+                old.as_ref().is_none_or(|old| self.were_live.contains(old)),
+                "{old:?} was undone before it was applied"
+            );
+            match value(git, place).map(Value::to_string) {
+                Some(new) if new.contains("marked") => assert!(self.freed.contains(&place), "{new} is revealed"),
+                Some(new) if keeps_git => {
+                    assert!(new.contains("live") && self.were_in_git.insert(new.clone()), "{new} came back");
+                }
+                None if keeps_git => assert!(self.removed.contains(&place), "no person has removed {place:?}"),
+                _ => {}
+            }
         }
     }
 
     fn stop(&mut self) {
-        self.events = None;
+        self.queue = None;
         self.open.retain(|_, edit| edit.is_some());
         self.world.restart();
     }
@@ -208,7 +293,7 @@ impl History {
         self.operate();
         for _ in 0..self.revisions.len() + NAMES.len() {
             self.clock += 1;
-            self.apply();
+            self.apply(false);
             self.operate();
         }
         let git = self.world.git.clone();
@@ -223,27 +308,30 @@ impl History {
 }
 
 #[test]
-fn f57_no_commit_is_undone_no_live_change_is_lost_and_it_comes_to_rest() {
-    let seeds = std::env::var("PROPTEST_CASES").map_or(200, |cases| cases.parse().unwrap());
-    let (mut written, mut reported) = (0, 0);
+fn f57_f61_f62_no_commit_is_undone_nothing_is_lost_or_revealed_and_it_comes_to_rest() {
+    let seeds = std::env::var("PROPTEST_CASES").map_or(300, |cases| cases.parse().unwrap());
+    let mut counts = [0; 3];
     for seed in 0..seeds {
         println!("seed {seed}");
-        let (mut history, mut dice) = (History::new(), Rng::with_seed(seed));
-        history.apply();
+        let conflicts = if seed % 4 == 3 { Conflicts::KeepLive } else { Conflicts::KeepGit };
+        let (mut history, mut dice) = (History::new(conflicts), Rng::with_seed(seed));
+        history.apply(false);
         history.operate();
-        for _ in 0..40 {
+        for _ in 0..50 {
             history.clock += 1;
             let place = (dice.choice(NAMES).unwrap(), dice.choice(KEYS).unwrap());
-            match dice.u8(..14) {
-                0 | 1 => history.commit(place, &mut dice),
-                2..=4 => history.edit(place, &mut dice),
-                5..=8 => history.apply(),
-                9 => history.stop(),
+            match dice.u8(..36) {
+                0..=5 => history.commit(place, &mut dice),
+                6..=13 => history.edit(place, &mut dice),
+                14..=21 => history.apply(dice.u8(..4) == 0),
+                22 | 23 => history.stop(),
+                24..=27 => history.stall(),
+                28 => history.renew_namespace(dice.bool()),
                 _ => history.operate(),
             }
         }
         history.settle();
-        (written, reported) = (written + history.written, reported + history.reported);
+        counts = std::array::from_fn(|at| counts[at] + history.counts[at]);
     }
-    assert!(written > reported && reported > 0, "{written} changes were written, and {reported} reported");
+    assert!(counts.iter().all(|count| *count > 0), "written, reported and withheld: {counts:?}");
 }

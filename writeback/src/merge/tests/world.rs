@@ -7,22 +7,24 @@ use nsclass_manifests::{
     folder::{self, Folder},
     identity::LiveId,
     judge,
-    kinds::KindTable,
+    kinds::{KindTable, Scope},
     limits::Limits,
     path::FolderPath,
     plan::Policy,
     scan::scan,
     source::MapSource,
 };
+use nsclass_shared::scope::Selector;
 use serde_json::{Value, json};
 
 use crate::{
     branch::{prepare::prepare, seal::AllSealed},
     change::{
-        Prune, Resync, Streamed, TargetKey, What,
+        Basis, Prune, Resync, Streamed, TargetKey, What,
         batch::{Step, Work},
     },
-    merge::{Agreed, Inputs, Key, Options, Records, decide, store::lines},
+    merge::{Agreed, Inputs, Key, Options, Present, Records, decide, store::lines},
+    spec::world::Selection,
 };
 
 pub(super) const FLUX: &str = "kustomize-controller";
@@ -38,6 +40,11 @@ pub(super) struct World {
     pub(super) now: Instant,
     /// The messages about refused objects.
     pub(super) refused: Vec<String>,
+    pub(super) notes: Vec<String>,
+    pub(super) basis: Basis,
+    pub(super) autoscaled: Option<Vec<(String, String)>>,
+    /// The kustomization of the folder, if it has one.
+    pub(super) kustomization: Option<Value>,
     kinds: KindTable,
 }
 
@@ -49,7 +56,7 @@ pub(super) fn id(object: &Value) -> LiveId {
     LiveId {
         group: object["apiVersion"].as_str().unwrap().split_once('/').map_or("", |(group, _)| group).into(),
         resource: format!("{}s", object["kind"].as_str().unwrap().to_lowercase()).into(),
-        namespace: Some("pay".into()),
+        namespace: object["metadata"]["namespace"].as_str().map(Into::into),
         name: object["metadata"]["name"].as_str().unwrap().into(),
     }
 }
@@ -75,6 +82,8 @@ pub(super) fn list(sample: &Value, objects: &[Value]) -> Resync {
 impl World {
     /// A folder with these documents, and no agreed state.
     pub(super) fn new(documents: &[Value]) -> Self {
+        let mut kinds = KindTable::builtin();
+        kinds.insert_if_unknown("example.com", "Release", "releases", Scope::Namespaced);
         Self {
             git: documents.iter().map(|document| (id(document).name.to_string(), document.clone())).collect(),
             agreed: Agreed::default(),
@@ -82,7 +91,11 @@ impl World {
             prune: Prune::OnEvent,
             now: Instant::now(),
             refused: vec![],
-            kinds: KindTable::builtin(),
+            notes: vec![],
+            basis: Basis { namespace_uid: Some("first".into()), selection: Selection(vec![Selector::default()]) },
+            autoscaled: Some(vec![]),
+            kustomization: None,
+            kinds,
         }
     }
 
@@ -99,16 +112,50 @@ impl World {
         let file = |(name, document)| {
             (FolderPath::new(&format!("{name}.yaml")).unwrap(), edit::new_file(document).as_bytes().into())
         };
-        let tree = scan(&MapSource::new(self.git.iter().map(file)), &Limits::default());
+        let name = "kustomization".to_owned();
+        let files = self.git.iter().chain(self.kustomization.iter().map(|value| (&name, value)));
+        let tree = scan(&MapSource::new(files.map(file)), &Limits::default());
         judge(tree, &self.kinds, &folder::Options::default())
     }
 
     /// Does with a batch what a worker does.
     pub(super) fn run(&mut self, work: &Work) {
-        let (folder, key) = (self.folder(), Key::new(b"key"));
+        self.run_before(work, &[]);
+    }
+
+    /// Does what a worker does when it fetches a commit.
+    pub(super) fn fetch(&mut self) {
+        let orphans = self.agreed.orphans.clone();
+        self.agreed.follow(&Key::new(b"key"), &self.folder(), None, self.now);
+        self.agreed.orphans = orphans;
+    }
+
+    /// Runs a batch while later ones are queued.
+    pub(super) fn run_before(&mut self, work: &Work, later: &[Work]) {
+        self.fetch();
+        let (folder, key, mut present) = (self.folder(), Key::new(b"key"), Present::default());
         let (options, prune, now) = (&self.options, self.prune, self.now);
-        self.agreed.follow(&folder, Some(&[]), now);
-        let inputs = Inputs { folder: &folder, options, key: &key, prune, watched: None, recipients: "", now };
+        for work in [work].into_iter().chain(later) {
+            match work {
+                Work::Changes(steps) => steps.iter().for_each(|step| present.change(&step.id, &step.what)),
+                Work::Resync(list) => present.list(list),
+            }
+        }
+        present.namespaces.insert("pay".into(), self.basis.namespace_uid.clone());
+        present.autoscaled.insert("pay".into(), self.autoscaled.clone());
+        let (present, basis) = (&present, Arc::new(self.basis.clone()));
+        let inputs = Inputs {
+            folder: &folder,
+            options,
+            key: &key,
+            prune,
+            watched: None,
+            recipients: "",
+            now,
+            present,
+            has_author: false,
+            basis: Some(&basis),
+        };
         let decided = decide(&inputs, self.agreed.clone(), work);
         let prepared = prepare(
             &folder,
@@ -120,6 +167,7 @@ impl World {
         );
         let after = prepared.folder.as_deref().unwrap_or(&folder);
         self.agreed = decided.agreed(&key, after, &prepared.refused.iter().map(|(id, _)| id).collect());
+        self.notes.extend(decided.notes);
         self.refused = prepared.refused.iter().map(|(_, refused)| refused.message.clone()).collect();
         let documents = after.tree().files().flat_map(|file| after.values(&file.path).unwrap());
         self.git = documents.map(|(_, document)| (id(&document).name.to_string(), document)).collect();

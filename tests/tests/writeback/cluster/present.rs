@@ -1,0 +1,128 @@
+//! What is written after outages, refusals and restarts, and what never is (folders.md F50, F61, F62).
+
+use anyhow::{Result, ensure};
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{DeleteParams, Patch, PatchParams};
+use nsclass_shared::api::WatchRule;
+use nsclass_testkit::eventually;
+use nsclass_testkit::git_server::Fault;
+use serde_json::json;
+
+use crate::writeback::cluster::stage::{SETTINGS, Stage};
+
+const FILE: &str = "apps/settings.yaml";
+
+fn push(stage: &Stage, path: &str, text: &str) -> Result<()> {
+    let person = stage.origin.person("jane")?;
+    person.write(path, text)?;
+    person.push("Edit").map(drop)
+}
+
+#[tokio::test]
+async fn f61_after_an_outage_only_the_present_is_written() -> Result<()> {
+    let stage = Stage::open("f61-outage").await?;
+    let _operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.ready().await?;
+    stage.server.fault(Fault::Broken);
+    stage.put("pay", "one", "passing").await?;
+    stage.maps("pay").delete("two", &DeleteParams::default()).await?;
+    eventually("the changes are queued, and cannot be pushed", async || {
+        let status = stage.status("GitTarget", "pay", "apps").await?;
+        ensure!(
+            status["conditions"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .any(|it| it["type"] == "Synced" && it["status"] == "False")
+        );
+        Ok(())
+    })
+    .await?;
+    stage.put("pay", "two", "info").await?;
+    stage.put("pay", "one", "debug").await?;
+    stage.server.fault(Fault::None);
+    ensure!(stage.file_says(FILE, "level: debug").await? == SETTINGS.replace("level: info #", "level: debug #"));
+    let history = stage.origin.git(["log", "-p"])?;
+    ensure!(!history.contains("passing") && !history.contains("\n-metadata"), "{history}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn f61_a_refused_push_is_still_owed_after_a_commit_and_a_restart() -> Result<()> {
+    use std::os::unix::fs::PermissionsExt;
+    let stage = Stage::open("f61-refused").await?;
+    let operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.ready().await?;
+    let hook = stage.origin.path().join("hooks/pre-receive");
+    std::fs::create_dir_all(stage.origin.path().join("hooks"))?;
+    std::fs::write(&hook, "#!/bin/sh\nexit 1\n")?;
+    std::fs::set_permissions(&hook, PermissionsExt::from_mode(0o755))?;
+    stage.put("pay", "one", "debug").await?;
+    stage.until("GitTarget", "pay", "apps", "Ready", "False", "PushRefused").await?;
+    operator.program().terminate().await?;
+    std::fs::remove_file(hook)?;
+    push(&stage, "README.md", "Hello.\n")?;
+    let _next = stage.operator().await?;
+    stage.file_says(FILE, "level: debug").await.map(drop)
+}
+
+#[tokio::test]
+async fn f62_the_value_of_a_variable_stays_out_of_git_when_its_object_is_created_again() -> Result<()> {
+    let stage = Stage::open("f62-again").await?;
+    push(&stage, FILE, &SETTINGS.replace("level: info #", "level: ${LEVEL} #"))?;
+    stage.put("pay", "one", "canary").await?;
+    let operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.ready().await?;
+    stage.put("pay", "two", "a ${B}").await?;
+    stage.file_says(FILE, "a $${B}").await?;
+    stage.of::<ConfigMap>("pay").delete("one", &DeleteParams::default()).await?;
+    eventually("its document is removed", async || {
+        ensure!(!stage.origin.files()?[FILE].contains("LEVEL"));
+        Ok(())
+    })
+    .await?;
+    operator.program().kill()?;
+    stage.put("pay", "one", "canary").await?;
+    let next = stage.operator().await?;
+    let status = stage.until("GitTarget", "pay", "apps", "Ready", "False", "Conflict").await?.to_string();
+    ensure!(status.contains("data.level had a variable"), "{status}");
+    ensure!(!(status + &stage.origin.git(["log", "-p"])?).contains("canary"));
+    eventually("the metric counts the target", async || {
+        ensure!(next.metric("nsclass_writeback_targets_not_ready{reason=\"Conflict\"}").await? > 0.5);
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn f57_a_document_in_an_older_version_is_compared_in_that_version() -> Result<()> {
+    let stage = Stage::open("f57-version").await?;
+    let document = format!(
+        "apiVersion: autoscaling/v1\nkind: HorizontalPodAutoscaler\nmetadata: {{ name: web, namespace: {} }}\nspec:\n  maxReplicas: 5\n  \
+         targetCPUUtilizationPercentage: 50\n  scaleTargetRef: {{ apiVersion: apps/v1, kind: Deployment, name: web }}\n",
+        stage.name("pay")
+    );
+    push(&stage, "web/web.yaml", &document)?;
+    stage.cp.apply_yaml(&document).await?;
+    let _operator = stage.operator().await?;
+    stage.provider("pay", json!({})).await?;
+    stage.target("pay", "web", json!({})).await?;
+    let rule = json!({
+        "targetRef": { "name": "web" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
+        "rules": [{ "apiGroups": ["autoscaling"], "resources": ["horizontalpodautoscalers"] }],
+    });
+    stage.make::<WatchRule>("pay", "web", rule).await?;
+    stage.until("GitTarget", "pay", "web", "Ready", "True", "Pushed").await?;
+    let cpu = json!({ "type": "Resource", "resource": { "name": "cpu", "target": { "type": "Utilization", "averageUtilization": 70 } } });
+    let patch = Patch::Merge(json!({ "spec": { "metrics": [cpu] } }));
+    stage.of::<HorizontalPodAutoscaler>("pay").patch("web", &PatchParams::default(), &patch).await?;
+    ensure!(
+        stage.file_says("web/web.yaml", "Percentage: 70").await?
+            == document.replace("Percentage: 50", "Percentage: 70")
+    );
+    Ok(())
+}

@@ -1,0 +1,101 @@
+//! Finds out what is true now, before queued changes are written (folders.md F61).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::{autoscaling::v1::HorizontalPodAutoscaler, core::v1::Namespace};
+use kube::{
+    api::{GetParams, ListParams, Request},
+    core::{PartialObjectMeta, Resource},
+};
+use nsclass_manifests::identity::LiveId;
+use nsclass_shared::runtime::{KeepManagedFields, Scoped, ScopedClient};
+use serde_json::Value;
+
+use super::{Waiting, Worker};
+use crate::{
+    branch::target_state::TargetState,
+    change::{TargetKey, What, batch::Work},
+    merge::{
+        Origin, Present,
+        store::{StoreError, request},
+    },
+};
+
+impl Worker {
+    /// The latest state of all queued objects, by target.
+    pub(super) fn queued(&self) -> BTreeMap<TargetKey, Present> {
+        let mut all: BTreeMap<TargetKey, Present> = BTreeMap::new();
+        for batch in &self.batches {
+            let present = all.entry(batch.target.clone()).or_default();
+            match &batch.work {
+                Work::Changes(steps) => steps.iter().for_each(|step| present.change(&step.id, &step.what)),
+                Work::Resync(list) => present.list(list),
+            }
+        }
+        if let Some(present) = self.window.target().and_then(|target| all.get_mut(target)) {
+            self.window.changes().iter().for_each(|step| present.change(&step.id, &step.what));
+        }
+        for waiting in &self.waiting {
+            match waiting {
+                Waiting::Change(one, _) => all.get_mut(&one.target).map(|present| present.change(&one.id, &one.what)),
+                Waiting::Resync(list, _) => all.get_mut(&list.target).map(|present| present.list(list)),
+            };
+        }
+        all
+    }
+}
+
+/// Adds what only the API server knows.
+pub(super) async fn ask(client: &ScopedClient, entry: &TargetState, present: &mut Present) -> Result<(), StoreError> {
+    let Some(judged) = entry.writable() else { return Ok(()) };
+    let gone = entry.agreed.records.keys().filter(|id| present.is_gone(id) || entry.agreed.missing.contains(*id));
+    for name in gone.filter_map(|id| id.namespace.clone()).collect::<BTreeSet<_>>() {
+        let found: Option<PartialObjectMeta<Namespace>> =
+            get(client, None, Namespace::url_path(&(), None), &name).await?;
+        let uid = found.map(|it| it.metadata).filter(|it| it.deletion_timestamp.is_none()).and_then(|it| it.uid);
+        present.namespaces.insert(name, uid);
+    }
+    for (id, what) in &present.objects {
+        let What::Put(object) = what else { continue };
+        let LiveId { group, resource, namespace, name } = id;
+        let can_scale = object["spec"]["replicas"].is_number() || Origin::attached(object).was_scaled();
+        if let Some(namespace) = namespace.as_ref().filter(|it| can_scale && !present.autoscaled.contains_key(*it)) {
+            present.autoscaled.insert(namespace.clone(), autoscaled(client, namespace).await?);
+        }
+        let Some(written) = judged.folder.find(id).map(|placed| &*placed.record().api_version) else { continue };
+        if object["apiVersion"] != written && written.chars().all(|c| c.is_ascii_alphanumeric() || "./-".contains(c)) {
+            let root = if group.is_empty() { "api" } else { "apis" };
+            let within = namespace.as_ref().map(|name| format!("namespaces/{name}/")).unwrap_or_default();
+            let path = format!("/{root}/{written}/{within}{resource}");
+            let found: Option<Value> = get(client, namespace.as_deref(), path, name).await?;
+            present.converted.extend(found.map(|found| (id.clone(), Origin::cleaned(&found).into())));
+        }
+    }
+    Ok(())
+}
+
+/// `None` if the object does not exist in this version, or may not be read.
+async fn get<T: serde::de::DeserializeOwned>(
+    client: &ScopedClient,
+    namespace: Option<&str>,
+    path: String,
+    name: &str,
+) -> Result<Option<T>, StoreError> {
+    let Ok(mut get) = Request::new(path).get(name, &GetParams::default()) else { return Ok(None) };
+    get.extensions_mut().insert(KeepManagedFields);
+    known(request(client.read(namespace, get)).await)
+}
+
+async fn autoscaled(client: &ScopedClient, namespace: &str) -> Result<Option<Vec<(String, String)>>, StoreError> {
+    let all = request(client.list::<HorizontalPodAutoscaler>(&(), Some(namespace), &ListParams::default())).await;
+    let target = |one: HorizontalPodAutoscaler| one.spec.map(|it| (it.scale_target_ref.kind, it.scale_target_ref.name));
+    Ok(known(all)?.map(|all| all.into_iter().filter_map(target).collect()))
+}
+
+fn known<T>(answer: Result<Scoped<T>, StoreError>) -> Result<Option<T>, StoreError> {
+    match answer {
+        Ok(Scoped::InScope(found)) => Ok(Some(found)),
+        Err(error) if !error.has_code(403) && !error.has_code(404) => Err(error),
+        _ => Ok(None),
+    }
+}

@@ -1,0 +1,52 @@
+//! Why a live change is not written, and what ends that.
+
+use std::fmt;
+
+use nsclass_shared::text::first_few;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Conflict {
+    Fields(Vec<String>),
+    /// As `Fields`, but the live values may be secret.
+    FieldsNearHidden(Vec<String>),
+    Hidden(Vec<String>),
+    Replicas,
+    Encrypted,
+    DocumentDeleted,
+    ObjectDeleted,
+    NamespaceDeleted,
+    ManyDeleted,
+}
+
+impl fmt::Display for Conflict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const GONE: &str = "apply the folder, or delete the document";
+        const BY_HAND: &str = "change the document by hand, with a variable or encrypted text for each secret value";
+        let few = |paths: &[String]| format!("{:.600}", first_few(paths, ", "));
+        match self {
+            Self::Fields(paths) => write!(
+                f,
+                "Git and the live object disagree on {}; apply the folder, undo the live change, or commit the live value",
+                few(paths)
+            ),
+            Self::FieldsNearHidden(paths) => {
+                write!(f, "Git and the live object disagree on {}; apply the folder, undo the live change, or {BY_HAND}", few(paths))
+            }
+            Self::Hidden(paths) => write!(
+                f,
+                "{} had a variable or encrypted text, so no change of this object is written; undo the live change, or {BY_HAND}",
+                few(paths)
+            ),
+            Self::Replicas => f.write_str(
+                "nothing shows who has changed spec.replicas; state it in the document, scale back, or list it in ignoreFields",
+            ),
+            Self::Encrypted => f.write_str("both the encrypted document and the live object have changed; apply the folder"),
+            Self::DocumentDeleted => f.write_str(
+                "its document was deleted, but the live object has changed; delete the object, or restore the document",
+            ),
+            Self::ObjectDeleted => write!(f, "the live object is gone, but its document may still be needed; {GONE}"),
+            Self::NamespaceDeleted => write!(f, "the live object is gone, and its namespace was deleted; {GONE}"),
+            Self::ManyDeleted => write!(f, "the live object is gone, like most objects of this target or namespace; {GONE}"),
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! Remembers where the document of an object had variables or encrypted text (folders.md F62).
+//!
+//! A place is the keys on the way to a value, with the names of list items. Items without a name share one place.
+
+use std::collections::BTreeMap;
+
+use nsclass_manifests::{live::means_the_same, substitution};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::key::Key;
+
+/// How many live values are remembered for one object.
+const MOST_VALUES: usize = 128;
+/// Shorter values, such as `true` or `8080`, come back by chance.
+const SHORTEST_VALUE: usize = 6;
+/// How many ways to spell one place are followed.
+const MOST_SPELLINGS: usize = 8;
+
+/// What was hidden in one document. It outlives the document and its object.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Hidden {
+    /// How many hidden texts each place had, and how many values in all.
+    places: BTreeMap<u64, (usize, usize)>,
+    /// The hashes of the live values that these texts had, oldest first. A literal in their place does not free them.
+    values: Vec<u64>,
+    /// Whether the live object shows that its variables are replaced.
+    pub(super) is_substituted: bool,
+}
+
+/// A scalar, or a mapping with a variable in a key.
+struct Leaf<'v> {
+    place: u64,
+    /// The remembered place that it is at or below.
+    within: Option<u64>,
+    path: String,
+    value: &'v Value,
+}
+
+fn is_encrypted(value: &Value) -> bool {
+    value.as_str().is_some_and(|text| text.starts_with("ENC["))
+}
+
+fn is_hidden(value: &Value) -> bool {
+    match value {
+        Value::Object(map) => map.keys().any(|key| substitution::is_substituted(key)),
+        _ => is_encrypted(value) || value.as_str().is_some_and(substitution::is_substituted),
+    }
+}
+
+fn has_hidden(value: &Value) -> bool {
+    match value {
+        Value::Object(map) => is_hidden(value) || map.values().any(has_hidden),
+        Value::Array(items) => items.iter().any(has_hidden),
+        _ => is_hidden(value),
+    }
+}
+
+/// The values of leaves, by their remembered place.
+fn by_place<'v>(leaves: &[Leaf<'v>]) -> BTreeMap<u64, Vec<&'v Value>> {
+    let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    leaves
+        .iter()
+        .filter_map(|leaf| Some((leaf.within?, leaf.value)))
+        .for_each(|(at, it)| all.entry(at).or_default().push(it));
+    all
+}
+
+impl Hidden {
+    /// Learns from a document, and from its live object if that is at hand.
+    pub(super) fn observe(&mut self, key: &Key, document: &Value, live: Option<&Value>) {
+        if self.places.is_empty() && !has_hidden(document) {
+            return;
+        }
+        for leaf in self.leaves(key, document).iter().filter(|leaf| is_hidden(leaf.value)) {
+            self.places.entry(leaf.place).or_default();
+        }
+        let [own, seen] = [Some(document), live].map(|side| side.map(|it| by_place(&self.leaves(key, it))));
+        self.is_substituted &= seen.is_none();
+        for (place, own) in own.into_iter().flatten() {
+            let seen = seen.as_ref().and_then(|seen| seen.get(&place)).map_or(&[][..], Vec::as_slice);
+            // A text that is live as it is written hides nothing.
+            let texts: Vec<_> = own.iter().filter(|text| is_hidden(text) && !seen.contains(text)).collect();
+            for value in seen.iter().filter(|value| !own.contains(value)) {
+                let is_substituted = texts.iter().any(|text| means_the_same(Some(text), Some(value)));
+                let hash = key.value(place, Some(value));
+                self.is_substituted |= is_substituted;
+                if (is_substituted || texts.iter().any(|text| is_encrypted(text)))
+                    && value.as_str().map_or_else(|| value.to_string().len(), str::len) >= SHORTEST_VALUE
+                    && !self.values.contains(&hash)
+                {
+                    self.values.push(hash);
+                }
+            }
+            // A hidden text that was removed is remembered. One that a literal has replaced is not.
+            if let Some(counts) = self.places.get_mut(&place).filter(|it| texts.len() >= it.0 || own.len() >= it.1) {
+                *counts = (texts.len(), own.len());
+            }
+        }
+        self.values.drain(..self.values.len().saturating_sub(MOST_VALUES));
+        self.places.retain(|_, counts| counts.0 > 0);
+    }
+
+    /// The paths at which a new document would show what was hidden. The folder engine guards the variables that the old
+    /// one still has (F42).
+    pub(super) fn revealed(&self, key: &Key, old: Option<&Value>, new: &Value) -> Vec<String> {
+        let old = old.map(|old| self.leaves(key, old)).unwrap_or_default();
+        let reveals = |leaf: &Leaf<'_>| {
+            let place = leaf.within.unwrap_or(leaf.place);
+            let own = || old.iter().filter(|own| own.within.unwrap_or(own.place) == place).map(|own| own.value);
+            let is_open = |counts: &(usize, usize)| own().filter(|own| is_hidden(own)).count() < counts.0;
+            (self.places.get(&place).is_some_and(is_open) || self.values.contains(&key.value(place, Some(leaf.value))))
+                && !own().any(|own| means_the_same(Some(own), Some(leaf.value)))
+        };
+        let mut paths: Vec<_> = self.leaves(key, new).into_iter().filter(reveals).map(|leaf| leaf.path).collect();
+        paths.dedup();
+        paths
+    }
+
+    fn leaves<'v>(&self, key: &Key, object: &'v Value) -> Vec<Leaf<'v>> {
+        // What a Secret has besides its labels is never written in clear.
+        let labels = object["metadata"].get("labels").filter(|_| object["kind"] == "Secret");
+        let fields = object.as_object().into_iter().flatten().filter(|_| object["kind"] != "Secret");
+        let fields = fields.map(|(name, value)| (&**name, value)).chain(labels.map(|it| ("metadata.labels", it)));
+        let mut all = Vec::new();
+        for (name, value) in fields.filter(|(name, _)| !["sops", "apiVersion", "kind"].contains(name)) {
+            self.walk(key, &[key.text(0, name)], None, name, value, &mut all);
+        }
+        all
+    }
+
+    /// The first of `places` has the names of all items. The others lack some, because a name can be hidden too.
+    fn walk<'v>(
+        &self,
+        key: &Key,
+        places: &[u64],
+        above: Option<u64>,
+        path: &str,
+        value: &'v Value,
+        all: &mut Vec<Leaf<'v>>,
+    ) {
+        let within = places.iter().copied().find(|place| self.places.contains_key(place)).or(above);
+        let below = |name: &str| places.iter().map(|place| key.text(*place, name)).collect::<Vec<_>>();
+        if is_hidden(value) || !(value.is_object() || value.is_array() || value.is_null()) {
+            all.push(Leaf { place: places[0], within, path: path.to_owned(), value });
+        }
+        for (name, inner) in value.as_object().into_iter().flatten() {
+            // A key or a name can be what was hidden, so the path ends at the remembered place.
+            let path = if within.is_some() { path.to_owned() } else { format!("{path}.{name}") };
+            self.walk(key, &below(name), within, &path, inner, all);
+        }
+        for item in value.as_array().into_iter().flatten() {
+            let name = item["name"].as_str().filter(|_| !is_hidden(&item["name"]));
+            let mut inner = [&name.map(below).unwrap_or_default(), places].concat();
+            inner.truncate(MOST_SPELLINGS);
+            self.walk(key, &inner, within, path, item, all);
+        }
+    }
+}
+
+/// Escapes the texts of a live object, so that substitution gives them back. `own` is what its document has in their place.
+pub(super) fn escape(live: &mut Value, own: &[&Value]) {
+    match live {
+        Value::Object(map) => {
+            for (name, value) in map {
+                escape(value, &own.iter().filter_map(|own| own.get(name)).collect::<Vec<_>>());
+            }
+        }
+        Value::Array(items) => {
+            let own: Vec<_> = own.iter().filter_map(|own| own.as_array()).flatten().collect();
+            items.iter_mut().for_each(|item| escape(item, &own));
+        }
+        Value::String(text) if text.contains('$') && !own.iter().any(|own| *own == text) => {
+            *text = substitution::escape(text, &own.iter().filter_map(|own| own.as_str()).collect::<Vec<_>>());
+        }
+        _ => {}
+    }
+}
