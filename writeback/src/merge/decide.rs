@@ -126,10 +126,13 @@ impl Decider<'_> {
         if let Some(document) = document {
             self.out.after.observe(key, id, document, Some(object));
         }
+        // Nothing is agreed in a namespace that was made again.
+        let uid = self.out.after.bases.get(&Streamed::around(id)).and_then(|basis| basis.namespace_uid.as_ref());
         let before = self.out.after.records.get(id).cloned().or(foreign);
+        let before = before.filter(|before| uid.is_none_or(|uid| before.is_in(key, uid)));
         let version = Version { id, object, later, is_listed, escapes: self.escapes(id, object) };
         let mut outcome = compare(self.inputs, version, document.as_ref(), before.as_ref());
-        if outcome.write.is_some() && present.is_gone(id) {
+        if outcome.write.is_some() && present.is_gone(id) && !self.inputs.has_author {
             return None;
         }
         self.hide(id, document.as_ref(), before.as_ref(), &mut outcome);
@@ -141,6 +144,7 @@ impl Decider<'_> {
         }
         self.note(id, &outcome.undone, "an applier has undone it");
         self.note(id, &outcome.variables, "the document has a variable there; change the value of the variable");
+        self.note(id, &outcome.nulls, "this null can only be added or removed by hand");
         self.out.differs |= outcome.differs;
         let record = outcome.record.map(|record| self.placed(id, record, before.as_ref()));
         self.out.after.set(id, record);
@@ -209,10 +213,9 @@ impl Decider<'_> {
             return false;
         }
         let namespace = id.namespace.as_ref().and_then(|name| present.namespaces.get(name));
-        let is_same = |uid: &String| [0, key.text(ROOT, uid)].contains(&record.namespace);
         let hash = document_hash(key, document);
         let is_unchanged = hash == record.document || hash == record.root().live;
-        if namespace.is_some_and(|uid| !uid.as_ref().is_some_and(is_same)) {
+        if namespace.is_some_and(|uid| !uid.as_ref().is_some_and(|uid| record.is_in(key, uid))) {
             self.out.after.set(id, Some(record));
             self.out.after.hold(id, Conflict::NamespaceDeleted);
         } else if record.is_held || !is_unchanged && !options.keeps_live() {

@@ -36,6 +36,8 @@ pub(super) struct Found {
     pub(super) undone: Vec<String>,
     /// The paths of changes that only gave a variable another value.
     pub(super) variables: Vec<String>,
+    /// The paths at which a null cannot be written or removed.
+    pub(super) nulls: Vec<String>,
     /// Whether the replicas have changed, and nothing shows who did it.
     pub(super) is_scaled: bool,
     /// Whether a live value was taken.
@@ -56,6 +58,7 @@ pub(super) struct Merge<'a> {
     pub(super) before: &'a Record,
     pub(super) writers: &'a Writers<'a>,
     pub(super) keeps_live: bool,
+    pub(super) is_overlay: bool,
     pub(super) path: Vec<Step>,
     pub(super) found: Found,
 }
@@ -206,8 +209,15 @@ impl Merge<'_> {
         let value = self.field(sides, before, now).or_else(|| whole.git.filter(|own| own.is_null()).cloned());
         let is_blank = is_blank(value.as_ref()) && is_blank(whole.wanted) && !is_collection(name);
         if is_blank && before.live != UNKNOWN && whole.present == whole.live && self.is_edited(before, now, whole) {
-            self.found.is_changed |= whole.wanted != whole.git;
-            return whole.wanted.cloned();
+            // The folder engine never removes a null, and in a patch it means a removal.
+            match (whole.git, whole.wanted) {
+                (Some(Value::Null), None) => self.found.nulls.push(display(&self.path)),
+                (_, Some(Value::Null)) if self.is_overlay => self.found.nulls.push(display(&self.path)),
+                _ => {
+                    self.found.is_changed |= whole.wanted != whole.git;
+                    return whole.wanted.cloned();
+                }
+            }
         }
         value
     }

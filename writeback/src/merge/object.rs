@@ -32,6 +32,8 @@ pub(super) struct Outcome {
     pub(super) undone: Vec<String>,
     /// The paths at which a person has only changed the value of a variable.
     pub(super) variables: Vec<String>,
+    /// The paths at which a null cannot be written or removed.
+    pub(super) nulls: Vec<String>,
     pub(super) conflict: Option<Conflict>,
     /// Whether the live object has won a conflict.
     pub(super) overwrites: bool,
@@ -140,6 +142,7 @@ impl Object<'_> {
             foreign: None,
             undone: found.undone,
             variables: found.variables,
+            nulls: found.nulls,
             conflict: (!found.conflicts.is_empty())
                 .then_some(Conflict::Fields(found.conflicts))
                 .or(found.is_scaled.then_some(Conflict::Replicas)),
@@ -221,7 +224,15 @@ impl Object<'_> {
     fn merge(&self, git: &Value, wanted: &Value) -> (Value, Record, Found) {
         let Self { inputs, before, writers, uid, .. } = *self;
         let keeps_live = inputs.options.keeps_live();
-        let merge = Merge { key: inputs.key, before, writers, keeps_live, path: Vec::new(), found: Found::default() };
+        let merge = Merge {
+            key: inputs.key,
+            before,
+            writers,
+            keeps_live,
+            is_overlay: inputs.folder.is_overlay(),
+            path: Vec::new(),
+            found: Found::default(),
+        };
         let (merged, mut found) = merge.run(Sides {
             git: Some(git),
             live: Some(self.live),

@@ -3,7 +3,10 @@
 use base64::{Engine, engine::general_purpose::STANDARD};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
-use super::{hidden::Hidden, key::UNKNOWN};
+use super::{
+    hidden::Hidden,
+    key::{Key, UNKNOWN},
+};
 
 /// The hash of the path of the whole object.
 pub(super) const ROOT: u64 = 0;
@@ -66,6 +69,11 @@ impl Field {
 impl Record {
     pub(super) fn field(&self, path: u64) -> Option<Field> {
         self.fields.binary_search_by_key(&path, |field| field.path).ok().map(|at| self.fields[at])
+    }
+
+    /// Whether the object was seen in the namespace with this UID. A record of an earlier release does not say.
+    pub(super) fn is_in(&self, key: &Key, uid: &str) -> bool {
+        [0, key.text(ROOT, uid)].contains(&self.namespace)
     }
 
     /// Whether a commit has taken the document out of its kustomization. `includers` include it now.

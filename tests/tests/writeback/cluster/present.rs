@@ -35,7 +35,7 @@ async fn f61_after_an_outage_only_the_present_is_written() -> Result<()> {
                 .as_array()
                 .into_iter()
                 .flatten()
-                .any(|it| it["type"] == "Synced" && it["status"] == "False")
+                .any(|it| it["type"] == "Ready" && it["status"] == "False")
         );
         Ok(())
     })

@@ -100,6 +100,13 @@ impl History {
         Some(object)
     }
 
+    fn describe(&self) -> String {
+        let git: Vec<_> = self.world.git.iter().map(|(name, it)| format!("{name} {}", it["data"])).collect();
+        let live: Vec<_> =
+            self.live.iter().map(|(name, it)| format!("{name} {} {:?}", json!(it.data), it.applied)).collect();
+        format!("{}: git {}; live {}", self.clock, git.join(" "), live.join(" "))
+    }
+
     fn listed(&self) -> Work {
         let objects: Vec<_> = NAMES.iter().filter_map(|name| self.object(name)).collect();
         Work::Resync(list(&map("any", &json!({})), &objects))
@@ -320,7 +327,9 @@ fn f57_f61_f62_no_commit_is_undone_nothing_is_lost_or_revealed_and_it_comes_to_r
         for _ in 0..50 {
             history.clock += 1;
             let place = (dice.choice(NAMES).unwrap(), dice.choice(KEYS).unwrap());
-            match dice.u8(..36) {
+            let event = dice.u8(..36);
+            println!("{}\n  event {event} at {place:?}", history.describe());
+            match event {
                 0..=5 => history.commit(place, &mut dice),
                 6..=13 => history.edit(place, &mut dice),
                 14..=21 => history.apply(dice.u8(..4) == 0),

@@ -120,6 +120,13 @@ fn f37_empty_values_and_null_are_written_and_removed() {
         let mut world = World::agreed_on(std::slice::from_ref(&old));
         for live in [&new, &old] {
             world.put(live);
+            if world.notes.pop().is_some_and(|note| note.contains("removed by hand")) {
+                assert_eq!(
+                    [&world.git["web"], live].map(|it| it["spec"]["values"].to_string()),
+                    [r#"{"x":null}"#, "{}"]
+                );
+                break;
+            }
             assert_eq!((&world.git["web"], &*world.conflicts()), (live, ""), "{old} {new} {:?}", world.refused);
         }
     }

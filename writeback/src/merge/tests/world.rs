@@ -168,7 +168,7 @@ impl World {
         let after = prepared.folder.as_deref().unwrap_or(&folder);
         self.agreed = decided.agreed(&key, after, &prepared.refused.iter().map(|(id, _)| id).collect());
         self.notes.extend(decided.notes);
-        self.refused = prepared.refused.iter().map(|(_, refused)| refused.message.clone()).collect();
+        self.refused = prepared.refused.iter().map(|(id, refused)| format!("{id}: {}", refused.message)).collect();
         let documents = after.tree().files().flat_map(|file| after.values(&file.path).unwrap());
         self.git = documents.map(|(_, document)| (id(&document).name.to_string(), document)).collect();
     }
