@@ -182,7 +182,7 @@ fn withdraw(key: &Key, record: &mut Record, document: &Value) {
     if key.value(ROOT, Some(document)) == record.document {
         return;
     }
-    let mut stated = HashSet::from_iter(record.withdrawn.iter().copied());
+    let mut stated: HashSet<_> = record.withdrawn.iter().copied().collect();
     paths(key, ROOT, document, &mut stated);
     let agreed = record
         .fields

@@ -169,7 +169,9 @@ pub(super) fn escape(live: &mut Value, own: &[&Value]) {
         }
         Value::Array(items) => {
             let own: Vec<_> = own.iter().filter_map(|own| own.as_array()).flatten().collect();
-            items.iter_mut().for_each(|item| escape(item, &own));
+            for item in items {
+                escape(item, &own);
+            }
         }
         Value::String(text) if text.contains('$') && !own.iter().any(|own| *own == text) => {
             *text = substitution::escape(text, &own.iter().filter_map(|own| own.as_str()).collect::<Vec<_>>());

@@ -49,7 +49,9 @@ pub(super) fn groups<'p>(places: &[&'p Place]) -> Groups<'p> {
     let (votes, mut groups) = (tally(objects().flat_map(|(place, object, _)| names(place, object))), Groups::new());
     for (place, object, value) in objects() {
         let name = names(place, object).min_by_key(|name| std::cmp::Reverse(votes[name]));
-        name.into_iter().for_each(|name| groups.entry(name).or_default().push((place, object, value)));
+        if let Some(name) = name {
+            groups.entry(name).or_default().push((place, object, value));
+        }
     }
     groups
 }

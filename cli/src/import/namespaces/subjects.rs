@@ -27,11 +27,15 @@ pub(super) fn elements(members: &mut [Member<'_>], mut new_key: impl FnMut(&str)
     let (mut first, mut last) = (Vec::new(), Vec::new());
     while let Some(subject) = fixed(&lists, <[Value]>::first) {
         first.push(subject);
-        lists.iter_mut().for_each(|(list, _)| *list = &list[1..]);
+        for (list, _) in &mut lists {
+            *list = &list[1..];
+        }
     }
     while let Some(subject) = fixed(&lists, <[Value]>::last) {
         last.insert(0, subject);
-        lists.iter_mut().for_each(|(list, _)| *list = &list[..list.len() - 1]);
+        for (list, _) in &mut lists {
+            *list = &list[..list.len() - 1];
+        }
     }
     // For each form of subject: the members that have it, and the sum of its positions among the other forms.
     let mut forms: BTreeMap<String, (usize, isize)> = BTreeMap::new();

@@ -272,14 +272,14 @@ fn c93_keys_go_into_the_manifests_that_exist_or_nowhere() {
         .unwrap();
     std::fs::write(path("3.yaml"), "apiVersion: v1\nkind: Namespace\nmetadata: {name: d}\nsops: {mac: x}\n").unwrap();
     let documents = input::read(&[dir.path().to_owned()], input::Recursion::default()).unwrap();
-    let patch = |name: &str| {
+    let keys = |name: &str| {
         let metadata = json!({ "name": name, "labels": { "nsclass.io/name": "team" }, "annotations": { "var.nsclass.io/n": "1" } });
         (name.to_owned(), json!({ "metadata": metadata }))
     };
-    let refused = write::write(&documents, &mut ["a", "d"].map(patch).into()).unwrap_err().to_string();
+    let refused = write::write(&documents, &mut ["a", "d"].map(keys).into()).unwrap_err().to_string();
     assert!(refused.contains("3.yaml:3") && std::fs::read_to_string(path("1.yaml")).unwrap() == text, "{refused}");
 
-    let mut patches = ["a", "b", "c", "e"].map(patch).into();
+    let mut patches = ["a", "b", "c", "e"].map(keys).into();
     assert_eq!(write::write(&documents, &mut patches).unwrap().len(), 2);
     assert!(patches.keys().eq(["e"]), "only a namespace without a manifest keeps its patch");
     let written = std::fs::read_to_string(path("1.yaml")).unwrap();

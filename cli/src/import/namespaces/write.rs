@@ -16,7 +16,7 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 /// all can be edited.
 pub(super) fn write(documents: &[Document], patches: &mut BTreeMap<String, Value>) -> Result<Vec<String>> {
     let name = |document: &Document| document.value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-    let mut files: BTreeMap<&str, BTreeMap<usize, Vec<(&Document, &Value)>>> = BTreeMap::new();
+    let mut files: BTreeMap<&str, BTreeMap<usize, Vec<_>>> = BTreeMap::new();
     for document in documents.iter().filter(|document| document.is_namespace()) {
         if let Some(patch) = patches.get(&name(document)) {
             let parts = files.entry(document.file()).or_default();

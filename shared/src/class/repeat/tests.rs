@@ -83,11 +83,11 @@ fn c76_only_subjects_can_end_up_empty() {
     assert_eq!(beside.objects[0].manifest["spec"]["ingress"][0]["from"], json!([{ "podSelector": {} }]));
 
     let rule = each(ADMINS, json!({ "apiGroups": [""], "resources": ["{{ .Item }}"], "verbs": ["get"] }));
-    let role = json!({
+    let item = json!({
         "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": { "name": "r" }, "rules": [rule],
     });
-    assert!(after(role.clone(), &[("pods", "", true), ("", "", true), ("", "", true)]).withheld[0].withdrawn);
-    assert!(!after(role, &[("pods", "", true), ("[", "", true)]).withheld[0].withdrawn);
+    assert!(after(item.clone(), &[("pods", "", true), ("", "", true), ("", "", true)]).withheld[0].withdrawn);
+    assert!(!after(item, &[("pods", "", true), ("[", "", true)]).withheld[0].withdrawn);
 }
 
 #[test]
