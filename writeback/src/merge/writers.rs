@@ -89,7 +89,9 @@ impl<'a> Writers<'a> {
 
     /// Who gave the field its live value, or removed it.
     pub(super) fn of(&self, path: &[Step], value: Option<&Value>) -> Writer {
-        let Some(value) = value else { return self.last };
+        // Kubernetes records a null in place of a structure as a removal.
+        let is_removal = |value: &&Value| value.is_null() && self.share(Writer::Person, path) < Share::Whole;
+        let Some(value) = value.filter(|value| !is_removal(value)) else { return self.last };
         let [person, applier, controller] =
             [Writer::Person, Writer::Applier, Writer::Controller].map(|writer| self.share(writer, path));
         match applier {

@@ -133,6 +133,16 @@ fn f37_empty_values_and_null_are_written_and_removed() {
 }
 
 #[test]
+fn f37_a_null_in_place_of_an_appliers_structure_is_written() {
+    let applied = [manager(FLUX, 1, &json!({"f:spec": {"f:probe": {}}}))];
+    let mut world = World::new(&[object("Release", &json!({"probe": {"on": true}}))]);
+    for probe in [json!({"on": true}), Value::Null] {
+        world.put(&owned(object("Release", &json!({"probe": probe})), &applied));
+        assert_eq!(world.git["web"]["spec"], json!({"probe": probe}));
+    }
+}
+
+#[test]
 fn f37_the_service_account_default_gets_a_document_once_it_is_changed() {
     let mut account =
         json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default", "namespace": "pay"}});
