@@ -42,7 +42,7 @@ pub(crate) fn can_become(text: &str, live: &Value) -> bool {
 }
 
 /// The values of the variables that turn the text into the live value, if there are such values.
-pub(crate) fn values(text: &str, live: &Value) -> Option<Vec<String>> {
+pub fn values(text: &str, live: &Value) -> Option<Vec<String>> {
     let live = match live {
         Value::String(live) => live.clone(),
         Value::Null => String::new(),

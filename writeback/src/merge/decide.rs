@@ -1,6 +1,6 @@
 //! Turns a batch of live objects into the changes that are written.
 
-use std::{collections::HashSet, sync::Arc};
+use std::{cell::LazyCell, collections::HashSet, sync::Arc};
 
 use nsclass_manifests::{folder::Folder, identity::LiveId};
 use nsclass_shared::text::first_few;
@@ -172,12 +172,19 @@ impl Decider<'_> {
         let is_refused = !is_secret(id) && document.is_some_and(|document| document["sops"].is_object());
         let new = outcome.write.as_ref().filter(|_| !is_refused);
         let paths = new.map(|new| hidden.revealed(self.inputs.key, document, new)).unwrap_or_default();
+        // A key or a name that only the live object has can be the value of a variable.
+        let text = LazyCell::new(|| document.map(Value::to_string).unwrap_or_default());
+        let shown = |path: &String| {
+            let is_stated = path.split(['.', '[', ']', '=', '"']).all(|part| text.contains(part));
+            if is_stated { path.clone() } else { "a field that the document lacks".to_owned() }
+        };
         if !paths.is_empty() {
             let (record, conflict) = (before.filter(|_| document.is_some()).cloned(), Some(Conflict::Hidden(paths)));
             *outcome = Outcome { record, conflict, differs: true, ..Outcome::default() };
         } else if let Some(Conflict::Fields(paths)) = &outcome.conflict {
-            outcome.conflict = Some(Conflict::FieldsNearHidden(paths.clone()));
+            outcome.conflict = Some(Conflict::FieldsNearHidden(paths.iter().map(shown).collect()));
         }
+        outcome.undone = outcome.undone.iter().map(shown).collect();
     }
 
     /// Adds where the object and its document are, as the proof for a later deletion (F50).
@@ -202,7 +209,11 @@ impl Decider<'_> {
 
     /// Whether the document of a deleted object is removed (F50).
     fn delete(&mut self, id: &LiveId, document: Option<&Value>, is_listed: bool) -> bool {
-        let Inputs { key, folder, present, options, prune, .. } = self.inputs;
+        let Inputs { key, folder, present, options, prune, watched, .. } = self.inputs;
+        // Its rule is gone. If another one selects the object, its first list finds the deletion.
+        if watched.is_some_and(|watched| !watched.contains(&Streamed::around(id))) {
+            return false;
+        }
         let record = self.out.after.records.get(id).cloned();
         self.out.after.set(id, None);
         let Some(document) = document.filter(|_| *prune != Prune::Never) else { return false };

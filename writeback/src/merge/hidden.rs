@@ -2,7 +2,10 @@
 //!
 //! A place is the keys on the way to a value, with the names of list items. Items without a name share one place.
 
-use std::collections::BTreeMap;
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use nsclass_manifests::{live::means_the_same, substitution};
 use serde::{Deserialize, Serialize};
@@ -14,6 +17,8 @@ use super::key::Key;
 const MOST_VALUES: usize = 128;
 /// Shorter values, such as `true` or `8080`, come back by chance.
 const SHORTEST_VALUE: usize = 6;
+/// In a longer text, a remembered value is only found if it is a whole word.
+const LONGEST_SEARCHED: usize = 16 << 10;
 /// How many ways to spell one place are followed.
 const MOST_SPELLINGS: usize = 8;
 
@@ -23,8 +28,9 @@ const MOST_SPELLINGS: usize = 8;
 pub(super) struct Hidden {
     /// How many hidden texts each place had, and how many values in all.
     places: BTreeMap<u64, (usize, usize)>,
-    /// The hashes of the live values that these texts had, oldest first. A literal in their place does not free them.
-    values: Vec<u64>,
+    /// Length and hash of the values that its variables and encrypted texts had, oldest first. They are written nowhere in
+    /// the object, also after a literal has taken their place.
+    values: Vec<(usize, u64)>,
     /// Whether the live object shows that its variables are replaced.
     pub(super) is_substituted: bool,
 }
@@ -40,6 +46,10 @@ struct Leaf<'v> {
 
 fn is_encrypted(value: &Value) -> bool {
     value.as_str().is_some_and(|text| text.starts_with("ENC["))
+}
+
+fn text_of(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
 fn is_hidden(value: &Value) -> bool {
@@ -83,14 +93,16 @@ impl Hidden {
             // A text that is live as it is written hides nothing.
             let texts: Vec<_> = own.iter().filter(|text| is_hidden(text) && !seen.contains(text)).collect();
             for value in seen.iter().filter(|value| !own.contains(value)) {
-                let is_substituted = texts.iter().any(|text| means_the_same(Some(text), Some(value)));
-                let hash = key.value(place, Some(value));
-                self.is_substituted |= is_substituted;
-                if (is_substituted || texts.iter().any(|text| is_encrypted(text)))
-                    && value.as_str().map_or_else(|| value.to_string().len(), str::len) >= SHORTEST_VALUE
-                    && !self.values.contains(&hash)
-                {
-                    self.values.push(hash);
+                let parts = texts.iter().filter(|text| means_the_same(Some(text), Some(value)));
+                let mut parts: Vec<_> =
+                    parts.filter_map(|text| substitution::values(text.as_str()?, value)).flatten().collect();
+                self.is_substituted |= !parts.is_empty();
+                parts.extend(texts.iter().any(|text| is_encrypted(text)).then(|| text_of(value)));
+                for part in parts.iter().filter(|part| part.len() >= SHORTEST_VALUE) {
+                    let known = (part.len(), key.text(0, part));
+                    if !self.values.contains(&known) {
+                        self.values.push(known);
+                    }
                 }
             }
             // A hidden text that was removed is remembered. One that a literal has replaced is not.
@@ -102,16 +114,35 @@ impl Hidden {
         self.places.retain(|_, counts| counts.0 > 0);
     }
 
+    /// The hashes of the remembered values that a text contains.
+    fn found_in(&self, key: &Key, text: &str) -> BTreeSet<u64> {
+        let lengths: BTreeSet<usize> = self.values.iter().map(|(length, _)| *length).collect();
+        let parts: Vec<&str> = if text.len() <= LONGEST_SEARCHED {
+            lengths.iter().flat_map(|length| (0..text.len()).filter_map(move |at| text.get(at..at + length))).collect()
+        } else {
+            let words = text.split(|letter: char| letter.is_whitespace() || "\"'=,;".contains(letter));
+            words.chain([text]).filter(|word| lengths.contains(&word.len())).collect()
+        };
+        let hashes = parts.into_iter().map(|part| (part.len(), key.text(0, part)));
+        hashes.filter(|found| self.values.contains(found)).map(|(_, hash)| hash).collect()
+    }
+
     /// The paths at which a new document would show what was hidden. The folder engine guards the variables that the old
     /// one still has (F42).
     pub(super) fn revealed(&self, key: &Key, old: Option<&Value>, new: &Value) -> Vec<String> {
         let old = old.map(|old| self.leaves(key, old)).unwrap_or_default();
+        // What the document states in clear is no secret.
+        let stated = LazyCell::new(|| old.iter().flat_map(|own| self.found_in(key, &text_of(own.value))).collect());
         let reveals = |leaf: &Leaf<'_>| {
             let place = leaf.within.unwrap_or(leaf.place);
             let own = || old.iter().filter(|own| own.within.unwrap_or(own.place) == place).map(|own| own.value);
             let is_open = |counts: &(usize, usize)| own().filter(|own| is_hidden(own)).count() < counts.0;
-            (self.places.get(&place).is_some_and(is_open) || self.values.contains(&key.value(place, Some(leaf.value))))
-                && !own().any(|own| means_the_same(Some(own), Some(leaf.value)))
+            let has_value = || {
+                let found = self.found_in(key, &text_of(leaf.value));
+                !found.is_empty() && !found.is_subset(&stated)
+            };
+            !own().any(|own| means_the_same(Some(own), Some(leaf.value)))
+                && (self.places.get(&place).is_some_and(is_open) || has_value())
         };
         let mut paths: Vec<_> = self.leaves(key, new).into_iter().filter(reveals).map(|leaf| leaf.path).collect();
         paths.dedup();

@@ -245,6 +245,25 @@ fn f62_what_was_hidden_outlives_document_and_object() {
 }
 
 #[test]
+fn f62_a_hidden_value_is_found_anywhere_in_its_object() {
+    for is_deleted in [false, true] {
+        let mut world = World::new(&[map("m", &json!({"url": "db://${PW}@${HOST}", "host": "example"}))]);
+        world.put(&map("m", &json!({"url": "db://canary@example", "host": "example"})));
+        let mut data = json!({"url": "db://rotated@example", "host": "example", "other": "www.example"});
+        world.put(&map("m", &data));
+        assert_eq!(world.git["m"]["data"]["other"], "www.example");
+        if is_deleted {
+            world.delete(&map("m", &data));
+            data = json!({});
+        }
+        data["previous"] = json!("was canary.");
+        world.restart();
+        world.put(&map("m", &data));
+        assert!(!json!(world.git).to_string().contains("canary") && world.conflicts().contains("data.previous"));
+    }
+}
+
+#[test]
 fn f62_variables_are_escaped_only_where_they_are_replaced() {
     for (region, is_stated, is_escaped) in
         [("north", false, true), ("${REGION}", false, false), ("${REGION}", true, true)]
