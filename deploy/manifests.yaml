@@ -1319,7 +1319,8 @@ spec:
             - className
             type: object
             x-kubernetes-validations:
-            - message: className and ttl cannot change; claim another namespace
+            - message: className and ttl cannot change; delete the claim and create
+                it again, or claim another namespace
               rule: self.className == oldSelf.className && has(self.ttl) == has(oldSelf.ttl)
                 && (!has(self.ttl) || duration(self.ttl) == duration(oldSelf.ttl))
           status:
@@ -1392,6 +1393,11 @@ spec:
               servedRenewal:
                 description: The last `spec.renewal` with which the claim had a namespace.
                   It gets no second one with the same value.
+                type: string
+              waitsUntil:
+                description: When a claim with a ttl stops waiting for a namespace,
+                  and expires.
+                format: date-time
                 type: string
             type: object
         required:
@@ -3224,10 +3230,34 @@ spec:
       - namespaces/status
       - namespaces/finalize
   validations:
+  - expression: '!(''nsclass.io/budget'' in variables.annotations) || variables.annotations[?''nsclass.io/budget'']
+      == variables.oldAnnotations[?''nsclass.io/budget''] || (variables.budget.all(it,
+      size(it) == 2 && !format.qualifiedName().validate(it[0]).hasValue() && it[1].matches(''^[0-9]{1,18}([.][0-9]{1,9})?([KMGTPE]i|[numkMGTPE]|e[0-9])?$''))
+      && variables.budgeted.all(name, variables.budgeted.exists_one(other, other ==
+      name)))'
+    message: 'metadata.annotations[nsclass.io/budget]: write up to 32 entries RESOURCE=QUANTITY
+      with commas, each resource once, such as requests.cpu=8,requests.memory=16Gi'
+  - expression: oldObject == null || 'nsclass.io/ttl' in variables.oldAnnotations
+      || !('nsclass.io/ttl' in variables.annotations) || !('nsclass.io/expires-at'
+      in variables.oldAnnotations) || variables.annotations[?'nsclass.io/expires-at']
+      != variables.oldAnnotations[?'nsclass.io/expires-at'] || ('nsclass.io/known-ttls'
+      in variables.annotations && !variables.annotations['nsclass.io/known-ttls'].endsWith(','
+      + variables.annotations['nsclass.io/ttl']))
+    message: 'metadata.annotations[nsclass.io/ttl]: the namespace still has the expiry
+      of its last ttl; remove nsclass.io/expires-at in the same command, so that the
+      new ttl starts now'
+  - expression: '!variables.isOfClaims || variables.annotations == variables.oldAnnotations
+      || variables.annotations.map(k, size(k) + size(bytes(variables.annotations[k]))).sum()
+      <= 65536 || variables.annotations.all(k, variables.oldAnnotations[?k] == variables.annotations[?k])
+      || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').check(''manage'').allowed()'
+    message: 'metadata.annotations: a home or a claimed namespace has at most 64 KiB
+      of annotations; remove some'
+    reason: Forbidden
   - expression: size(variables.ofClaims) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     messageExpression: 'variables.ofClaims[0] + '': user "'' + request.userInfo.username
       + ''" needs the verb manage on all NamespaceClassBindings to change the limits
-      of a home, or the home or expiry of a namespace; ask a cluster admin'''
+      of a home, the home or expiry of a namespace, or to suspend either or take it
+      out of the scope; ask a cluster admin'''
     reason: Forbidden
   - expression: size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels)
       || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
@@ -3266,6 +3296,8 @@ spec:
   - expression: oldObject != null && oldObject.metadata.?labels[?'nsclass.io/name'].orValue('')
       != ''
     name: hasClass
+  - expression: variables.oldLabels.exists(k, k == 'nsclass.io/home' || k.startsWith('claims.nsclass.io/'))
+    name: isOfClaims
   - expression: object.metadata.?annotations.orValue({})
     name: annotations
   - expression: 'oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})'
@@ -3278,8 +3310,8 @@ spec:
   - expression: (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k]
       != variables.labels[k]) + variables.oldLabels.filter(k, !(k in variables.labels)))
       .filter(k, k != 'nsclass.io/name' && (k.startsWith('nsclass.io/') || k.contains('.nsclass.io/')
-      || k in variables.guardedKeys || k in variables.lockedKeys || (variables.hasClass
-      && k in variables.scopeLabels)))
+      || k in variables.guardedKeys || k in variables.lockedKeys || (k in variables.scopeLabels
+      && (variables.hasClass || variables.isOfClaims))))
     name: changedLabels
   - expression: (variables.annotations.filter(k, !(k in variables.oldAnnotations)
       || variables.oldAnnotations[k] != variables.annotations[k]) + variables.oldAnnotations.filter(k,
@@ -3296,8 +3328,16 @@ spec:
     name: changed
   - expression: (variables.changedLabels + variables.changedAnnotations).filter(k,
       k.startsWith('claims.nsclass.io/') || k in ['nsclass.io/budget', 'nsclass.io/home',
-      'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys'])
+      'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys',
+      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/usage'] || ((k == 'nsclass.io/suspend'
+      || k in variables.scopeLabels) && variables.isOfClaims))
     name: ofClaims
+  - expression: variables.annotations[?'nsclass.io/budget'].orValue('').split(',',
+      33).map(it, it.split('=', 3).map(part, part.trim()))
+    name: budget
+  - expression: 'variables.budget.map(it, it[0] in [''cpu'', ''memory'', ''ephemeral-storage'']
+      || it[0].startsWith(''hugepages-'') ? ''requests.'' + it[0] : it[0])'
+    name: budgeted
 
 ---
 # Source: nsclass/templates/cluster/policies.yaml

@@ -16,6 +16,7 @@ mod effect;
 pub(crate) mod existing;
 mod files;
 mod grant;
+mod homes;
 mod items;
 mod manifests;
 mod print;
@@ -38,7 +39,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
+use nsclass_shared::claims::is_home;
 use nsclass_shared::names::EXCEPT_ANNOTATION;
+use nsclass_shared::names::HOME_LABEL;
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
 use nsclass_shared::wanted::suspension;
 use serde::Deserialize;
@@ -347,7 +350,12 @@ fn compare<'a>(
         }
     });
     let bound = |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
-    Ok((groups.report(bound, environment.settings.config.removals.pace_percent), next))
+    let mut report = groups.report(bound, environment.settings.config.removals.pace_percent);
+    let of_claims = cluster.namespaces.iter().filter(|it| is_home(it) || it.labels().contains_key(HOME_LABEL));
+    let (before, after): (Vec<_>, Vec<_>) =
+        of_claims.map(|it| (it.clone(), edit.relabel(it).unwrap_or(it.clone()))).unzip();
+    report.notes.extend(homes::notes((&before, &now), (&after, &next)));
+    Ok((report, next))
 }
 
 #[cfg(test)]

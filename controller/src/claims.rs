@@ -76,6 +76,13 @@ async fn handle(context: &Context, name: String) {
 async fn reconcile(context: &Context, mut home: Home, memory: &mut Memory) -> Result<Decision> {
     let settings = context.settings();
     let rules = Rules { catalog: &context.classes, settings: &settings, now: now() };
+    let earlier = home.earlier_revisions(rules);
+    let revisions = context.classes.with_history(&settings, |history| {
+        let read =
+            earlier.iter().filter_map(|key| Some(history(&key.0, key.1).transpose()?.map(|it| (key.clone(), it))));
+        read.collect()
+    });
+    home.revisions = revisions.await?;
     for _ in 0..MAX_ROUNDS {
         home.is_in_doubt = memory.in_doubt_until.is_some_and(|until| Instant::now() < until);
         let mut decision = home.decide(rules);

@@ -58,7 +58,9 @@ spec:
             required:
             - className
             x-kubernetes-validations:
-            - message: className and ttl cannot change; claim another namespace
+            - message: >-
+                className and ttl cannot change; delete the claim and create it again, or claim
+                another namespace
               rule: >-
                 self.className == oldSelf.className && has(self.ttl) == has(oldSelf.ttl) &&
                 (!has(self.ttl) || duration(self.ttl) == duration(oldSelf.ttl))
@@ -158,3 +160,7 @@ spec:
                   The last `spec.renewal` with which the claim had a namespace. It gets no second
                   one with the same value.
                 type: string
+              waitsUntil:
+                description: When a claim with a ttl stops waiting for a namespace, and expires.
+                type: string
+                format: date-time

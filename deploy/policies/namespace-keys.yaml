@@ -6,7 +6,9 @@
 # The same applies to the labels and annotations that the class of the namespace sets (`spec.namespaceMetadata`), such as
 # pod-security.kubernetes.io/enforce. The operator lists them in the annotation nsclass.io/locked-keys.
 #
-# The keys of homes and claimed namespaces need the verb on all bindings, because they affect other namespaces.
+# The keys of homes and claimed namespaces need the verb on all bindings, because they affect other namespaces. So do
+# suspending them and changing their scope labels, which would stop expiry and revocation. Others cannot give them more than
+# 64 KiB of annotations, so that there is room for the keys that the operator writes.
 #
 # A namespace can have at most 100 labels, because the operator keeps the labels of all namespaces in memory, and the
 # API server does not limit their number. Users with the verb on all bindings can add more, so that a tenant cannot keep
@@ -33,7 +35,7 @@
 # deletion, or no key would be guarded.
 #
 # SCOPE LABELS: list the labels that `scope.namespaceSelector` reads, for all instances of the operator. In a namespace
-# that has a class, only users with the verb can change them. Otherwise a tenant could leave the scope, and the class
+# that has a class or is a home, only users with the verb can change them. Otherwise a tenant could leave the scope, and the class
 # would no longer be applied.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -79,6 +81,8 @@ spec:
     expression: "oldObject == null ? {} : oldObject.metadata.?labels.orValue({})"
   - name: hasClass
     expression: "oldObject != null && oldObject.metadata.?labels[?'nsclass.io/name'].orValue('') != ''"
+  - name: isOfClaims
+    expression: "variables.oldLabels.exists(k, k == 'nsclass.io/home' || k.startsWith('claims.nsclass.io/'))"
   - name: annotations
     expression: object.metadata.?annotations.orValue({})
   - name: oldAnnotations
@@ -94,7 +98,7 @@ spec:
       variables.oldLabels.filter(k, !(k in variables.labels)))
       .filter(k, k != 'nsclass.io/name' &&
       (k.startsWith('nsclass.io/') || k.contains('.nsclass.io/') || k in variables.guardedKeys || k in variables.lockedKeys ||
-      (variables.hasClass && k in variables.scopeLabels)))
+      (k in variables.scopeLabels && (variables.hasClass || variables.isOfClaims))))
   - name: changedAnnotations
     expression: >-
       (variables.annotations.filter(k, !(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k]) +
@@ -112,14 +116,47 @@ spec:
   - name: ofClaims
     expression: >-
       (variables.changedLabels + variables.changedAnnotations).filter(k, k.startsWith('claims.nsclass.io/') ||
-      k in ['nsclass.io/budget', 'nsclass.io/home', 'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys'])
+      k in ['nsclass.io/budget', 'nsclass.io/home', 'nsclass.io/ttl', 'nsclass.io/expires-at', 'nsclass.io/renewal', 'nsclass.io/inherited-keys',
+      'nsclass.io/kept', 'nsclass.io/known-ttls', 'nsclass.io/usage'] ||
+      ((k == 'nsclass.io/suspend' || k in variables.scopeLabels) && variables.isOfClaims))
+  - name: budget
+    expression: "variables.annotations[?'nsclass.io/budget'].orValue('').split(',', 33).map(it, it.split('=', 3).map(part, part.trim()))"
+  # A quota has two names for some resources.
+  - name: budgeted
+    expression: >-
+      variables.budget.map(it, it[0] in ['cpu', 'memory', 'ephemeral-storage'] || it[0].startsWith('hugepages-') ? 'requests.' + it[0] : it[0])
   validations:
+  - expression: >-
+      !('nsclass.io/budget' in variables.annotations) || variables.annotations[?'nsclass.io/budget'] == variables.oldAnnotations[?'nsclass.io/budget'] ||
+      (variables.budget.all(it, size(it) == 2 && !format.qualifiedName().validate(it[0]).hasValue() &&
+      it[1].matches('^[0-9]{1,18}([.][0-9]{1,9})?([KMGTPE]i|[numkMGTPE]|e[0-9])?$')) &&
+      variables.budgeted.all(name, variables.budgeted.exists_one(other, other == name)))
+    message: >-
+      metadata.annotations[nsclass.io/budget]: write up to 32 entries RESOURCE=QUANTITY with commas, each resource once, such as
+      requests.cpu=8,requests.memory=16Gi
+  # The operator could not tell that the ttl was away, and would delete the namespace at the old time.
+  - expression: >-
+      oldObject == null || 'nsclass.io/ttl' in variables.oldAnnotations || !('nsclass.io/ttl' in variables.annotations) ||
+      !('nsclass.io/expires-at' in variables.oldAnnotations) ||
+      variables.annotations[?'nsclass.io/expires-at'] != variables.oldAnnotations[?'nsclass.io/expires-at'] ||
+      ('nsclass.io/known-ttls' in variables.annotations &&
+      !variables.annotations['nsclass.io/known-ttls'].endsWith(',' + variables.annotations['nsclass.io/ttl']))
+    message: >-
+      metadata.annotations[nsclass.io/ttl]: the namespace still has the expiry of its last ttl; remove nsclass.io/expires-at in the
+      same command, so that the new ttl starts now
+  - expression: >-
+      !variables.isOfClaims || variables.annotations == variables.oldAnnotations ||
+      variables.annotations.map(k, size(k) + size(bytes(variables.annotations[k]))).sum() <= 65536 ||
+      variables.annotations.all(k, variables.oldAnnotations[?k] == variables.annotations[?k]) ||
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
+    reason: Forbidden
+    message: "metadata.annotations: a home or a claimed namespace has at most 64 KiB of annotations; remove some"
   - expression: >-
       size(variables.ofClaims) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     reason: Forbidden
     messageExpression: >-
       variables.ofClaims[0] + ': user "' + request.userInfo.username + '" needs the verb manage on all NamespaceClassBindings to change
-      the limits of a home, or the home or expiry of a namespace; ask a cluster admin'
+      the limits of a home, the home or expiry of a namespace, or to suspend either or take it out of the scope; ask a cluster admin'
   - expression: >-
       size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels) ||
       authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()

@@ -1,4 +1,4 @@
-//! Decides what becomes of the claims and namespaces of one home (class.md C110 to C116). There is no I/O.
+//! Decides what becomes of the claims and namespaces of one home (class.md C110 to C117). There is no I/O.
 //!
 //! ```text
 //! Home ──upkeep──▶ patches, deletions ──admit──▶ new namespaces ──▶ the status of each claim
@@ -8,6 +8,7 @@
 
 mod admit;
 mod amounts;
+mod life;
 mod member;
 mod reason;
 mod status;
@@ -17,16 +18,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use kube::ResourceExt;
 use kube::core::ObjectMeta;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::api::{Assessment, ClaimStatus, NamespaceClaim, NamespaceClassBinding};
+use crate::api::{Assessment, ClaimStatus, ClassStatus, NamespaceClaim, NamespaceClassBinding, Revision};
 use crate::config::Settings;
+use crate::names::{BUDGET_ANNOTATION, HOME_USAGE_ANNOTATION};
 use crate::scope::WatchedNamespace;
-use crate::wanted::Catalog;
+use crate::wanted::{Catalog, ParsedClass, class_of};
 
 pub use amounts::{Amounts, in_units};
-pub use member::{Life, home_of, is_home};
+pub use life::{Life, home_of, is_kept};
+pub use member::is_home;
 pub use reason::ClaimReason;
 pub use usage::Usage;
 
@@ -48,6 +52,10 @@ pub struct Home {
     pub taken: BTreeSet<String>,
     /// The bindings of its namespaces.
     pub bindings: BTreeMap<String, Arc<NamespaceClassBinding>>,
+    /// The earlier revisions that its namespaces can have, by class. [`Self::earlier_revisions`] names them.
+    pub revisions: BTreeMap<(String, Revision), ParsedClass>,
+    /// The finalizers that hold a namespace which is being deleted.
+    pub finalizers: BTreeMap<String, String>,
     /// Why a quota is not known to be enforced.
     pub unenforced: BTreeMap<String, String>,
     /// The errors of writes that failed. These are not planned again.
@@ -98,6 +106,10 @@ pub struct Decision {
     pub writes: Vec<(String, Write)>,
     /// The status of each claim. It counts only if there are no writes.
     pub statuses: BTreeMap<String, ClaimStatus>,
+    /// A merge patch of the annotations of a claim. It comes before its status.
+    pub marks: BTreeMap<String, Value>,
+    /// The new annotation `nsclass.io/usage` of the home, if it changes. Null removes it.
+    pub usage: Option<Value>,
     /// The namespaces that expire soon, and when.
     pub expiring: BTreeSet<(String, Timestamp)>,
     /// When something is due.
@@ -107,6 +119,33 @@ pub struct Decision {
 }
 
 impl Home {
+    /// The revisions that the costs can depend on, besides the last one of each class.
+    pub fn earlier_revisions(&self, Rules { catalog, settings, .. }: Rules<'_>) -> BTreeSet<(String, Revision)> {
+        if !self.namespace.iter().any(|it| it.annotations().contains_key(BUDGET_ANNOTATION)) {
+            return BTreeSet::new();
+        }
+        let has = self.bindings.values().filter_map(|it| Some((&*it.spec.class_name, it.status.as_ref()?.revision?)));
+        let mut all: BTreeSet<_> = has.collect();
+        let classes =
+            self.members.values().filter_map(class_of).chain(self.claims.values().map(|it| &*it.spec.class_name));
+        for class in classes.collect::<BTreeSet<_>>() {
+            let status = catalog.get(class).and_then(|it| ClassStatus::of(&it)).unwrap_or_default();
+            all.extend(status.revision.into_iter().chain(status.rollout.map(|it| it.previous)).map(|it| (class, it)));
+        }
+        let last = |class| catalog.get(class).map(|it| catalog.composed(&it, &settings.guarded));
+        all.retain(|(class, revision)| {
+            last(class).is_some_and(|last| last.rollout.is_some() && last.revision != *revision)
+        });
+        all.into_iter().map(|(class, revision)| (class.to_owned(), revision)).collect()
+    }
+
+    /// Gives its namespaces the keys that they will inherit.
+    pub fn pass_keys_on(&mut self, rules: Rules<'_>) {
+        for (home, namespace) in self.namespace.iter().cycle().zip(self.members.values_mut()) {
+            member::inherit(namespace, home, rules);
+        }
+    }
+
     /// Decides.
     pub fn decide(&self, rules: Rules<'_>) -> Decision {
         let mut decision = Decision { is_waiting: !self.failed.is_empty(), ..Decision::default() };
@@ -121,21 +160,27 @@ impl Home {
         let mut claims: Vec<_> =
             self.claims.iter().filter(|(_, it)| it.metadata.deletion_timestamp.is_none()).collect();
         claims.sort_by_key(|(_, claim)| &claim.metadata.creation_timestamp);
-        let mut usage = None;
+        let mut usage = Usage::of(self, rules);
         for (name, claim) in claims {
-            let status = status::of_served(self, claim, rules, &mut decision).unwrap_or_else(|| {
-                let usage = usage.get_or_insert_with(|| Usage::of(self, rules));
-                let ready: Assessment = match admit::admit(self, claim, usage, rules) {
+            let status = status::of_served(self, claim, &usage, rules, &mut decision).unwrap_or_else(|| {
+                let ready: Assessment = match admit::admit(self, claim, &mut usage, rules) {
                     Ok(metadata) => {
                         decision.writes.push((name.clone(), Write::Create(metadata.into())));
                         ClaimReason::Creating.because("the namespace is being created")
                     }
                     Err(why) => why,
                 };
-                decision.is_waiting = true;
-                status::with(claim, ClaimStatus::default(), &ready, rules)
+                status::of_waiting(claim, &ready, rules, &mut decision)
             });
+            decision.marks.extend(status::marks(self, claim, &status).map(|marks| (name.clone(), marks)));
             decision.statuses.insert(name.clone(), status);
+        }
+        let is_free = |own: &&WatchedNamespace| {
+            own.metadata.deletion_timestamp.is_none() && member::held(self, own, rules).is_none()
+        };
+        if let Some(own) = self.namespace.as_ref().filter(is_free) {
+            let text = is_home(own).then(|| usage.data().to_string());
+            decision.usage = (own.annotations().get(HOME_USAGE_ANNOTATION) != text.as_ref()).then(|| json!(text));
         }
         decision
     }

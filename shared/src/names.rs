@@ -101,7 +101,16 @@ pub const TTL_ANNOTATION: &str = "nsclass.io/ttl";
 pub const EXPIRES_ANNOTATION: &str = "nsclass.io/expires-at";
 /// Annotation on a namespace with a ttl: the `renewal` of its claim that set the expiry.
 pub const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
-/// Annotation on a claimed namespace: the keys that were copied from its home, with commas.
+/// Annotation on a claimed namespace: the ttl that it was claimed with, a comma, and the ttl that set the expiry.
+pub const TTLS_ANNOTATION: &str = "nsclass.io/known-ttls";
+/// Annotation on a claimed namespace and on its claim: an admin has removed the ttl, and keeps it for good.
+pub const KEPT_ANNOTATION: &str = "nsclass.io/kept";
+/// Annotation on a claim: when it expired, a space, and its `renewal` then. A restore keeps it, unlike the status.
+pub const EXPIRED_ANNOTATION: &str = "nsclass.io/expired";
+/// Annotation on a home: its limits and their use as JSON, for its team.
+pub const HOME_USAGE_ANNOTATION: &str = "nsclass.io/usage";
+/// Annotation on a claimed namespace: the keys that were copied from its home, with commas. `annotation:KEY` follows for an
+/// annotation, and then `label:KEY` if it is a label too.
 pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
 
 /// Label on a `ControllerRevision`: the class that it is a revision of.

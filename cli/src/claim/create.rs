@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use clap::Args as ClapArgs;
 use jiff::Timestamp;
-use kube::api::{Patch, PatchParams, PostParams};
+use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use nsclass_shared::api::{ClaimSpec, NamespaceClaim, Ttl};
 use nsclass_shared::backoff::Backoff;
 use nsclass_shared::claims::ClaimReason;
@@ -26,6 +26,7 @@ const FINAL: [ClaimReason; 5] =
 Examples:
   nsclass claim create pr-42 -n blue --class preview --ttl 24h --wait   # prints blue--pr-42
   nsclass claim create staging -n blue --class team                     # a permanent namespace
+  nsclass claim create --branch Feature/ABC_1 --class preview --ttl 7d
 
 If the claim exists, its ttl starts again. If its namespace is gone, it gets a new one.
 
@@ -36,8 +37,8 @@ pub(crate) struct Create {
     /// The class of the namespace
     #[arg(long, value_parser = words::class)]
     class: String,
-    /// Delete the namespace this long after the last renewal, such as 24h; by default, never
-    #[arg(long, value_name = "DURATION")]
+    /// Delete the namespace this long after the last renewal, such as 24h or 7d; by default, never
+    #[arg(long, value_name = "DURATION", value_parser = ttl)]
     ttl: Option<Ttl>,
     /// Renew only if this text differs from the last one; by default, the current time
     #[arg(long, value_name = "TEXT")]
@@ -50,11 +51,29 @@ pub(crate) struct Create {
     timeout: Duration,
 }
 
+/// A ttl that can begin with days.
+fn ttl(text: &str) -> Result<Ttl, &'static str> {
+    let Some((days, rest)) = text.split_once('d').and_then(|(days, rest)| Some((days.parse::<u16>().ok()?, rest)))
+    else {
+        return text.parse();
+    };
+    let rest = if rest.is_empty() { 0 } else { rest.parse::<Ttl>()?.duration().as_secs() };
+    format!("{}s", u64::from(days) * 86_400 + rest).parse()
+}
+
+/// Whether the namespace can be used. That of a home which is over its budget can.
+fn is_usable(claim: &NamespaceClaim) -> bool {
+    let has_namespace = claim.status.as_ref().is_some_and(|status| status.namespace.is_some());
+    claim
+        .ready()
+        .is_some_and(|it| it.status == "True" || (has_namespace && it.reason == ClaimReason::OverBudget.word()))
+}
+
 pub(super) async fn run(command: &Create, out: &mut Output) -> Result<ExitCode> {
     let place = command.named.find().await?;
     let mut claim = write(command, &place).await.with_context(|| format!("cannot claim namespace {}", place.name))?;
     let (began, mut polls, mut said) = (Instant::now(), 0, String::new());
-    while command.wait && claim.ready().is_none_or(|ready| ready.status != "True") {
+    while command.wait && !is_usable(&claim) {
         let unseen = "the operator has not answered; it must run with claims.enabled, and have the home in its scope";
         let why = claim.ready().map_or(unseen.to_owned(), |ready| format!("{}: {}", ready.reason, ready.message));
         let is_final = claim.ready().is_some_and(|ready| FINAL.map(ClaimReason::word).contains(&ready.reason));
@@ -70,6 +89,9 @@ pub(super) async fn run(command: &Create, out: &mut Output) -> Result<ExitCode> 
         tokio::time::sleep(POLL.after(polls)).await;
         claim = place.claims.get(&place.name).await.context("cannot read the claim")?;
     }
+    if let Some(ready) = claim.ready().filter(|ready| command.wait && ready.status != "True") {
+        out.complain(Style::Warning, "warning", &ready.message);
+    }
     out.data(&claim)?;
     out.line(&place.name)?;
     Ok(ExitCode::SUCCESS)
@@ -80,18 +102,29 @@ async fn write(command: &Create, Place { claims, name, .. }: &Place) -> Result<N
     let new = NamespaceClaim::new(name, ClaimSpec { class_name: command.class.clone(), ttl: command.ttl, renewal });
     // It is read first, because a home that may no longer claim a class can still renew.
     let old = match claims.get_opt(name).await? {
-        Some(old) => old.spec,
+        Some(old) => old,
         None => match claims.create(&PostParams::default(), &new).await {
-            Err(kube::Error::Api(status)) if status.code == 409 => claims.get(name).await?.spec,
+            Err(kube::Error::Api(status)) if status.code == 409 => claims.get(name).await?,
             created => return Ok(created?),
         },
     };
-    let ttl = old.ttl.map_or("no ttl".to_owned(), |ttl| format!("ttl {ttl}"));
-    ensure!(
-        (&old.class_name, old.ttl) == (&command.class, command.ttl),
-        "its claim has class {} and {ttl}, which cannot change; pass these, or choose another name",
-        old.class_name
-    );
+    if (&old.spec.class_name, old.spec.ttl) != (&command.class, command.ttl) {
+        let ttl = old.spec.ttl.map_or("no ttl".to_owned(), |ttl| format!("ttl {ttl}"));
+        let has_none = old.status.iter().all(|it| it.namespace.is_none());
+        ensure!(
+            old.ready().is_some_and(|it| has_none || it.reason == ClaimReason::Mismatch.word()),
+            "its claim has class {} and {ttl}, which cannot change; pass these, choose another name, or run nsclass claim delete first",
+            old.spec.class_name
+        );
+        // The old claim has no use. It stays if the new one would be refused.
+        match claims.create(&PostParams { dry_run: true, field_manager: None }, &new).await {
+            Err(kube::Error::Api(status)) if status.code == 409 => {}
+            tried => drop(tried?),
+        }
+        let only = Preconditions { uid: old.metadata.uid, resource_version: old.metadata.resource_version };
+        claims.delete(name, &DeleteParams::default().preconditions(only)).await?;
+        return Ok(claims.create(&PostParams::default(), &new).await?);
+    }
     Ok(claims
         .patch(name, &PatchParams::default(), &Patch::Merge(json!({ "spec": { "renewal": new.spec.renewal } })))
         .await?)

@@ -8,6 +8,7 @@ use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{DeleteParams, Preconditions};
 use kube::{Api, ResourceExt};
+use nsclass_shared::claims::is_kept;
 use nsclass_shared::names::HOME_LABEL;
 use serde_json::json;
 
@@ -21,7 +22,8 @@ Examples:
   nsclass claim delete pr-42 -n blue
   nsclass claim delete pr-42 -n blue --yes --ignore-not-found   # in a pipeline
 
-You need the permission to get and delete that namespace. Its class can grant it.
+You need the permission to get and delete that namespace. Its class can grant it. A namespace that
+an admin keeps for good stays.
 
 Exit code 0: deleted; 1: you did not confirm; 2: the command failed.")]
 pub(crate) struct Delete {
@@ -38,12 +40,18 @@ pub(crate) struct Delete {
 pub(super) async fn run(command: &Delete, out: &mut Output) -> Result<ExitCode> {
     let Place { client, claims, home, name } = command.named.find().await?;
     let claim = claims.get_opt(&name).await.with_context(|| format!("cannot read claim {name}"))?;
-    let has_none =
-        claim.as_ref().is_none_or(|it| it.ready().is_some() && it.status.iter().all(|it| it.namespace.is_none()));
+    let has_none = claim.iter().flat_map(|it| &it.status).all(|it| it.namespace.is_none());
     let namespaces = Api::<Namespace>::all(client);
     let namespace = match namespaces.get_metadata_opt(&name).await {
         // A team has no permissions for a namespace that does not exist.
-        Err(kube::Error::Api(status)) if status.code == 403 && has_none => None,
+        Err(kube::Error::Api(status)) if status.code == 403 && has_none => {
+            if claim.as_ref().is_some_and(|claim| claim.ready().is_none()) {
+                let words =
+                    "the operator has not answered this claim; if it has just created the namespace, run this again";
+                out.complain(Style::Warning, "warning", words);
+            }
+            None
+        }
         found => found.with_context(|| format!("cannot read namespace {name}"))?,
     };
     let namespace =
@@ -52,6 +60,10 @@ pub(super) async fn run(command: &Delete, out: &mut Output) -> Result<ExitCode> 
         claim.is_some() || namespace.is_some() || command.ignore_not_found,
         "{home} has no claim {name}, and no such namespace that you may see"
     );
+    let (kept, namespace) = (namespace.as_ref().is_some_and(is_kept), namespace.filter(|it| !is_kept(it)));
+    if kept {
+        out.complain(Style::Warning, "kept", &format!("namespace {name} stays, because an admin keeps it for good"));
+    }
     let only = |uid| DeleteParams::default().preconditions(Preconditions { uid, resource_version: None });
     // The claim goes last, so that the namespace stays in the list if it cannot be deleted.
     if let Some(namespace) = &namespace {

@@ -6,7 +6,7 @@ use anyhow::Result;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::NamespaceClaim;
-use nsclass_shared::claims::{Home, Life, Rules, Usage, is_home};
+use nsclass_shared::claims::{Home, Life, Rules, Usage, is_home, is_kept};
 use nsclass_shared::names::HOME_LABEL;
 use nsclass_shared::scope::WatchedNamespace;
 use serde::Serialize;
@@ -91,6 +91,7 @@ fn expiry(namespace: &WatchedNamespace) -> String {
         _ if namespace.metadata.deletion_timestamp.is_some() => "being deleted".to_owned(),
         Some(Life { expires: Some(at), .. }) => format!("expires at {at:.0}"),
         Some(Life { ttl, .. }) => format!("ttl {ttl}"),
+        None if is_kept(namespace) => "kept for good by an admin".to_owned(),
         None => "permanent".to_owned(),
     }
 }

@@ -143,7 +143,11 @@ impl Seen {
             exceptions,
             failures,
             events,
-            claims: Claims::of(namespace.as_ref(), home.as_ref(), classes.rules()),
+            claims: Claims::of(
+                namespace.as_ref(),
+                home.map(|it| classes.with_revisions(&it)).as_ref(),
+                classes.rules(),
+            ),
             notes,
         }
     }

@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
-use nsclass_shared::claims::Rules;
+use nsclass_shared::claims::{Home, Rules};
 use nsclass_shared::class::copy::Sources;
 use nsclass_shared::class::selection::{Choice, Selecting};
 use nsclass_shared::config::Settings;
@@ -97,6 +97,16 @@ impl<'a> Classes<'a> {
     /// What decides about claims.
     pub(crate) fn rules(&self) -> Rules<'_> {
         Rules { catalog: &self.catalog, settings: &self.environment.settings, now: self.environment.now }
+    }
+
+    /// A home with the earlier revisions that its costs depend on.
+    pub(crate) fn with_revisions(&self, home: &Home) -> Home {
+        let stored =
+            |key: (String, Revision)| Some((key.clone(), self.environment.revisions.get(&key.0)?.get(&key.1)?.clone()));
+        Home {
+            revisions: home.earlier_revisions(self.rules()).into_iter().filter_map(stored).collect(),
+            ..home.clone()
+        }
     }
 
     /// Whether a class is one of `names`, or includes one.

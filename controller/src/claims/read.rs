@@ -3,19 +3,22 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Namespace, ResourceQuota};
 use kube::api::{ListParams, ObjectMeta};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{NamespaceClaim, NamespaceClassBinding, get_condition};
 use nsclass_shared::claims::{Home, Unlicensed, is_home};
-use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::names::{EXPIRED_ANNOTATION, HOME_LABEL, KEPT_ANNOTATION};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::{PAGE, Scoped, sentence};
-use nsclass_shared::scope::Verdict;
+use nsclass_shared::scope::{Verdict, WatchedNamespace};
 
 use crate::api::requests::found;
 use crate::state::context::Context;
+
+/// A namespace without finalizers is gone by then.
+const SLOW: SignedDuration = SignedDuration::from_secs(5);
 
 /// Nothing if this instance has nothing to do for it.
 pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> {
@@ -46,8 +49,27 @@ pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> 
             home.unenforced.insert(name.clone(), sentence(error.as_ref()));
         }
     }
+    let is_slow = |it: &WatchedNamespace| {
+        it.metadata.deletion_timestamp.as_ref().is_some_and(|at| at.0 + SLOW < Timestamp::now())
+    };
+    for name in home.members.iter().filter(|(_, it)| is_slow(it)).map(|(name, _)| name) {
+        // This is only for a message, so an error holds nothing back.
+        let which = api.get(name).await.ok().and_then(|it| finalizers(&it));
+        home.finalizers.extend(which.map(|which| (name.clone(), which)));
+    }
     let is_needed = !home.members.is_empty() || !home.claims.is_empty() || home.namespace.as_ref().is_some_and(is_home);
     Ok(is_needed.then_some(home))
+}
+
+/// The finalizers of others on a namespace and on its objects.
+fn finalizers(namespace: &Namespace) -> Option<String> {
+    let conditions = namespace.status.iter().flat_map(|status| status.conditions.iter().flatten());
+    let inside = conditions.filter(|it| it.type_ == "NamespaceFinalizersRemaining" && it.status == "True");
+    let inside = inside.filter_map(|it| Some(it.message.as_ref()?.split_once(": ")?.1));
+    let own =
+        namespace.finalizers().iter().chain(namespace.spec.iter().flat_map(|spec| spec.finalizers.iter().flatten()));
+    let own = own.map(String::as_str).filter(|name| *name != "kubernetes" && !name.starts_with("nsclass.io/"));
+    Some(own.chain(inside).collect::<Vec<_>>().join(", ")).filter(|all| !all.is_empty())
 }
 
 fn unlicensed(context: &Context) -> Option<Unlicensed> {
@@ -65,13 +87,10 @@ async fn claims(context: &Context, home: &str) -> Result<BTreeMap<String, Namesp
     loop {
         let page = in_scope(context.scoped().list::<NamespaceClaim>(&(), Some(home), &params).await?)?;
         for mut claim in page.items {
-            claim.metadata = ObjectMeta {
-                labels: None,
-                annotations: None,
-                finalizers: None,
-                owner_references: None,
-                ..claim.metadata
-            };
+            claim
+                .annotations_mut()
+                .retain(|key, it| [EXPIRED_ANNOTATION, KEPT_ANNOTATION].contains(&&**key) && it.len() < 1024);
+            claim.metadata = ObjectMeta { labels: None, finalizers: None, owner_references: None, ..claim.metadata };
             all.insert(claim.name_any(), claim);
         }
         params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());

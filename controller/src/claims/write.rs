@@ -10,7 +10,7 @@ use kube::core::PartialObjectMetaExt;
 use kube::{Api, Resource, ResourceExt};
 use nsclass_shared::api::NamespaceClaim;
 use nsclass_shared::claims::{Decision, Home, Life, Write};
-use nsclass_shared::names::FIELD_MANAGER;
+use nsclass_shared::names::{FIELD_MANAGER, HOME_USAGE_ANNOTATION, STATUS_MANAGER};
 use nsclass_shared::runtime::{Unscoped, sentence};
 use serde_json::json;
 use tokio::time::Instant;
@@ -60,7 +60,8 @@ async fn send(context: &Context, home: &mut Home, name: &str, write: Write) -> R
             if home.namespace.is_some()
                 && let Some(claim) = found(context.scoped().get::<NamespaceClaim>(&home.name, name).await, name)?
             {
-                ensure!(in_scope(claim)?.spec.renewal == life.renewal, "the claim was renewed at the last moment");
+                let listed = home.claims.get(name).map_or(life.renewal, |claim| &claim.spec.renewal);
+                ensure!(in_scope(claim)?.spec.renewal == listed, "the claim was renewed at the last moment");
             }
             api.delete(name, &only(&namespace.metadata)).await?;
             tracing::info!(namespace = name, ttl = %life.ttl, "deleted an expired namespace");
@@ -94,26 +95,46 @@ fn claims(context: &Context, home: &Home) -> Api<NamespaceClaim> {
     Unscoped::Write.api(context.client.clone(), &home.name)
 }
 
-/// Writes the statuses that changed. One that fails does not hold back the others.
+/// Writes the statuses and marks that changed, and the use of the home. One that fails does not hold back the others.
 pub(super) async fn statuses(context: &Context, home: &Home, decision: &Decision) -> Result<()> {
-    let mut result = Ok(());
+    let (api, mut result) = (claims(context, home), Ok(()));
+    let own = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
     for (name, status) in &decision.statuses {
         let claim = &home.claims[name];
-        if claim.status.as_ref() == Some(status) {
-            continue;
-        }
-        let patch = json!({ "metadata": { "resourceVersion": claim.resource_version() }, "status": status });
-        let params = PatchParams::apply(nsclass_shared::names::STATUS_MANAGER);
-        match claims(context, home).patch_status(name, &params, &Patch::Merge(patch)).await {
-            // The watch reports that change.
-            Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
-            answer => {
-                result =
-                    result.and(answer.map(drop).with_context(|| format!("cannot write the status of claim {name}")));
+        let written = async {
+            let mut version = claim.resource_version();
+            // A mark that is out of date must not outlive the status that says so.
+            if let Some(marks) = decision.marks.get(name) {
+                let patch = json!({ "metadata": { "resourceVersion": version, "annotations": marks } });
+                match api.patch(name, &own, &Patch::Merge(patch)).await {
+                    Ok(marked) => version = marked.resource_version(),
+                    Err(error) if status.served_renewal.is_none() => return Err(error),
+                    Err(error) => tracing::warn!(claim = name, %error, "could not mark a claim"),
+                }
             }
-        }
+            if claim.status.as_ref() != Some(status) {
+                let patch = json!({ "metadata": { "resourceVersion": version }, "status": status });
+                api.patch_status(name, &PatchParams::apply(STATUS_MANAGER), &Patch::Merge(patch)).await?;
+            }
+            Ok(())
+        };
+        result = result.and(settled(written.await).with_context(|| format!("cannot write the status of claim {name}")));
+    }
+    if let (Some(usage), Some(namespace)) = (&decision.usage, &home.namespace) {
+        let patch = json!({ "metadata": { "uid": namespace.uid(), "annotations": { HOME_USAGE_ANNOTATION: usage } } });
+        let written =
+            Api::<Namespace>::all(context.client.clone()).patch_metadata(&home.name, &own, &Patch::Merge(patch)).await;
+        result = result.and(settled(written.map(drop)).context("cannot write the use of the home"));
     }
     result
+}
+
+/// If the object has changed or is gone, the watch reports that.
+fn settled(answer: kube::Result<()>) -> kube::Result<()> {
+    match answer {
+        Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(()),
+        answer => answer,
+    }
 }
 
 /// Queues an event for a namespace and for its claim.

@@ -261,6 +261,22 @@ groups:
         The log of the pod says what is wrong. Correct the values and run helm upgrade. The pods read the file again within
         seconds after it changes. Changes of controller, webhook, writeback and leaderElection need new pods, which helm upgrade creates.
       runbook_section: docs/monitoring.md#nsclassconfigurationrefused
+  - alert: NsclassHomeOverLimit
+    expr: |
+      max by (namespace, app_kubernetes_io_instance, home) (
+        (nsclass_home_budget{type="limit"} unless ignoring (type) (nsclass_home_budget{type="used"} <= ignoring (type) nsclass_home_budget{type="limit"}))
+        or (nsclass_home_namespaces{type="used"} > ignoring (type) nsclass_home_namespaces{type="limit"})
+      )
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: The namespaces of a team exceed its count or budget.
+      description: The home {{ $labels.home }} is over a limit, or one of its namespaces has no quota for a resource of its budget.
+      runbook: >-
+        Run nsclass explain with the name of the home. An edit of a class, a guarded key or a lower limit causes this. Undo that,
+        raise the limit, or delete namespaces. The operator deletes none for it.
+      runbook_section: docs/monitoring.md#nsclasshomeoverlimit
   - alert: NsclassWritebackNotReady
     expr: max by (namespace, app_kubernetes_io_instance, reason) (nsclass_writeback_targets_not_ready) > 0
     for: 15m

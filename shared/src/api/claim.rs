@@ -60,7 +60,7 @@ use super::condition::{conditions_schema, get_condition};
         description = "What is wrong and what to do"
     )
 )]
-#[x_kube(validation = Rule::new(FIXED).message("className and ttl cannot change; claim another namespace"))]
+#[x_kube(validation = Rule::new(FIXED).message("className and ttl cannot change; delete the claim and create it again, or claim another namespace"))]
 #[serde(rename_all = "camelCase")]
 pub struct ClaimSpec {
     /// The class of the namespace. The home needs the label `claims.nsclass.io/<class>`. It cannot change.
@@ -92,6 +92,8 @@ pub struct ClaimStatus {
     pub served_renewal: Option<String>,
     /// When the namespace expires, or expired.
     pub expires_at: Option<Time>,
+    /// When a claim with a ttl stops waiting for a namespace, and expires.
+    pub waits_until: Option<Time>,
     /// `Ready` tells whether the namespace has the objects of its class, and its quotas are enforced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "conditions_schema")]

@@ -26,9 +26,10 @@ pub(super) fn admit(
     } else if !usage.limits.contains_key(class) {
         return Err(NotAllowed.because(format!("the home has no label {CLAIMS_PREFIX}{class}; ask an admin to set it")));
     } else if home.members.contains_key(&name) {
-        return Err(
-            Terminating.because("the earlier namespace is still being deleted; a new one is created when it is gone")
-        );
+        let stuck = member::stuck(home, &name);
+        return Err(Terminating.because(format!(
+            "the earlier namespace is still being deleted{stuck}; a new one is created when it is gone"
+        )));
     } else if home.taken.contains(&name) {
         return Err(NameTaken.because(format!(
             "namespace {name} exists without the label {HOME_LABEL}={}; choose another name",
@@ -45,7 +46,7 @@ pub(super) fn admit(
         return Err(Creating
             .because("a request for another namespace of the home got no answer; waiting until it has timed out"));
     }
-    usage.add(&namespace, rules).map(|()| namespace.metadata)
+    usage.add(home, &namespace, rules).map(|()| namespace.metadata)
 }
 
 fn check_class(claim: &NamespaceClaim, Rules { catalog, .. }: Rules<'_>) -> Result<(), Assessment> {

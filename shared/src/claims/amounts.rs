@@ -1,13 +1,17 @@
 //! Budgets, and what a namespace costs.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
 
 use kube::ResourceExt;
 use nsclass_manifests::live::nanos;
 use serde_json::{Value, json};
 
-use super::Rules;
+use super::{Home, Rules};
 use crate::api::Drift;
+use crate::class::CompiledClass;
+use crate::class::guarded::GuardedKeys;
 use crate::class::render::RenderedObject;
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
@@ -15,7 +19,7 @@ use crate::kinds::Scope;
 use crate::scope::WatchedNamespace;
 use crate::text::excerpt;
 use crate::validity::is_qualified_name;
-use crate::wanted::class_of;
+use crate::wanted::{Target, Version, class_of};
 
 /// Quantities in billionths, by resource.
 pub type Amounts = BTreeMap<String, i128>;
@@ -43,11 +47,33 @@ fn amount(resource: &str, quantity: &Value) -> Option<(String, i128)> {
     Some((name, nanos(quantity).filter(|amount| *amount >= 0 && is_qualified_name(resource))?))
 }
 
-/// The smallest limits in the quotas that the class gives a namespace. Only quotas count that a tenant cannot get around.
-pub(super) fn cost(namespace: &WatchedNamespace, Rules { catalog, settings, .. }: Rules<'_>) -> Amounts {
-    let (mut cost, guarded, name) = (Amounts::new(), &settings.guarded, namespace.name_any());
-    let class = class_of(namespace).and_then(|class| catalog.get(class)).filter(|class| catalog.is_accepted(class));
-    let Some(class) = class.and_then(|class| catalog.composed(&class, guarded).compiled.ok()) else { return cost };
+/// The most that a namespace can have of each resource: with the last revision of its class, with the one that it has, or with
+/// the one that a rollout gives it.
+pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) -> Amounts {
+    let (Rules { catalog, settings, .. }, Some(name)) = (rules, class_of(namespace)) else { return Amounts::new() };
+    let class = catalog.get(name).filter(|class| catalog.is_accepted(class));
+    let Some(last) = class.and_then(|class| catalog.composed(&class, &settings.guarded).compiled.ok()) else {
+        return Amounts::new();
+    };
+    let mut cost = smallest(&last, namespace, &settings.guarded);
+    if home.revisions.is_empty() {
+        return cost;
+    }
+    let stored = |class: &str, revision| home.revisions.get(&(class.to_owned(), revision)).cloned();
+    let binding = home.bindings.get(&namespace.name_any()).map(Arc::as_ref);
+    let has = binding.and_then(|it| stored(&it.spec.class_name, it.status.as_ref()?.revision?)?.compiled.ok());
+    let history = |class: &str, revision| Ok::<_, Infallible>(stored(class, revision));
+    let Ok(gets) = Version::of(catalog, &history, settings, name, Target::of(namespace, binding));
+    for class in has.as_deref().into_iter().chain(gets.class()) {
+        let other = smallest(class, namespace, &settings.guarded);
+        cost.retain(|resource, most| other.get(resource).inspect(|limit| *most = (**limit).max(*most)).is_some());
+    }
+    cost
+}
+
+/// The smallest limits in the quotas that a class gives a namespace. Only quotas count that a tenant cannot get around.
+fn smallest(class: &CompiledClass<'_>, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Amounts {
+    let (mut cost, name) = (Amounts::new(), namespace.name_any());
     let variables = Variables::live(&name, "", namespace.labels(), namespace.annotations(), class.name());
     let is_firm = |object: &&RenderedObject| {
         let leaves = class

@@ -3,11 +3,12 @@
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
+use serde_json::{Value, json};
 
-use super::ClaimReason::{Creating, Expired, Lost, Mismatch, QuotaNotEnforced, Usable, WriteFailed};
-use super::{Decision, Home, Life, Rules, Unlicensed, Write, member};
+use super::ClaimReason::{Creating, Expired, Lost, Mismatch, OverBudget, QuotaNotEnforced, Usable, WriteFailed};
+use super::{Decision, Home, Life, Rules, Unlicensed, Usage, Write, life, member};
 use crate::api::{Assessment, ClaimStatus, NamespaceClaim, get_condition, set_condition};
-use crate::names::PROTECTED_LABEL;
+use crate::names::{EXPIRED_ANNOTATION, KEPT_ANNOTATION, PROTECTED_LABEL};
 use crate::plan::is_suspended;
 use crate::reason::Reason;
 use crate::scope::WatchedNamespace;
@@ -20,27 +21,32 @@ const KEPT: SignedDuration = SignedDuration::from_hours(7 * 24);
 pub(super) fn of_served(
     home: &Home,
     claim: &NamespaceClaim,
+    usage: &Usage,
     rules: Rules<'_>,
     decision: &mut Decision,
 ) -> Option<ClaimStatus> {
     let (name, served_renewal) = (claim.name_any(), Some(claim.spec.renewal.clone()));
-    let expires = home.members.get(&name).and_then(|namespace| Life::of(namespace)?.expires);
-    let expires_at = expires.and_then(|at| Timestamp::from_second(at.as_second()).ok()).map(Time);
-    if let Some(namespace) = home.members.get(&name).filter(|it| it.metadata.deletion_timestamp.is_none()) {
-        let ready = readiness(home, claim, namespace, rules);
+    let (member, whole) =
+        (home.members.get(&name), |at: Timestamp| Timestamp::from_second(at.as_second()).ok().map(Time));
+    let expires_at = member.and_then(|namespace| whole(Life::of(namespace)?.expires?));
+    if let Some(namespace) = member.filter(|it| it.metadata.deletion_timestamp.is_none()) {
+        let ready = within_limits(readiness(home, claim, namespace, rules), usage);
         decision.is_waiting |= home.unenforced.contains_key(&name);
-        return Some(with(
-            claim,
-            ClaimStatus { namespace: Some(name), served_renewal, expires_at, ..ClaimStatus::default() },
-            &ready,
-            rules,
-        ));
+        // A renewal that could not be written is recorded here. One that is held starts when the hold ends.
+        let expires_at = match member::held(home, namespace, rules) {
+            Some(_) => expires_at,
+            None => life::expiry(namespace, Some(claim), rules.now).and_then(whole),
+        };
+        let status = ClaimStatus { namespace: Some(name), served_renewal, expires_at, ..ClaimStatus::default() };
+        return Some(with(claim, status, &ready, rules));
     }
-    let before =
-        claim.status.as_ref().filter(|it| it.served_renewal == served_renewal && !home.taken.contains(&name))?;
-    let remedy = "change spec.renewal to get a new one";
+    let before = claim.status.as_ref().filter(|it| it.served_renewal == served_renewal && !home.taken.contains(&name));
+    let ended = expired_mark(claim).or(waits_until(claim).filter(|until| *until <= rules.now));
+    before.map(drop).or(ended.map(drop))?;
     // An admin can have shortened the time on the namespace.
-    let expires_at = expires_at.or_else(|| before.expires_at.clone());
+    let expires_at = ended.map(Time).or(expires_at).or_else(|| before?.expires_at.clone());
+    let going = member.map(|_| format!("; it is still being deleted, and counts{}", member::stuck(home, &name)));
+    let remedy = format!("{}; change spec.renewal to get a new one", going.unwrap_or_default());
     let ready = match expires_at.as_ref().map(|time| time.0) {
         Some(at) if at <= rules.now => {
             if rules.now < at + KEPT {
@@ -51,23 +57,73 @@ pub(super) fn of_served(
             {
                 decision.writes.push((name, Write::Forget));
             }
-            Expired.because(format!("the namespace expired at {at}; {remedy}"))
+            Expired.because(format!("the ttl ended at {at}{remedy}"))
         }
         later => {
             decision.times.extend(later);
-            Lost.because(format!("the namespace was deleted; {remedy}"))
+            Lost.because(format!("the namespace was deleted{remedy}"))
         }
     };
-    Some(with(claim, ClaimStatus { namespace: None, expires_at, ..before.clone() }, &ready, rules))
+    Some(with(claim, ClaimStatus { served_renewal, expires_at, ..ClaimStatus::default() }, &ready, rules))
+}
+
+/// The status of a claim that waits for a namespace. It waits for one ttl.
+pub(super) fn of_waiting(
+    claim: &NamespaceClaim,
+    ready: &Assessment,
+    rules: Rules<'_>,
+    decision: &mut Decision,
+) -> ClaimStatus {
+    let until = waits_until(claim).or(claim.spec.ttl.map(|ttl| rules.now + ttl.duration()));
+    decision.times.extend(until);
+    decision.is_waiting = true;
+    with(claim, ClaimStatus { waits_until: until.map(Time), ..ClaimStatus::default() }, ready, rules)
+}
+
+fn waits_until(claim: &NamespaceClaim) -> Option<Timestamp> {
+    let status = claim.status.as_ref().filter(|it| it.observed_generation == claim.metadata.generation)?;
+    Some(status.waits_until.as_ref()?.0)
+}
+
+/// When the claim expired with its present renewal.
+fn expired_mark(claim: &NamespaceClaim) -> Option<Timestamp> {
+    let (at, renewal) = claim.annotations().get(EXPIRED_ANNOTATION)?.split_once(' ')?;
+    at.parse().ok().filter(|at: &Timestamp| renewal == claim.spec.renewal && at.checked_add(KEPT).is_ok())
+}
+
+/// The annotations of a claim that change, for what a restore must not lose.
+pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -> Option<Value> {
+    let is_expired = get_condition(&status.conditions, "Ready").is_some_and(|it| it.reason == Expired.word());
+    let expired =
+        status.expires_at.as_ref().filter(|_| is_expired).map(|at| format!("{} {}", at.0, claim.spec.renewal));
+    let is_kept = match home.members.get(&claim.name_any()) {
+        Some(namespace) => life::is_kept(namespace) && namespace.metadata.deletion_timestamp.is_none(),
+        None => {
+            claim.annotations().contains_key(KEPT_ANNOTATION)
+                && claim.status.iter().all(|it| it.served_renewal.is_none())
+        }
+    };
+    let wanted = [(EXPIRED_ANNOTATION, expired), (KEPT_ANNOTATION, is_kept.then(|| "true".to_owned()))];
+    let changed = wanted.into_iter().filter(|(key, value)| claim.annotations().get(*key) != value.as_ref());
+    Some(changed.collect::<Value>()).filter(|changed| *changed != json!({}))
+}
+
+/// A namespace stays in use if its home is over a limit, but its claim says so.
+fn within_limits(ready: Assessment, usage: &Usage) -> Assessment {
+    let (budget, others) = (usage.over_budget(), [usage.over_count(), usage.unknown()].concat());
+    let remedy = "delete a namespace with nsclass claim delete, or ask an admin";
+    match (budget.first(), others.first()) {
+        _ if ready.status != Some(true) => ready,
+        (Some(what), _) => {
+            OverBudget.because(format!("the namespace can be used, but the home is over its budget: {what}; {remedy}"))
+        }
+        (_, Some(what)) => Usable.because(format!("{}, but the home gets no new ones: {what}", ready.message)),
+        _ => ready,
+    }
 }
 
 /// The status with this condition.
-pub(super) fn with(
-    claim: &NamespaceClaim,
-    mut status: ClaimStatus,
-    ready: &Assessment,
-    rules: Rules<'_>,
-) -> ClaimStatus {
+fn with(claim: &NamespaceClaim, mut status: ClaimStatus, ready: &Assessment, rules: Rules<'_>) -> ClaimStatus {
     status.observed_generation = claim.metadata.generation;
     status.conditions = claim.status.as_ref().map(|it| it.conditions.clone()).unwrap_or_default();
     set_condition(&mut status.conditions, "Ready", ready, claim.metadata.generation, rules.now);
@@ -76,7 +132,7 @@ pub(super) fn with(
 
 fn readiness(home: &Home, claim: &NamespaceClaim, namespace: &WatchedNamespace, rules: Rules<'_>) -> Assessment {
     let (name, class, ttl) = (claim.name_any(), class_of(namespace), Life::of(namespace).map(|life| life.ttl));
-    if class != Some(&claim.spec.class_name) || ttl != claim.spec.ttl {
+    if class != Some(&claim.spec.class_name) || !life::fits(namespace, claim) {
         let (class, ttl) = (
             class.map_or("no class".into(), |it| format!("class {it}")),
             ttl.map_or("no ttl".into(), |it| format!("ttl {it}")),
@@ -103,6 +159,9 @@ fn readiness(home: &Home, claim: &NamespaceClaim, namespace: &WatchedNamespace, 
         _ if rules.settings.config.controller.mark_protected && !namespace.labels().contains_key(PROTECTED_LABEL) => {
             Creating
                 .because(format!("the namespace does not have the label {PROTECTED_LABEL} yet, so pods can be refused"))
+        }
+        _ if life::is_kept(namespace) => {
+            Usable.because("the namespace has the objects of its class, and an admin keeps it for good")
         }
         (_, None) => Usable.because("the namespace has the objects of its class"),
     }

@@ -96,3 +96,104 @@ fn c112_c114_a_namespace_gets_the_keys_of_its_home_and_its_claim_goes_a_week_aft
     home.unlicensed = Some(Unlicensed::All(String::new()));
     assert_eq!(decide(&home, &class(), config, 170).writes, []);
 }
+
+/// Carries out the writes and statuses of a decision.
+fn settle(home: &mut Home, spec: &Value, hours: i64) -> Decision {
+    loop {
+        let decision = decide(home, spec, "", hours);
+        for (name, write) in &decision.writes {
+            match write {
+                Write::Create(metadata) => {
+                    home.members
+                        .insert(name.clone(), WatchedNamespace { metadata: *metadata.clone(), ..Default::default() });
+                }
+                Write::Patch(patch) => {
+                    let member = home.members.get_mut(name).unwrap();
+                    merge(member.labels_mut(), &patch["metadata"]["labels"]);
+                    merge(member.annotations_mut(), &patch["metadata"]["annotations"]);
+                }
+                Write::Expire => drop(home.members.remove(name)),
+                Write::Forget => drop(home.claims.remove(name)),
+            }
+        }
+        if decision.writes.is_empty() {
+            for (name, claim) in &mut home.claims {
+                merge(claim.annotations_mut(), decision.marks.get(name).unwrap_or(&Value::Null));
+                claim.status = decision.statuses.get(name).cloned();
+            }
+            return decision;
+        }
+    }
+}
+
+fn merge(map: &mut BTreeMap<String, String>, patch: &Value) {
+    for (key, value) in patch.as_object().into_iter().flatten() {
+        map.remove(key);
+        map.extend(value.as_str().map(|value| (key.clone(), value.to_owned())));
+    }
+}
+
+#[test]
+fn c112_a_home_removes_only_the_keys_that_it_has_copied() {
+    let (mut home, key) = (home("cpu=9", &["blue--a"]), "var.nsclass.io/team");
+    merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ key: "home" }));
+    settle(&mut home, &class(), 0);
+    merge(home.members.get_mut("blue--a").unwrap().labels_mut(), &json!({ key: "own" }));
+    for (label, annotation, expected) in [
+        (None, Some("home"), Some("own")),
+        (None, None, Some("own")),
+        (Some("x"), Some("y"), Some("x")),
+        (None, Some("y"), None),
+    ] {
+        merge(home.namespace.as_mut().unwrap().labels_mut(), &json!({ key: label }));
+        merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ key: annotation }));
+        settle(&mut home, &class(), 0);
+        let member = &home.members["blue--a"];
+        assert_eq!(
+            [member.labels(), member.annotations()].map(|it| it.get(key).map(String::as_str)),
+            [expected, annotation]
+        );
+    }
+}
+
+#[test]
+fn c113_a_namespace_counts_after_an_admin_gave_it_another_class() {
+    let mut home = home("cpu=9", &["blue--a"]);
+    merge(home.namespace.as_mut().unwrap().labels_mut(), &json!({ "claims.nsclass.io/std": "1" }));
+    settle(&mut home, &class(), 0);
+    merge(home.members.get_mut("blue--a").unwrap().labels_mut(), &json!({ "nsclass.io/name": "other" }));
+    let claim = home.claims["blue--a"].clone();
+    home.claims.insert("blue--b".into(), NamespaceClaim::new("blue--b", claim.spec));
+    for _ in 0..2 {
+        assert!(said(&settle(&mut home, &class(), 0)).contains("class std: 1 of 1 namespace used"));
+        home.claims.remove("blue--a");
+    }
+}
+
+#[test]
+fn c114_waiting_ends_with_the_ttl_and_a_restored_expired_claim_stays_expired() {
+    let mut home = home("cpu=1500m", &["blue--a", "blue--b"]);
+    for hours in [0, 1, 2, 3] {
+        let said = said(&settle(&mut home, &class(), hours));
+        assert_eq!(
+            (home.members.len(), said.matches("the ttl ended").count()),
+            if hours < 2 { (1, 0) } else { (0, 2) }
+        );
+        home.claims.values_mut().filter(|_| hours == 2).for_each(|claim| claim.status = None);
+    }
+    home.claims.get_mut("blue--b").unwrap().spec.renewal = "again".into();
+    settle(&mut home, &class(), 3);
+    assert!(home.members.keys().eq(["blue--b"]));
+}
+
+#[test]
+fn c117_a_renewal_that_cannot_be_written_counts_once() {
+    let mut home = home("cpu=9", &["blue--a"]);
+    settle(&mut home, &class(), 0);
+    home.claims.get_mut("blue--a").unwrap().spec.renewal = "again".into();
+    home.failed.insert("blue--a".into(), String::new());
+    settle(&mut home, &class(), 1);
+    home.failed.clear();
+    assert!(matches!(decide(&home, &class(), "", 2).writes[..], [(_, Write::Patch(_))]));
+    assert!(matches!(decide(&home, &class(), "", 3).writes[..], [(_, Write::Expire)]));
+}

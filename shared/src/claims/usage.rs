@@ -6,6 +6,7 @@ use kube::ResourceExt;
 use serde_json::{Value, json};
 
 use super::amounts::{self, Amounts, written};
+use super::member::stuck;
 use super::{ClaimReason, Home, Rules};
 use crate::api::Assessment;
 use crate::names::{BUDGET_ANNOTATION, CLAIMS_PREFIX};
@@ -29,8 +30,15 @@ struct User {
     name: String,
     /// Why the list of claims does not show it.
     remark: &'static str,
-    class: String,
+    /// The class that it counts for. Nothing stands for all classes.
+    class: Option<String>,
     cost: Amounts,
+}
+
+impl User {
+    fn counts_for(&self, class: &str) -> bool {
+        self.class.as_ref().is_none_or(|own| own == class)
+    }
 }
 
 impl Usage {
@@ -51,15 +59,37 @@ impl Usage {
                 (None, None) => " (no claim)",
                 (None, Some(_)) => "",
             };
-            usage.users.push(User { remark, ..usage.user(namespace, rules) });
+            usage.users.push(User { remark, ..usage.user(home, namespace, rules) });
         }
         usage.users.sort_by_key(|user| user.remark.is_empty());
         usage
     }
 
-    fn user(&self, namespace: &WatchedNamespace, rules: Rules<'_>) -> User {
-        let cost = if self.budgeted().next().is_some() { amounts::cost(namespace, rules) } else { Amounts::new() };
-        User { name: namespace.name_any(), remark: "", class: class_of(namespace).unwrap_or_default().to_owned(), cost }
+    /// A namespace that an admin gave a class without a count still counts for the class of its claim, or else for all.
+    fn user(&self, home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) -> User {
+        let name = namespace.name_any();
+        let cost =
+            if self.budgeted().next().is_some() { amounts::cost(home, namespace, rules) } else { Amounts::new() };
+        let class = class_of(namespace).filter(|class| self.limits.contains_key(*class));
+        let class = class.or(home.claims.get(&name).map(|claim| &*claim.spec.class_name)).map(str::to_owned);
+        User { name, remark: "", class, cost }
+    }
+
+    /// A line for each resource of which the namespaces have more than the budget.
+    pub fn over_budget(&self) -> Vec<String> {
+        let over = self.budgeted().filter(|(resource, budget)| self.used(resource).is_ok_and(|used| used > *budget));
+        over.map(|(resource, budget)| self.of_resource(resource, budget)).collect()
+    }
+
+    /// A line for each class with more namespaces than its count.
+    pub fn over_count(&self) -> Vec<String> {
+        let over = self.limits.iter().filter(|(class, limit)| limit.is_some_and(|limit| self.count(class) > limit));
+        over.map(|(class, _)| self.of_class(class)).collect()
+    }
+
+    /// A line for each resource of the budget that a namespace is not known to be limited in.
+    pub fn unknown(&self) -> Vec<String> {
+        self.budgeted().filter_map(|(resource, _)| self.used(resource).err()).collect()
     }
 
     /// The resources of the budget with their amounts.
@@ -69,7 +99,7 @@ impl Usage {
 
     /// How many namespaces have this class.
     pub fn count(&self, class: &str) -> u32 {
-        self.users.iter().map(|user| u32::from(user.class == class)).sum()
+        self.users.iter().map(|user| u32::from(user.counts_for(class))).sum()
     }
 
     /// How much of a resource the namespaces have together.
@@ -84,10 +114,18 @@ impl Usage {
     }
 
     /// Counts a new namespace if it fits.
-    pub(super) fn add(&mut self, namespace: &WatchedNamespace, rules: Rules<'_>) -> Result<(), Assessment> {
+    pub(super) fn add(
+        &mut self,
+        home: &Home,
+        namespace: &WatchedNamespace,
+        rules: Rules<'_>,
+    ) -> Result<(), Assessment> {
         let unknown = |why: &str| ClaimReason::BudgetUnknown.because(format!("{why}; ask an admin to correct that"));
         let over = |what: String| {
-            ClaimReason::OverBudget.because(format!("{what}; delete a namespace, or ask an admin for more"))
+            let stuck =
+                home.finalizers.keys().next().map(|name| format!("; {name} is being deleted{}", stuck(home, name)));
+            let remedy = "delete a namespace with nsclass claim delete, or ask an admin for more";
+            ClaimReason::OverBudget.because(format!("{what}{}; {remedy}", stuck.unwrap_or_default()))
         };
         let class = class_of(namespace).unwrap_or_default();
         let limit = self.limits.get(class).copied().flatten().ok_or_else(|| unknown(&self.of_class(class)))?;
@@ -95,7 +133,7 @@ impl Usage {
         if self.count(class) >= limit {
             return Err(over(self.of_class(class)));
         }
-        let user = self.user(namespace, rules);
+        let user = self.user(home, namespace, rules);
         for (resource, budget) in self.budgeted() {
             let cost = *user.cost.get(resource).ok_or_else(|| {
                 ClaimReason::NotAllowed.because(format!(
@@ -116,7 +154,7 @@ impl Usage {
         let Some(Some(limit)) = self.limits.get(class) else {
             return format!("the label {CLAIMS_PREFIX}{class} of the home is not a number");
         };
-        let users = self.by(|user| (user.class == class).then(String::new));
+        let users = self.by(|user| user.counts_for(class).then(String::new));
         format!("class {class}: {} of {} used{users}", self.count(class), counted(limit, "namespace"))
     }
 
@@ -138,18 +176,24 @@ impl Usage {
     /// A line for each limit.
     pub fn lines(&self) -> Vec<String> {
         let classes = self.limits.keys().map(|class| self.of_class(class));
+        let over = [self.over_count(), self.over_budget()].concat();
         classes
             .chain(self.budgeted().map(|(resource, budget)| self.of_resource(resource, budget)))
+            .map(|line| if over.contains(&line) { format!("over the limit: {line}") } else { line })
             .chain(self.budget.clone().err())
             .collect()
     }
 
     /// The same for programs. What cannot be read is null.
     pub fn data(&self) -> Value {
-        let classes =
-            self.limits.iter().map(|(class, limit)| (class, json!({ "limit": limit, "used": self.count(class) })));
+        let classes = self.limits.iter().map(|(class, limit)| {
+            let used = self.count(class);
+            (class, json!({ "limit": limit, "used": used, "left": limit.map(|limit| limit.saturating_sub(used)) }))
+        });
         let budget = self.budgeted().map(|(resource, limit)| {
-            (resource, json!({ "limit": written(limit), "used": self.used(resource).ok().map(written) }))
+            let used = self.used(resource).ok();
+            let left = used.map(|used| written(limit.saturating_sub(used).max(0)));
+            (resource, json!({ "limit": written(limit), "used": used.map(written), "left": left }))
         });
         json!({ "classes": classes.collect::<Value>(), "budget": self.budget.is_ok().then(|| budget.collect::<Value>()) })
     }

@@ -59,9 +59,26 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: pink }
 subjects: [{ kind: ServiceAccount, name: ci, namespace: pink }]",
     ).await?;
     let (own, dry) = (Api::<Namespace>::all(cp.client(&team.pipeline)), params.dry_run());
-    for change in guarded_changes() {
+    let annotated = |key: &str, value: &str| Patch::Merge(json!({ "metadata": { "annotations": { key: value } } }));
+    for change in guarded_changes().into_iter().chain([annotated("nsclass.io/suspend", "true")]) {
         until_rule_denies("manage on all", async || own.patch("pink", &dry, &change).await).await?;
     }
+    own.patch("pink", &dry, &annotated("var.nsclass.io/a", &"x".repeat(60_000))).await?;
+    refused(own.patch("pink", &dry, &annotated("var.nsclass.io/a", &"ä".repeat(40_000))).await, "at most 64 KiB")?;
+    for budget in ["", "cpu", "cpu=plenty", "cpu=-1", "cpu=1,requests.cpu=2", "cpu=1,", "a b=1"] {
+        refused(
+            team.namespaces.patch("pink", &dry, &annotated("nsclass.io/budget", budget)).await,
+            "RESOURCE=QUANTITY",
+        )?;
+    }
+    team.namespaces
+        .patch("pink", &dry, &annotated("nsclass.io/budget", "cpu=0.5, count/jobs.batch = 3,memory=1Gi"))
+        .await?;
+    team.set("pink--b", json!({ "annotations": { "nsclass.io/expires-at": "2020-01-01T00:00:00Z" } })).await?;
+    refused(
+        team.namespaces.patch("pink--b", &dry, &annotated("nsclass.io/ttl", "1h")).await,
+        "expiry of its last ttl",
+    )?;
     Ok(())
 }
 

@@ -2,14 +2,14 @@
 
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Event};
-use kube::api::{DeleteParams, ListParams};
+use kube::api::{DeleteParams, ListParams, PostParams};
 use kube::{Api, ResourceExt};
 use nsclass_testkit::claims::home;
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::{Identity, Program, eventually, http_get, nsclass, says};
 use serde_json::json;
 
-use super::{Team, shared};
+use super::{DRY, Team, shared};
 
 const CREATE: &str = "claim create a --class claimed-preview --ttl 24h --wait";
 
@@ -35,7 +35,16 @@ async fn c110_c112_a_pipeline_claims_uses_renews_and_deletes_a_namespace() -> Re
     );
     says(&team.nsclass("claim create a --class claimed-preview", 2).await?, &["ttl 24h, which cannot change"])?;
     says(&team.nsclass("claim create b --class claimed-preview --wait", 1).await?, &["at most 72h"])?;
-    team.nsclass("claim delete b", 0).await?;
+    team.nsclass("claim create b --class claimed-preview --ttl 2d --wait", 0).await?;
+    eventually("the team sees what is left", async || {
+        says(
+            &team.nsclass("claim list", 0).await?,
+            &["blue--b  claimed-preview  Usable", "0 of 2 left", "requests.cpu: 7 of 9 left"],
+        )
+    })
+    .await?;
+    eventually("the pipeline may delete it", async || team.nsclass("claim delete b --yes", 0).await).await?;
+    eventually("it is gone", async || says(&team.nsclass("claim list", 0).await?, &["1 of 2 left"])).await?;
 
     team.namespaces.delete("blue--a", &DeleteParams::default()).await?;
     team.says("a", "Lost").await?;
@@ -51,11 +60,12 @@ async fn c110_c112_a_pipeline_claims_uses_renews_and_deletes_a_namespace() -> Re
 #[tokio::test]
 async fn c113_a_namespace_uses_the_budget_until_it_is_gone() -> Result<()> {
     let (cp, operator) = shared().await?;
-    let team = Team::new(cp, "red", 5, "cpu=plenty").await?;
+    // The policy refuses what is no quantity. This one is too large.
+    let team = Team::new(cp, "red", 5, "cpu=999999999999999999Ei").await?;
     for short in ["a", "b", "c"] {
         team.claim(short, "1h").await?;
     }
-    says(&team.says("c", "BudgetUnknown").await?, &["nsclass.io/budget", "cpu=plenty"])?;
+    says(&team.says("c", "BudgetUnknown").await?, &["nsclass.io/budget", "cpu=999"])?;
     ensure!(team.alive().await?.is_empty());
     home(cp, "red", 5, "cpu=1500m").await?;
     team.says("a", "Usable").await?;
@@ -92,11 +102,63 @@ async fn c113_a_namespace_uses_the_budget_until_it_is_gone() -> Result<()> {
 
     team.set("red--a", json!({ "finalizers": ["example.com/hold"] })).await?;
     team.nsclass("claim delete a --yes", 0).await?;
-    eventually("it still counts", async || says(&team.says("b", "OverBudget").await?, &["red--a (being deleted)"]))
-        .await?;
+    let stuck = ["red--a (being deleted)", "example.com/hold", "a cluster admin can remove"];
+    eventually("it still counts", async || says(&team.says("b", "OverBudget").await?, &stuck)).await?;
     team.set("red--a", json!({ "finalizers": null })).await?;
     team.says("b", "Usable").await?;
     ensure!(team.alive().await? == ["b"]);
+
+    home(cp, "red", 5, "cpu=500m").await?;
+    says(&team.says("b", "OverBudget").await?, &["the namespace can be used", "1 of 500m used"])?;
+    says(&team.nsclass("claim create b --class claimed-preview --ttl 1h --wait", 0).await?, &["over its budget"])?;
+    says(&nsclass(cp, &["explain", "red"]).await?, &["over the limit: requests.cpu"])
+}
+
+#[tokio::test]
+async fn c117_a_kept_namespace_outlives_pushes_and_restores_until_it_gets_a_ttl() -> Result<()> {
+    let (cp, _) = shared().await?;
+    let team = Team::new(cp, "gold", 2, "cpu=9").await?;
+    let annotations = async || anyhow::Ok(team.namespaces.get("gold--a").await?.annotations().clone());
+    let is_kept = async || {
+        eventually("both have the mark, and there is no expiry", async || {
+            let (own, claim) = (annotations().await?, team.claims.get("gold--a").await?);
+            ensure!(own.contains_key("nsclass.io/kept") && claim.annotations().contains_key("nsclass.io/kept"));
+            ensure!(!own.contains_key("nsclass.io/ttl") && !own.contains_key("nsclass.io/expires-at"), "{own:?}");
+            Ok(claim)
+        })
+        .await
+    };
+    team.nsclass(CREATE, 0).await?;
+    team.set("gold--a", json!({ "annotations": { "nsclass.io/ttl": null } })).await?;
+    team.nsclass(CREATE, 0).await?;
+    let mut backup = is_kept().await?;
+    says(
+        &eventually("it may try", async || team.nsclass("claim delete a --yes", 0).await).await?,
+        &["keeps it for good"],
+    )?;
+    ensure!(team.alive().await? == ["a"]);
+
+    // An older backup brings the expiry back.
+    let old =
+        json!({ "nsclass.io/ttl": "24h", "nsclass.io/expires-at": "2020-01-01T00:00:00Z", "nsclass.io/renewal": "" });
+    team.set("gold--a", json!({ "annotations": old })).await?;
+    team.nsclass(CREATE, 0).await?;
+    is_kept().await?;
+
+    // The claim is restored before its namespace. A team cannot do that.
+    team.drop_claim("a").await?;
+    team.namespaces.delete("gold--a", &DeleteParams::default()).await?;
+    (backup.metadata.uid, backup.metadata.resource_version, backup.status) = (None, None, None);
+    says(&team.claims.create(&DRY, &backup).await.err().context("it is allowed")?.to_string(), &["only an admin"])?;
+    Api::namespaced(cp.admin(), "gold").create(&PostParams::default(), &backup).await?;
+    team.says("a", "Usable").await?;
+    is_kept().await?;
+
+    team.set("gold--a", json!({ "annotations": { "nsclass.io/ttl": "168h" } })).await?;
+    let week = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(167);
+    team.nsclass(CREATE, 0).await?;
+    let own = annotations().await?;
+    ensure!(own["nsclass.io/expires-at"].parse::<jiff::Timestamp>()? > week && !own.contains_key("nsclass.io/kept"));
     Ok(())
 }
 

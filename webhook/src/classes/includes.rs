@@ -17,6 +17,7 @@ pub(super) struct Outline {
     pub(super) includes: Vec<String>,
     pub(super) suspended: bool,
     pub(super) deleting: bool,
+    pub(super) has_max_ttl: bool,
     /// The permissions to suspend it.
     pub(super) to_suspend: Vec<Right>,
 }
@@ -31,6 +32,10 @@ pub(super) fn includes<'s>(class: &'s State<'_>) -> &'s [String] {
     all.get(..MAX_INCLUDES).unwrap_or(all)
 }
 
+pub(super) fn has_max_ttl(class: &State<'_>) -> bool {
+    class.class.as_ref().is_ok_and(|class| class.spec.claims.is_some_and(|rules| rules.max_ttl.is_some()))
+}
+
 /// Refuses a class that begins to include itself. One that was stored like this can still be edited.
 pub(super) fn new_self_include(name: &str, old: Option<&State<'_>>, new: &State<'_>) -> Option<Finding> {
     let has_itself = |class: &State<'_>| includes(class).iter().any(|included| included == name);
@@ -39,7 +44,7 @@ pub(super) fn new_self_include(name: &str, old: Option<&State<'_>>, new: &State<
 }
 
 impl Graph {
-    /// Warnings about circles and missing classes. They are not errors, because tools apply classes in any order.
+    /// Warnings about circles, missing classes and limits that are not inherited. They are not errors, because tools apply classes in any order.
     pub(super) fn warnings(&self, name: &str, class: &State<'_>) -> Vec<Finding> {
         let direct = includes(class);
         let circles = direct.iter().filter(|first| self.reached(name, std::slice::from_ref(first)).contains(name));
@@ -47,7 +52,14 @@ impl Graph {
         let is_missing = |other: &&str| *other != name && self.0.get(*other).is_none_or(|other| other.deleting);
         let missing = self.reached(name, direct).into_iter().filter(is_missing);
         let missing = missing.map(|other| format!("NamespaceClass {other} does not exist"));
-        circles.chain(missing).map(|message| Finding { severity: Severity::Warning, ..error(message, "") }).collect()
+        let is_limited = |other: &&str| *other != name && self.0.get(*other).is_some_and(|other| other.has_max_ttl);
+        let limited = self.reached(name, direct).into_iter().filter(is_limited).filter(|_| !has_max_ttl(class));
+        let limited = limited.map(|other| format!("claims.maxTTL is not inherited from NamespaceClass {other}"));
+        circles
+            .chain(missing)
+            .chain(limited)
+            .map(|message| Finding { severity: Severity::Warning, ..error(message, "") })
+            .collect()
     }
 
     /// The classes that a change suspends or resumes through an include. A change does that by the annotation, or by

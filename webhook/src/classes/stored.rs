@@ -82,6 +82,7 @@ fn outline(object: &TextObject) -> Outline {
     Outline {
         includes: includes(&class).to_vec(),
         suspended: class.suspended,
+        has_max_ttl: super::includes::has_max_ttl(&class),
         deleting: object.meta().deletion_timestamp.is_some(),
         to_suspend: to_suspend(&class),
     }

@@ -26,17 +26,24 @@ spec:
     resourceRules:
     - apiGroups: [nsclass.io]
       apiVersions: [v1alpha1]
-      operations: [CREATE]
+      operations: [CREATE, UPDATE]
       resources: [namespaceclaims]
   validations:
-  - expression: "!request.namespace.contains('--')"
+  # After a restore, a claim with this mark gets a namespace without a ttl.
+  - expression: >-
+      !object.metadata.?annotations[?'nsclass.io/kept'].hasValue() ||
+      (oldObject != null && oldObject.metadata.?annotations[?'nsclass.io/kept'].hasValue()) ||
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
+    reason: Forbidden
+    message: "metadata.annotations[nsclass.io/kept]: only an admin keeps a namespace for good; remove this annotation"
+  - expression: "oldObject != null || !request.namespace.contains('--')"
     message: "metadata.namespace: a namespace with -- in its name cannot be a home; create the claim in the home of your team"
   - expression: >-
-      object.metadata.name.startsWith(request.namespace + '--') && size(object.metadata.name) <= 63 &&
-      !object.metadata.name.contains('.')
+      oldObject != null || (object.metadata.name.startsWith(request.namespace + '--') && size(object.metadata.name) <= 63 &&
+      !object.metadata.name.contains('.'))
     messageExpression: >-
       'metadata.name: the namespace gets this name; write ' + request.namespace + '--ANYTHING, with at most 63 characters and no dot'
-  - expression: "('claims.nsclass.io/' + object.spec.className) in namespaceObject.metadata.labels"
+  - expression: "oldObject != null || ('claims.nsclass.io/' + object.spec.className) in namespaceObject.metadata.labels"
     reason: Forbidden
     messageExpression: >-
       'spec.className: namespace ' + request.namespace + ' may not claim this class; an admin allows it with the label
@@ -57,7 +64,7 @@ spec:
       operations: [DELETE]
       resources: [namespaceclaims]
   validations:
-  - expression: "!oldObject.?status.?namespace.hasValue()"
+  - expression: "!oldObject.?status.?namespace.hasValue() || oldObject.metadata.?annotations[?'nsclass.io/kept'].hasValue()"
     messageExpression: >-
       'namespace ' + oldObject.metadata.name + ' stays and still counts; to delete it, run nsclass claim delete ' +
       oldObject.metadata.name + ' -n ' + request.namespace
@@ -100,7 +107,8 @@ spec:
   - expression: >-
       request.operation != 'UPDATE' || (
       object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
-      ['nsclass.io/ttl', 'nsclass.io/budget'].all(k, object.metadata.?annotations[?k] == oldObject.metadata.?annotations[?k]) &&
+      ['nsclass.io/ttl', 'nsclass.io/budget'].all(k, object.metadata.?annotations[?k] == oldObject.metadata.?annotations[?k] ||
+      (k == 'nsclass.io/ttl' && !(k in variables.annotations) && oldObject.metadata.?annotations[?'nsclass.io/kept'].hasValue())) &&
       [object, oldObject].all(it, it.metadata.?labels.orValue({}).all(k,
       (k != 'nsclass.io/home' && !k.startsWith('claims.nsclass.io/')) || object.metadata.?labels[?k] == oldObject.metadata.?labels[?k])))
     reason: Forbidden

@@ -204,7 +204,7 @@ impl Grant {
             Self::ControllerClaims => vec![
                 rule("", &["namespaces"], &["create", "delete"]),
                 rule(GROUP, &["namespaceclasses"], &["use"]),
-                rule(GROUP, &["namespaceclaims"], &["get", "list", "watch", "delete"]),
+                rule(GROUP, &["namespaceclaims"], &["get", "list", "watch", "patch", "delete"]),
                 rule(GROUP, &["namespaceclaims/status"], &["patch"]),
                 events,
             ],

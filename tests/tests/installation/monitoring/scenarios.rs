@@ -264,6 +264,19 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
         at: &[("9m", false), ("14m", false), ("16m", true), ("71m", false)],
     },
     Scenario {
+        alert: "NsclassHomeOverLimit",
+        about: "a class gets a larger quota for an hour",
+        wrong: &[
+            Is("nsclass_home_budget", r#"pod="controller-a",home="blue",resource="pods",type="limit""#, "8x1500"),
+            Is(
+                "nsclass_home_budget",
+                r#"pod="controller-a",home="blue",resource="pods",type="used""#,
+                "8x9 9x59 8x1430",
+            ),
+        ],
+        at: &[("24m", false), ("26m", true), ("71m", false)],
+    },
+    Scenario {
         alert: "NsclassWritebackNotReady",
         about: "pushes are refused for an hour",
         wrong: &[Is(

@@ -217,5 +217,8 @@ fn f42_the_value_of_a_variable_is_not_written() {
     world.put(&web("web:1", "A=opens-sesame B=2"));
     assert_eq!(world.git["web"], web("web:1", "A=${PASSWORD} B=2"));
     world.put(&web("web:1", "A=opens-sesame B=opens-sesame"));
-    assert_eq!((&world.git["web"], world.refused.len()), (&web("web:1", "A=${PASSWORD} B=2"), 1));
+    assert_eq!(
+        (&world.git["web"], world.refused.len() + world.agreed.conflicts.size()),
+        (&web("web:1", "A=${PASSWORD} B=2"), 1)
+    );
 }

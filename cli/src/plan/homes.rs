@@ -1,0 +1,38 @@
+//! The homes that a change puts over a limit (class.md C113).
+
+use std::collections::BTreeMap;
+
+use kube::ResourceExt;
+use nsclass_shared::claims::{Home, Usage, is_home};
+use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::scope::WatchedNamespace;
+
+use super::classes::Classes;
+
+/// A sentence for each limit that is exceeded after the change in another way than before.
+pub(super) fn notes(
+    before: (&[WatchedNamespace], &Classes<'_>),
+    after: (&[WatchedNamespace], &Classes<'_>),
+) -> Vec<String> {
+    let before = exceeded(before.0, before.1);
+    exceeded(after.0, after.1).into_iter().filter(|note| !before.contains(note)).collect()
+}
+
+fn exceeded(namespaces: &[WatchedNamespace], classes: &Classes<'_>) -> Vec<String> {
+    let home = |it: &WatchedNamespace| Home { name: it.name_any(), namespace: Some(it.clone()), ..Home::default() };
+    let mut homes: BTreeMap<_, _> =
+        namespaces.iter().filter(|it| is_home(it)).map(|it| (it.name_any(), home(it))).collect();
+    for namespace in namespaces {
+        let home = namespace.labels().get(HOME_LABEL).and_then(|name| homes.get_mut(name));
+        if let Some(home) = home.filter(|home| home.name != namespace.name_any()) {
+            home.members.insert(namespace.name_any(), namespace.clone());
+        }
+    }
+    let notes = |mut home: Home| {
+        home.pass_keys_on(classes.rules());
+        let usage = Usage::of(&home, classes.rules());
+        let all = usage.over_budget().into_iter().chain(usage.over_count()).chain(usage.unknown());
+        all.map(|what| format!("the home {} would be over its limit: {what}", home.name)).collect::<Vec<_>>()
+    };
+    homes.into_values().flat_map(notes).collect()
+}

@@ -1,0 +1,160 @@
+//! When a namespace of a home expires (class.md C114, C117).
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use kube::ResourceExt;
+
+use super::{Decision, Rules, SEPARATOR};
+use crate::api::{NamespaceClaim, Ttl};
+use crate::names::{
+    EXPIRES_ANNOTATION, HOME_LABEL, KEPT_ANNOTATION, RENEWAL_ANNOTATION, TTL_ANNOTATION, TTLS_ANNOTATION,
+};
+use crate::scope::WatchedNamespace;
+
+/// An expiry is announced this long before, or after three quarters of a shorter life.
+const NOTICE: Duration = Duration::from_secs(3600);
+
+/// The home that a name is reserved for.
+pub fn home_of(name: &str) -> Option<&str> {
+    name.split_once(SEPARATOR).map(|(home, _)| home)
+}
+
+/// What a namespace says about its expiry.
+#[derive(Clone, Copy, Debug)]
+pub struct Life<'a> {
+    /// Its ttl.
+    pub ttl: Ttl,
+    /// Nothing if the time is missing or cannot be read. Then the ttl starts again.
+    pub expires: Option<Timestamp>,
+    /// The renewal that set this time.
+    pub renewal: &'a str,
+}
+
+fn annotation<'a>(namespace: &'a WatchedNamespace, key: &str) -> Option<&'a str> {
+    namespace.annotations().get(key).map(String::as_str)
+}
+
+fn ttl(namespace: &WatchedNamespace) -> Option<Ttl> {
+    annotation(namespace, TTL_ANNOTATION)?.parse().ok()
+}
+
+fn is_claimed(namespace: &WatchedNamespace) -> bool {
+    namespace.labels().get(HOME_LABEL).is_some_and(|home| home_of(&namespace.name_any()) == Some(home))
+}
+
+impl<'a> Life<'a> {
+    /// Nothing if the namespace is permanent: it has no valid ttl, is kept, or its name is not one of its home.
+    pub fn of(namespace: &'a WatchedNamespace) -> Option<Self> {
+        let get = |key| annotation(namespace, key).unwrap_or_default();
+        let life = Self {
+            ttl: ttl(namespace)?,
+            expires: get(EXPIRES_ANNOTATION).parse().ok(),
+            renewal: get(RENEWAL_ANNOTATION),
+        };
+        (is_claimed(namespace) && !is_kept(namespace)).then_some(life)
+    }
+}
+
+/// Whether an admin has removed the ttl of a claimed namespace, and has set no new one.
+///
+/// The mark replaces all other annotations of the expiry. So a ttl beside it is an admin's, unless a restore has brought it
+/// together with a renewal.
+pub fn is_kept(namespace: &WatchedNamespace) -> bool {
+    let has = |key| annotation(namespace, key).is_some();
+    is_claimed(namespace)
+        && match ttl(namespace) {
+            Some(_) => has(KEPT_ANNOTATION) && has(RENEWAL_ANNOTATION),
+            None => [KEPT_ANNOTATION, RENEWAL_ANNOTATION, EXPIRES_ANNOTATION].into_iter().any(has),
+        }
+}
+
+/// The ttl that the namespace was claimed with, and the one that its expiry was computed from.
+fn known_ttls(namespace: &WatchedNamespace) -> Option<(&str, &str)> {
+    annotation(namespace, TTLS_ANNOTATION)?.split_once(',')
+}
+
+/// Whether a namespace has the ttl of this claim, or had it until an admin changed that.
+pub(super) fn fits(namespace: &WatchedNamespace, claim: &NamespaceClaim) -> bool {
+    let claimed = known_ttls(namespace).and_then(|(claimed, _)| claimed.parse().ok());
+    is_kept(namespace)
+        || Life::of(namespace).map(|life| life.ttl) == claim.spec.ttl
+        || (claimed.is_some() && claimed == claim.spec.ttl)
+}
+
+/// Records the ttl that counts from now on.
+fn note_ttl(namespace: &mut WatchedNamespace, claim: Option<&NamespaceClaim>, counted: Option<Ttl>) {
+    let [of_claim, counted] = [claim.and_then(|it| it.spec.ttl), counted].map(|it| it.map(String::from));
+    let known = known_ttls(namespace).map(|(claimed, _)| claimed.to_owned());
+    let claimed = known.or(counted.clone()).or(of_claim).unwrap_or_default();
+    namespace
+        .annotations_mut()
+        .insert(TTLS_ANNOTATION.to_owned(), format!("{claimed},{}", counted.unwrap_or_default()));
+}
+
+fn keep(namespace: &mut WatchedNamespace, claim: Option<&NamespaceClaim>) {
+    // A ttl that cannot be read stays, so that its author finds the typo.
+    let gone = [EXPIRES_ANNOTATION, RENEWAL_ANNOTATION].into_iter().chain(ttl(namespace).map(|_| TTL_ANNOTATION));
+    for key in gone {
+        namespace.annotations_mut().remove(key);
+    }
+    namespace.annotations_mut().insert(KEPT_ANNOTATION.to_owned(), "true".to_owned());
+    note_ttl(namespace, claim, None);
+}
+
+fn renew(namespace: &mut WatchedNamespace, ttl: Ttl, at: Timestamp, renewal: &str) {
+    let entries = [(EXPIRES_ANNOTATION, at.to_string()), (RENEWAL_ANNOTATION, renewal.to_owned())];
+    namespace.annotations_mut().extend(entries.map(|(key, value)| (key.to_owned(), value)));
+    namespace.annotations_mut().remove(KEPT_ANNOTATION);
+    note_ttl(namespace, None, Some(ttl));
+}
+
+/// Gives a new namespace its expiry. The mark of a claim counts only after a restore, before it has had a namespace.
+pub(super) fn begin(namespace: &mut WatchedNamespace, claim: &NamespaceClaim, rules: Rules<'_>) {
+    if claim.annotations().contains_key(KEPT_ANNOTATION) && claim.status.iter().all(|it| it.served_renewal.is_none()) {
+        keep(namespace, Some(claim));
+    } else if let Some(ttl) = claim.spec.ttl {
+        namespace.annotations_mut().insert(TTL_ANNOTATION.to_owned(), ttl.to_string());
+        renew(namespace, ttl, rules.now + ttl.duration(), &claim.spec.renewal);
+    }
+}
+
+/// When a namespace expires, also if its last renewal or ttl is not written to it yet. Neither brings the time forward.
+pub(super) fn expiry(
+    namespace: &WatchedNamespace,
+    claim: Option<&NamespaceClaim>,
+    now: Timestamp,
+) -> Option<Timestamp> {
+    let life = Life::of(namespace)?;
+    let has_new_ttl = known_ttls(namespace).is_some_and(|(_, counted)| counted.parse().ok() != Some(life.ttl));
+    let renewed = claim.filter(|claim| claim.spec.renewal != life.renewal).map(|claim| {
+        let status = claim.status.as_ref().filter(|it| it.served_renewal.as_ref() == Some(&claim.spec.renewal));
+        status.and_then(|it| Some(it.expires_at.as_ref()?.0)).filter(|recorded| Some(*recorded) > life.expires)
+    });
+    let starts_now = has_new_ttl || life.expires.is_none() || renewed == Some(None);
+    [life.expires, renewed.flatten(), starts_now.then(|| now + life.ttl.duration())].into_iter().max().flatten()
+}
+
+/// Brings the annotations up to date. Returns whether the time is over.
+pub(super) fn upkeep(
+    namespace: &mut WatchedNamespace,
+    claim: Option<&NamespaceClaim>,
+    rules: Rules<'_>,
+    decision: &mut Decision,
+) -> bool {
+    if is_kept(namespace) {
+        keep(namespace, claim);
+    }
+    let Some((life, at)) = Life::of(namespace).zip(expiry(namespace, claim, rules.now)) else { return false };
+    let (ttl, renewal) = (life.ttl, claim.map_or(life.renewal, |claim| &claim.spec.renewal).to_owned());
+    let is_counted = known_ttls(namespace).is_none_or(|(_, counted)| counted.parse().ok() == Some(ttl));
+    if life.expires != Some(at) || renewal != life.renewal || !is_counted {
+        renew(namespace, ttl, at, &renewal);
+    }
+    if rules.now < at {
+        let notice = at - NOTICE.min(Duration::from_secs(ttl.duration().as_secs().div_ceil(4)));
+        decision.times.insert(if rules.now < notice { notice } else { at });
+        decision.expiring.extend((notice <= rules.now).then(|| (namespace.name_any(), at)));
+    }
+    at <= rules.now
+}
