@@ -7,7 +7,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_shared::api::{ClaimSpec, NamespaceClaim};
-use nsclass_shared::claims::{Home, Rules, Unlicensed, Write};
+use nsclass_shared::claims::{Home, Rules, Unlicensed, Usage, Write};
 use nsclass_shared::scope::WatchedNamespace;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -18,6 +18,8 @@ use crate::model::{CLASS, Item, Model, OUTSIDE, SIZE, gives};
 use crate::server::merge;
 
 const BUDGET: &str = "nsclass.io/budget";
+const TTL_KEY: &str = "nsclass.io/ttl";
+const EXPIRES: &str = "nsclass.io/expires-at";
 const SUSPEND: &str = "nsclass.io/suspend";
 const TTL: SignedDuration = SignedDuration::from_mins(20);
 
@@ -32,6 +34,10 @@ pub(crate) enum Event {
     /// Claims lose their status.
     Restore,
     Home(Value),
+    /// An admin changes the ttl or the expiry of a namespace.
+    Admin(String, &'static str, Option<&'static str>),
+    /// Whether the API server refuses changes of namespaces.
+    Refusing(bool),
     Licence(Option<Unlicensed>),
     Later,
 }
@@ -43,6 +49,9 @@ pub(crate) fn events() -> impl Strategy<Value = Vec<Event>> {
     };
     let event = prop_oneof![
         10 => (name, select(vec!["one", "two"]), any::<bool>()).prop_map(|(name, class, ttl)| Event::Claim(name, class, ttl)),
+        3 => (name, select(&[(TTL_KEY, None), (TTL_KEY, None), (TTL_KEY, Some("20m")), (TTL_KEY, Some("40m")), (EXPIRES, Some("1970-01-01T02:00:00Z"))][..]))
+            .prop_map(|(name, (key, value))| Event::Admin(name, key, value)),
+        1 => prop::bool::weighted(0.4).prop_map(Event::Refusing),
         2 => name.prop_map(Event::Drop),
         2 => name.prop_map(Event::Delete),
         5 => select(vec![Event::Gone, Event::Gone, Event::Later, Event::Later, Event::Restore]),
@@ -58,8 +67,11 @@ pub(crate) fn events() -> impl Strategy<Value = Vec<Event>> {
 
 pub(crate) struct Team {
     home: Home,
-    /// For each namespace that was claimed with a ttl, the time of its creation.
+    /// For each namespace with a ttl, when it got that.
     starts: BTreeMap<String, Timestamp>,
+    /// The last expiry that a namespace or its claim has shown.
+    announced: BTreeMap<String, Timestamp>,
+    is_refusing: bool,
     now: Timestamp,
 }
 
@@ -77,6 +89,8 @@ impl Team {
         Self {
             home: Home { name: "blue".into(), namespace, ..Home::default() },
             starts: BTreeMap::new(),
+            announced: BTreeMap::new(),
+            is_refusing: false,
             now: Timestamp::UNIX_EPOCH,
         }
     }
@@ -87,7 +101,10 @@ impl Team {
             self.happen(event.clone());
         }
         let rules = Rules { catalog: &world.operator.classes, settings: &world.operator.settings, now: self.now };
-        for _ in 0..4 {
+        self.home.failed.clear();
+        let stored = |key: (String, _)| Some((key.clone(), world.operator.revisions.get(&key.0)?.get(&key.1)?.clone()));
+        self.home.revisions = self.home.earlier_revisions(rules).into_iter().filter_map(stored).collect();
+        for _ in 0..5 {
             let decision = self.home.decide(rules);
             for (name, write) in decision.writes.iter().take(cut.unwrap_or(usize::MAX)) {
                 self.write(name, write, &world.model);
@@ -96,10 +113,20 @@ impl Team {
                 return;
             } else if decision.writes.is_empty() {
                 for (name, claim) in &mut self.home.claims {
-                    claim.status = Some(decision.statuses[name].clone());
+                    let marks = decision.marks.get(name).cloned().unwrap_or(json!({}));
+                    let mut annotations = json!(claim.annotations());
+                    merge(&mut annotations, &marks);
+                    claim.metadata.annotations = serde_json::from_value(annotations).unwrap();
+                    let status = claim.status.insert(decision.statuses[name].clone());
+                    let shown = status.expires_at.as_ref().filter(|_| status.namespace.is_some());
+                    self.announced.extend(shown.map(|at| (name.clone(), at.0)));
                 }
+                self.check_reported(rules, &world.model);
                 let again = self.home.decide(rules);
-                return assert!(again.writes.is_empty() && again.statuses == decision.statuses, "it writes at rest");
+                return assert!(
+                    again.writes.is_empty() && again.marks.is_empty() && again.statuses == decision.statuses,
+                    "it writes at rest: {decision:?}\n{again:?}"
+                );
             }
         }
         panic!("the home does not come to rest");
@@ -118,8 +145,14 @@ impl Team {
                 let claim = claims.entry(name.clone()).or_insert(NamespaceClaim::new(&name, spec));
                 claim.metadata.creation_timestamp.get_or_insert(Time(self.now));
                 claim.spec.renewal = self.now.to_string();
+                *claim.metadata.generation.get_or_insert(0) += 1;
             }
-            Event::Drop(name) => drop(claims.remove(&name)),
+            Event::Drop(name) => {
+                claims.remove(&name);
+                self.forget_unwritten(&name);
+            }
+            Event::Admin(name, key, value) => self.change_time(&name, key, value),
+            Event::Refusing(is_refusing) => self.is_refusing = is_refusing,
             Event::Delete(name) => {
                 drop(members.entry(name).and_modify(|it| it.metadata.deletion_timestamp = Some(Time(self.now))));
             }
@@ -131,22 +164,56 @@ impl Team {
         }
     }
 
+    /// A team that deletes its claim gives up a renewal that only the claim has.
+    fn forget_unwritten(&mut self, name: &str) {
+        self.announced.remove(name);
+        let written =
+            self.home.members.get(name).and_then(|it| it.annotations().get(EXPIRES)?.parse::<Timestamp>().ok());
+        self.announced.extend(written.map(|at| (name.to_owned(), at)));
+    }
+
+    fn change_time(&mut self, name: &str, key: &str, value: Option<&str>) {
+        let Some(namespace) = self.home.members.get_mut(name) else { return };
+        let had = namespace.annotations().get(TTL_KEY).cloned();
+        let mut change = json!({ key: value });
+        if key == TTL_KEY && had.is_none() && value.is_some() {
+            // A policy refuses the same ttl beside the old expiry.
+            let known = namespace.annotations().get("nsclass.io/known-ttls");
+            if known.zip(value).is_none_or(|(known, value)| known.ends_with(&format!(",{value}"))) {
+                change[EXPIRES] = Value::Null;
+            }
+            self.starts.insert(name.to_owned(), self.now);
+        } else if value.is_none() {
+            self.starts.remove(name);
+        }
+        patch(namespace, &json!({ "metadata": { "annotations": change } }));
+        self.forget_unwritten(name);
+    }
+
     fn write(&mut self, name: &str, write: &Write, model: &Model) {
         let home = json!(self.home.namespace)["metadata"].take();
         match write {
+            Write::Patch(_) if self.is_refusing => drop(self.home.failed.insert(name.to_owned(), String::new())),
             Write::Create(metadata) => {
                 let old =
                     self.home.members.insert(name.to_owned(), ObjectMeta::clone(metadata).into_response_partial());
                 assert!(old.is_none(), "{name} exists");
                 self.starts.remove(name);
-                self.starts.extend(self.home.claims[name].spec.ttl.map(|_| (name.to_owned(), self.now)));
+                let has_ttl = self.home.members[name].annotations().contains_key(TTL_KEY);
+                self.starts.extend(has_ttl.then(|| (name.to_owned(), self.now)));
+                self.forget_unwritten(name);
                 self.check_limits(&home, &self.home.claims[name].spec.class_name, model);
             }
             Write::Patch(change) => patch(self.home.members.get_mut(name).unwrap(), change),
             Write::Expire => {
                 let created = *self.starts.get(name).expect("no namespace without a ttl is ever deleted");
                 let renewed = self.home.claims.get(name).map_or(created, |claim| claim.spec.renewal.parse().unwrap());
-                assert!(created.max(renewed) + TTL <= self.now, "{name} is deleted early");
+                let is_set_by_admin = self.home.members[name].annotations()[EXPIRES] == "1970-01-01T02:00:00Z";
+                assert!(is_set_by_admin || created.max(renewed) + TTL <= self.now, "{name} is deleted early");
+                assert!(
+                    self.announced.get(name).is_none_or(|at| *at <= self.now),
+                    "{name} is deleted earlier than was announced"
+                );
                 self.home.members.get_mut(name).unwrap().metadata.deletion_timestamp = Some(Time(self.now));
             }
             Write::Forget => panic!("no history lasts a week"),
@@ -167,12 +234,24 @@ impl Team {
         let limit = home["labels"][format!("claims.nsclass.io/{class}")].as_str().unwrap().parse().unwrap();
         assert!(self.home.members.values().filter(|it| it.labels()[CLASS] == class).count() <= limit);
         let Some(budget) = home["annotations"][BUDGET].as_str() else { return };
+        assert!(self.pods(model).unwrap() <= budget.strip_prefix("pods=").unwrap().parse().unwrap());
+    }
+
+    /// The quotas of a home never exceed its budget unreported.
+    fn check_reported(&self, rules: Rules<'_>, model: &Model) {
+        let budget = self.home.namespace.as_ref().and_then(|it| it.annotations().get(BUDGET)?.strip_prefix("pods="));
+        if budget.zip(self.pods(model)).is_some_and(|(budget, pods)| pods > budget.parse().unwrap()) {
+            let usage = Usage::of(&self.home, rules);
+            assert!(!usage.over_budget().is_empty() || !usage.unknown().is_empty(), "{:?}", usage.lines());
+        }
+    }
+
+    /// What the quotas of its namespaces add up to, if each has one.
+    fn pods(&self, model: &Model) -> Option<u32> {
         let pods = |(name, namespace): (&String, &WatchedNamespace)| {
-            let quota = &gives(&model.written, name, &json!(namespace.labels())).unwrap()[&Item::Quota];
-            quota.split('-').nth(1).unwrap().parse::<u32>().unwrap() + if quota.ends_with("big") { 3 } else { 1 }
+            let quota = gives(&model.written, name, &json!(namespace.labels()))?.remove(&Item::Quota)?;
+            Some(quota.split('-').nth(1)?.parse::<u32>().ok()? + if quota.ends_with("big") { 3 } else { 1 })
         };
-        assert!(
-            self.home.members.iter().map(pods).sum::<u32>() <= budget.strip_prefix("pods=").unwrap().parse().unwrap()
-        );
+        self.home.members.iter().map(pods).sum()
     }
 }
