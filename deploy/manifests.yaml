@@ -3237,6 +3237,16 @@ spec:
       name)))'
     message: 'metadata.annotations[nsclass.io/budget]: write up to 32 entries RESOURCE=QUANTITY
       with commas, each resource once, such as requests.cpu=8,requests.memory=16Gi'
+  - expression: '!(''nsclass.io/ttl'' in variables.annotations) || variables.annotations[?''nsclass.io/ttl'']
+      == variables.oldAnnotations[?''nsclass.io/ttl''] || [variables.annotations[''nsclass.io/ttl'']].all(it,
+      it.matches(''^([0-9]{1,4}h)?([0-9]{1,6}m)?([0-9]{1,8}s)?$'') && it != '''' &&
+      duration(it) >= duration(''1s'') && duration(it) <= duration(''8760h''))'
+    message: 'metadata.annotations[nsclass.io/ttl]: write whole hours, minutes and
+      seconds, such as 168h or 1h30m, from 1s to 8760h'
+  - expression: '!(''nsclass.io/expires-at'' in variables.annotations) || variables.annotations[?''nsclass.io/expires-at'']
+      == variables.oldAnnotations[?''nsclass.io/expires-at''] || !format.datetime().validate(variables.annotations[''nsclass.io/expires-at'']).hasValue()'
+    message: 'metadata.annotations[nsclass.io/expires-at]: write a date and a time
+      with its zone, such as 2027-02-01T00:00:00Z'
   - expression: oldObject == null || 'nsclass.io/ttl' in variables.oldAnnotations
       || !('nsclass.io/ttl' in variables.annotations) || !('nsclass.io/expires-at'
       in variables.oldAnnotations) || variables.annotations[?'nsclass.io/expires-at']

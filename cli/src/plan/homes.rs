@@ -32,7 +32,10 @@ fn exceeded(namespaces: &[WatchedNamespace], classes: &Classes<'_>) -> Vec<Strin
         home.pass_keys_on(classes.rules());
         let usage = Usage::of(&home, classes.rules());
         let all = usage.over_budget().into_iter().chain(usage.over_count()).chain(usage.unknown());
-        all.map(|what| format!("the home {} would be over its limit: {what}", home.name)).collect::<Vec<_>>()
+        // A plan does not read the claims.
+        all.map(|what| what.replace(" (no claim)", ""))
+            .map(|what| format!("the home {} would be over its limit: {what}", home.name))
+            .collect::<Vec<_>>()
     };
     homes.into_values().flat_map(notes).collect()
 }

@@ -132,7 +132,12 @@ pub(super) fn expiry(
         status.and_then(|it| Some(it.expires_at.as_ref()?.0)).filter(|recorded| Some(*recorded) > life.expires)
     });
     let starts_now = has_new_ttl || life.expires.is_none() || renewed == Some(None);
-    [life.expires, renewed.flatten(), starts_now.then(|| now + life.ttl.duration())].into_iter().max().flatten()
+    // A time that cannot be read does not undo the one that the claim has announced.
+    let announced = || Some(claim?.status.as_ref().filter(|it| it.namespace.is_some())?.expires_at.as_ref()?.0);
+    [life.expires.or_else(announced), renewed.flatten(), starts_now.then(|| now + life.ttl.duration())]
+        .into_iter()
+        .max()
+        .flatten()
 }
 
 /// Brings the annotations up to date. Returns whether the time is over.

@@ -74,6 +74,12 @@ subjects: [{ kind: ServiceAccount, name: ci, namespace: pink }]",
     team.namespaces
         .patch("pink", &dry, &annotated("nsclass.io/budget", "cpu=0.5, count/jobs.batch = 3,memory=1Gi"))
         .await?;
+    for (key, typo) in
+        [("ttl", "14d"), ("ttl", "0s"), ("expires-at", "2027-02-01"), ("expires-at", "2027-02-01T00:00:00")]
+    {
+        let typo = annotated(&format!("nsclass.io/{key}"), typo);
+        refused(team.namespaces.patch("pink--b", &dry, &typo).await, "such as")?;
+    }
     team.set("pink--b", json!({ "annotations": { "nsclass.io/expires-at": "2020-01-01T00:00:00Z" } })).await?;
     refused(
         team.namespaces.patch("pink--b", &dry, &annotated("nsclass.io/ttl", "1h")).await,

@@ -24,7 +24,7 @@ enum Wrong {
 use Wrong::{Gone, Is};
 
 /// Values for a day.
-const ALWAYS: [(&str, &str, &str); 20] = [
+const ALWAYS: [(&str, &str, &str); 25] = [
     ("nsclass_definitions_missing", "pod=\"controller-a\"", "0x1500"),
     // A watch ends with an error now and then.
     ("nsclass_watch_errors_total", "pod=\"controller-a\",kind=\"drift\"", "0x10 2x10 4x1480"),
@@ -48,6 +48,12 @@ const ALWAYS: [(&str, &str, &str); 20] = [
     ("nsclass_reconcile_panics_total", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_configuration_refused", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_licence_expiry_seconds", "pod=\"controller-a\"", "0x1500"),
+    ("nsclass_writeback_targets_not_ready", r#"pod="controller-a",reason="Pending""#, "0 1 0x1500"),
+    // A home can use all that it has.
+    ("nsclass_home_budget", r#"pod="controller-a",home="blue",resource="pods",type="limit""#, "8x1500"),
+    ("nsclass_home_budget", r#"pod="controller-a",home="blue",resource="pods",type="used""#, "8x1500"),
+    ("nsclass_home_namespaces", r#"pod="controller-a",home="blue",class="std",type="limit""#, "2x1500"),
+    ("nsclass_home_namespaces", r#"pod="controller-a",home="blue",class="std",type="used""#, "2x1500"),
 ];
 
 /// Every series of both installations while they are healthy. Each installation has its own digest, equal on its replicas.
@@ -266,14 +272,11 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     Scenario {
         alert: "NsclassHomeOverLimit",
         about: "a class gets a larger quota for an hour",
-        wrong: &[
-            Is("nsclass_home_budget", r#"pod="controller-a",home="blue",resource="pods",type="limit""#, "8x1500"),
-            Is(
-                "nsclass_home_budget",
-                r#"pod="controller-a",home="blue",resource="pods",type="used""#,
-                "8x9 9x59 8x1430",
-            ),
-        ],
+        wrong: &[Is(
+            "nsclass_home_budget",
+            r#"pod="controller-a",home="blue",resource="pods",type="used""#,
+            "8x9 9x59 8x1430",
+        )],
         at: &[("24m", false), ("26m", true), ("71m", false)],
     },
     Scenario {

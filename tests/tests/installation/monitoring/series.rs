@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::licence::SigningKey;
 use nsclass_testkit::webhook::{Caller, ServingFiles, Webhook};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Prometheus, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Prometheus, World, eventually};
 use serde_json::{Value, json};
 
 use crate::installation::monitoring::dashboard::queries;
@@ -19,10 +19,12 @@ const OF_TARGETS: [&str; 5] = ["instance", "job", "namespace", "pod", "app_kuber
 struct Stage {
     _operators: [Operator; 2],
     _webhook: Webhook,
+    _directory: tempfile::TempDir,
     prometheus: Prometheus,
 }
 
-/// An operator with successful and failed work, one that needs a licence, and a webhook that has handled requests.
+/// An operator with successful and failed work, one without a licence that has a home and a `GitTarget`, and a webhook that has
+/// handled requests.
 async fn stage(cp: &ControlPlane) -> Result<Stage> {
     let files = ServingFiles::new()?;
     let webhook = Webhook::start(cp, &files, "").await?;
@@ -41,15 +43,28 @@ async fn stage(cp: &ControlPlane) -> Result<Stage> {
     world.not_ready("tax", "NotOwned").await?;
     let answer = Caller::of(&webhook, &files)?.create_class(&[map("about")]).await?;
     ensure!(answer["allowed"] == true, "{answer}");
+    let directory = tempfile::tempdir()?;
     let config = json!({
         "instance": "gated", "scope": { "namespaces": [world.name("none")] },
+        "claims": { "enabled": true }, "writeback": { "enabled": true, "directory": directory.path() },
         "gate": { "mode": "Hybrid", "publicKeys": [SigningKey::generate()?.public().to_string()] },
     });
-    let gated =
-        Operator::start(cp, OperatorOptions { config: config.to_string(), ..OperatorOptions::default() }).await?;
+    let gated = Operator::start_with(cp.kubeconfig("gated", &Identity::Admin)?, &config.to_string(), &[]).await?;
+    let home = world.name("none");
+    let objects = format!(
+        "apiVersion: v1
+kind: Namespace
+metadata: {{ name: {home}, labels: {{ claims.nsclass.io/std: '1' }}, annotations: {{ nsclass.io/budget: pods=1 }} }}
+---
+apiVersion: nsclass.io/v1alpha1
+kind: GitTarget
+metadata: {{ name: apps, namespace: {home} }}
+spec: {{ providerRef: {{ name: none }}, branch: main, path: apps }}"
+    );
+    cp.apply_yaml(&objects).await?;
     let targets = [("controller", operator.admin()), ("gated", gated.admin()), ("webhook", webhook.admin())];
     let prometheus = Prometheus::start(&targets).await?;
-    Ok(Stage { _operators: [operator, gated], _webhook: webhook, prometheus })
+    Ok(Stage { _operators: [operator, gated], _webhook: webhook, _directory: directory, prometheus })
 }
 
 /// Waits until a query returns a result.
