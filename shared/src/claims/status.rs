@@ -96,8 +96,8 @@ pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -
     let is_expired = get_condition(&status.conditions, "Ready").is_some_and(|it| it.reason == Expired.word());
     let expired =
         status.expires_at.as_ref().filter(|_| is_expired).map(|at| format!("{} {}", at.0, claim.spec.renewal));
-    let is_kept = match home.members.get(&claim.name_any()) {
-        Some(namespace) => life::is_kept(namespace) && namespace.metadata.deletion_timestamp.is_none(),
+    let is_kept = match home.members.get(&claim.name_any()).filter(|it| it.metadata.deletion_timestamp.is_none()) {
+        Some(namespace) => life::is_kept(namespace),
         None => {
             claim.annotations().contains_key(KEPT_ANNOTATION)
                 && claim.status.iter().all(|it| it.served_renewal.is_none())
