@@ -20,6 +20,7 @@ const WITH_CLUSTER: &[(&str, &str)] = &[
     ("check", "--pre -n other --timeout=1s"),
     ("claim create", "a -n none --class none"),
     ("claim delete", "a -n none"),
+    ("claim list", "-n none"),
     ("dashboard", ""),
     ("explain", "-n default"),
     ("folder check", "@/folder --cluster"),

@@ -76,6 +76,7 @@ async fn the_status_of_a_class_is_a_subresource() -> Result<()> {
         }],
         "rollout": null,
         "haltedBy": null,
+        "exceptions": { "active": 2, "unused": 1 },
     } });
     let patched = classes.patch_status("status", &PatchParams::default(), &Patch::Merge(&status)).await?;
     let written = patched.status.map(serde_json::to_value).transpose()?;
