@@ -29,6 +29,7 @@ const WITH_CLUSTER: &[(&str, &str)] = &[
     ("folder put", "@/folder --dry-run --cluster -f @/objects.yaml"),
     ("folder render", "@/folder --cluster"),
     ("import kyverno", "--cluster -f @/objects.yaml"),
+    ("import namespaces", ""),
     ("licence show", ""),
     ("plan", "-f @/objects.yaml"),
     ("rbac-check", ""),
@@ -47,6 +48,7 @@ const WITHOUT_CLUSTER: &[&str] = &["completions", "licence issue", "licence keyg
 const WITH_MANIFESTS: &[(&str, &str, i32, &str)] = &[
     ("folder put", "@/folder --dry-run --api-resources @/kinds", 0, "123e4567"),
     ("import kyverno", "", 0, "name: generated"),
+    ("import namespaces", "-f @/classless.yaml", 1, "with a class label: payments"),
     ("plan", "", 1, "ConfigMap settings is new"),
     ("rbac-check", "", 1, "configmaps"),
     ("render", "", 0, "123e4567"),
@@ -90,6 +92,7 @@ impl Terminal {
         let terminal = Self { cp, dir: ScratchDir::new("nsclass-terminal-")?, admin };
         terminal.write("admin", terminal.admin.to_string())?;
         terminal.write("objects.yaml", OBJECTS)?;
+        terminal.write("classless.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: { name: classless }\n")?;
         terminal.write("folder/a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a, namespace: a }\n")?;
         terminal.write("kinds", "namespaceclasses nsclass.io/v1alpha1 false NamespaceClass\nclusterpolicies kyverno.io/v1 false ClusterPolicy\n")?;
         Ok(terminal)
