@@ -41,8 +41,9 @@ pub(crate) struct Decided {
 
 /// Decides what to write of a batch.
 pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work) -> Decided {
+    let is_substituted = inputs.options.is_substituted || agreed.is_substituted();
     let out = Decided { before: agreed.clone(), after: agreed, ..Decided::default() };
-    let mut decider = Decider { inputs, documents: Documents::new(inputs.folder), out };
+    let mut decider = Decider { inputs, documents: Documents::new(inputs.folder), is_substituted, out };
     match work {
         Work::Changes(steps) => decider.all(steps.iter().map(|step| (&step.id, step.what.clone())), false),
         Work::Resync(list) => {
@@ -78,6 +79,8 @@ impl Decided {
 struct Decider<'a> {
     inputs: &'a Inputs<'a>,
     documents: Documents<'a>,
+    /// Whether the target says, or an object has shown, that the variables of the folder are replaced.
+    is_substituted: bool,
     out: Decided,
 }
 
@@ -125,6 +128,7 @@ impl Decider<'_> {
         let (later, object) = (present.after(id, object), &**present.converted.get(id).unwrap_or(object));
         if let Some(document) = document {
             self.out.after.observe(key, id, document, Some(object));
+            self.is_substituted |= self.out.after.hidden(id).is_some_and(|hidden| hidden.is_substituted);
         }
         // Nothing is agreed in a namespace that was made again.
         let uid = self.out.after.bases.get(&Streamed::around(id)).and_then(|basis| basis.namespace_uid.as_ref());
@@ -161,8 +165,7 @@ impl Decider<'_> {
     /// Whether the tool that applies the folder would replace a `${NAME}` in this object (F62).
     fn escapes(&self, id: &LiveId, object: &Value) -> bool {
         let is_off = |map: &str| object["metadata"][map]["kustomize.toolkit.fluxcd.io/substitute"] == "disabled";
-        (self.inputs.options.is_substituted || self.out.after.is_substituted())
-            && !(is_secret(id) || is_off("labels") || is_off("annotations"))
+        self.is_substituted && !(is_secret(id) || is_off("labels") || is_off("annotations"))
     }
 
     /// Withholds a write that would show what the document has hidden (F62). No setting changes that.
