@@ -15,6 +15,7 @@ mod kept;
 mod label_values;
 mod lock;
 mod lock_all;
+mod many_keys;
 mod marks;
 mod protect_first;
 mod require_class;

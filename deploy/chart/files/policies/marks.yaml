@@ -7,6 +7,9 @@
 # Controllers copy labels and annotations, for example from a Service to its EndpointSlices and from a Deployment to its
 # ReplicaSets. Copied annotations name another object, so these writes are allowed.
 #
+# Others cannot give a marked object more than 500 labels or 500 annotations, because the time that the API server needs
+# to search keys grows with the square of their number. An object that already has more can be written, but not get more.
+#
 # The policy applies to nearly all writes in the cluster, so most of them are decided by the lookup of one key. Leases,
 # events and reviews are excluded, because they are written most often and never managed. kube-system and the operator's
 # namespace are excluded, so that the cluster and the operator can start without this policy.
@@ -57,8 +60,17 @@ spec:
     expression: object.metadata.?annotations.orValue({})
   - name: oldAnnotations
     expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
+  - name: hasTooMany
+    expression: >-
+      (size(variables.labels) > 500 && size(variables.labels) > size(variables.oldLabels)) ||
+      (size(variables.annotations) > 500 && size(variables.annotations) > size(variables.oldAnnotations))
+  # Keys are searched only in an object that was marked before, so never in one that a tenant has filled without a limit.
   - name: changed
     expression: >-
+      !variables.namesItself ? [] :
+      variables.annotations[?'nsclass.io/object'] != variables.oldAnnotations[?'nsclass.io/object'] ?
+      ['metadata.annotations[nsclass.io/object]'] :
+      variables.hasTooMany || (variables.labels == variables.oldLabels && variables.annotations == variables.oldAnnotations) ? [] :
       variables.labels.filter(k, k.startsWith('nsclass.io/') &&
       (!(k in variables.oldLabels) || variables.oldLabels[k] != variables.labels[k])).map(k, 'metadata.labels[' + k + ']') +
       variables.oldLabels.filter(k, k.startsWith('nsclass.io/') && !(k in variables.labels)).map(k, 'metadata.labels[' + k + ']') +
@@ -67,7 +79,7 @@ spec:
       variables.oldAnnotations.filter(k, k.startsWith('nsclass.io/') && !(k in variables.annotations)).map(k, 'metadata.annotations[' + k + ']')
   validations:
   - expression: >-
-      !variables.namesItself || size(variables.changed) == 0 ||
+      size(variables.changed) == 0 ||
       authorizer.group('nsclass.io').resource('namespaceclassbindings').name(variables.ns).check('manage').allowed()
     reason: Forbidden
     messageExpression: >-
@@ -77,6 +89,11 @@ spec:
       (variables.ns == '' ? 'all NamespaceClassBindings' : 'the NamespaceClassBinding "' + variables.ns + '"') +
       ', which a cluster admin can grant (apiGroups nsclass.io, resources namespaceclassbindings, verbs manage). If you
       copy the object, leave these labels and annotations out'
+  - expression: >-
+      !variables.namesItself || !variables.hasTooMany ||
+      authorizer.group('nsclass.io').resource('namespaceclassbindings').name(variables.ns).check('manage').allowed()
+    reason: Forbidden
+    message: "metadata: an object of a NamespaceClass has at most 500 labels and 500 annotations; remove some"
   # The operator detects drift by its own field manager, so it would not notice changes by others with this name.
   - expression: >-
       !variables.namesItself || request.options.?fieldManager.orValue('') != 'nsclass-controller' ||

@@ -11,9 +11,10 @@
 # suspending them and changing their scope labels, which would stop expiry and revocation. Others cannot give them more than
 # 64 KiB of annotations, so that there is room for the keys that the operator writes.
 #
-# A namespace can have at most 100 labels, because the operator keeps the labels of all namespaces in memory, and the
-# API server does not limit their number. Users with the verb on all bindings can add more, so that a tenant cannot keep
-# out the labels of the class by filling the namespace with others.
+# A namespace can have at most 100 labels, 500 annotations and 100 finalizers. The operator keeps the labels of all
+# namespaces in memory, and the time that the API server needs to search keys grows with the square of their number. A
+# namespace that already has more can be written, but not get more. Users with the verb on all bindings can add more, so
+# that a tenant cannot keep out the keys of the class by filling the namespace with others.
 #
 # Users with the verb can change the owners of a namespace only if they can also delete it, because the garbage
 # collector deletes a namespace whose owners do not exist. This keeps the operator's token from deleting namespaces.
@@ -92,9 +93,19 @@ spec:
     expression: object.metadata.?finalizers.orValue([]) + object.?spec.?finalizers.orValue([])
   - name: oldFinalizers
     expression: "oldObject == null ? [] : oldObject.metadata.?finalizers.orValue([]) + oldObject.?spec.?finalizers.orValue([])"
+  - name: excess
+    expression: >-
+      size(variables.labels) > 100 && size(variables.labels) > size(variables.oldLabels) ?
+      'metadata.labels: a namespace has at most 100 labels, and this one would have ' + string(size(variables.labels)) :
+      size(variables.annotations) > 500 && size(variables.annotations) > size(variables.oldAnnotations) ?
+      'metadata.annotations: a namespace has at most 500 annotations, and this one would have ' + string(size(variables.annotations)) :
+      size(variables.finalizers) > 100 && size(variables.finalizers) > size(variables.oldFinalizers) ?
+      'metadata.finalizers: a namespace has at most 100 finalizers, and this one would have ' + string(size(variables.finalizers)) : ''
+  # A write with too many keys needs the verb on all bindings, which allows every key. So its keys are not searched.
   # A key has at most one slash, so `.nsclass.io/` can only be the end of its domain.
   - name: changedLabels
     expression: >-
+      variables.excess != '' || variables.labels == variables.oldLabels ? [] :
       (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k] != variables.labels[k]) +
       variables.oldLabels.filter(k, !(k in variables.labels)))
       .filter(k, k != 'nsclass.io/name' &&
@@ -102,11 +113,13 @@ spec:
       (k in variables.scopeLabels && (variables.hasClass || variables.isOfClaims))))
   - name: changedAnnotations
     expression: >-
+      variables.excess != '' || variables.annotations == variables.oldAnnotations ? [] :
       (variables.annotations.filter(k, !(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k]) +
       variables.oldAnnotations.filter(k, !(k in variables.annotations)))
       .filter(k, k.startsWith('nsclass.io/') || k.contains('.nsclass.io/') || k in variables.guardedKeys || k in variables.lockedKeys)
   - name: changedFinalizers
     expression: >-
+      variables.excess != '' || variables.finalizers == variables.oldFinalizers ? [] :
       (variables.finalizers.filter(k, !(k in variables.oldFinalizers)) + variables.oldFinalizers.filter(k, !(k in variables.finalizers)))
       .filter(k, k.startsWith('nsclass.io/') || k.contains('.nsclass.io/'))
   - name: changed
@@ -157,7 +170,7 @@ spec:
       metadata.annotations[nsclass.io/ttl]: the namespace still has the expiry of its last ttl; remove nsclass.io/expires-at in the
       same command, so that the new ttl starts now
   - expression: >-
-      !variables.isOfClaims || variables.annotations == variables.oldAnnotations ||
+      variables.excess != '' || variables.annotations == variables.oldAnnotations || !variables.isOfClaims ||
       variables.annotations.map(k, size(k) + size(bytes(variables.annotations[k]))).sum() <= 65536 ||
       variables.annotations.all(k, variables.oldAnnotations[?k] == variables.annotations[?k]) ||
       authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
@@ -170,10 +183,9 @@ spec:
       variables.ofClaims[0] + ': user "' + request.userInfo.username + '" needs the verb manage on all NamespaceClassBindings to change
       the limits of a home, the home or expiry of a namespace, or to suspend either or take it out of the scope; ask a cluster admin'
   - expression: >-
-      size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels) ||
-      authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
+      variables.excess == '' || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     reason: Forbidden
-    messageExpression: "'metadata.labels: a namespace has at most 100 labels, and this one would have ' + string(size(variables.labels)) + '; remove some'"
+    messageExpression: variables.excess + '; remove some'
   - expression: >-
       size(variables.changed) == 0 ||
       authorizer.group('nsclass.io').resource('namespaceclassbindings').name(object.metadata.name).check('manage').allowed()

@@ -1,0 +1,94 @@
+//! No write makes the policies search more than some hundred keys (admission.md A26).
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use crate::policies::ask::Ask;
+use crate::policies::marks::marked;
+use crate::policies::stage::{Stage, at, namespace};
+
+const HUGE: usize = 20_000;
+
+fn keys(count: usize) -> Value {
+    (0..count).map(|i| (format!("k{i}"), json!(""))).collect()
+}
+
+fn finalizers(count: usize) -> Value {
+    (0..count).map(|i| format!("a.b/{i}")).collect()
+}
+
+fn change(path: &str, map: &str, keys: Value) -> Ask {
+    Ask::merge(path, json!({ "metadata": { map: keys } })).dry()
+}
+
+#[tokio::test]
+async fn a26_a_namespace_cannot_be_filled_and_a_full_one_stays_writable() -> Result<()> {
+    let stage = Stage::open("a26-namespace").await?;
+    let tenant = stage.editor("tenant").await?;
+    let path = at(&stage.namespace_with("empty", json!({})).await?, "");
+    change(&path, "annotations", keys(500)).done(&tenant.client).await?;
+    change(&path, "finalizers", finalizers(99)).done(&tenant.client).await?;
+    for (map, many, says) in [
+        ("annotations", keys(501), "at most 500 annotations, and this one would have 501"),
+        ("annotations", keys(HUGE), "at most 500 annotations"),
+        ("labels", keys(HUGE), "at most 100 labels"),
+        ("finalizers", finalizers(100), "at most 100 finalizers, and this one would have 101"),
+    ] {
+        change(&path, map, many.clone()).denied(&tenant.client, "namespace-keys", &[says]).await?;
+        let status = format!("{path}/status");
+        change(&status, map, many).denied(&tenant.client, "namespace-keys", &[says]).await?;
+    }
+    // The keys of such a write are not searched, so the verb on one binding must not be enough for it.
+    let mut guarded = keys(600);
+    guarded["nsclass.io/ttl"] = json!("1s");
+    let manager = stage.editor("manager").await?;
+    manager.may_manage(&[&stage.name("empty"), &stage.name("new")]).await?;
+    change(&path, "annotations", guarded.clone()).denied(&manager.client, "namespace-keys", &["at most 500"]).await?;
+    let new = namespace(json!({ "name": stage.name("new"), "annotations": guarded }));
+    Ask::post("/api/v1/namespaces", new).dry().denied(&manager.client, "namespace-keys", &["at most 500"]).await?;
+
+    let full = json!({ "labels": keys(200), "annotations": keys(1000), "finalizers": finalizers(200) });
+    let path = at(&stage.namespace_with("full", full).await?, "");
+    for map in ["labels", "annotations"] {
+        change(&path, map, json!({ "k0": "other", "k1": null, "new": "" })).done(&tenant.client).await?;
+        change(&path, map, json!({ "new": "" })).denied(&tenant.client, "namespace-keys", &["remove some"]).await?;
+        let swapped = change(&path, map, json!({ "k0": null, "nsclass.io/suspend": "true" }));
+        swapped.denied(&tenant.client, "namespace-keys", &["nsclass.io/suspend", "verb manage"]).await?;
+    }
+    change(&path, "finalizers", finalizers(199)).done(&tenant.client).await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a26_a_marked_object_cannot_be_filled_and_a_full_one_stays_writable() -> Result<()> {
+    let stage = Stage::open("a26-marks").await?;
+    let tenant = stage.editor("tenant").await?;
+    let room = stage.namespace_with("pay", json!({})).await?;
+    let (maps, object) = (at(&room, "/configmaps"), marked(&stage, "ConfigMap", &room, "a", &json!({})));
+    Ask::post(&maps, object.clone()).done(&stage.admin).await?;
+    let path = format!("{maps}/a");
+    change(&path, "finalizers", finalizers(2000)).done(&tenant.client).await?;
+    change(&path, "labels", keys(HUGE)).denied(&tenant.client, "marks", &["at most 500 labels"]).await?;
+    for map in ["labels", "annotations"] {
+        change(&path, map, keys(490)).done(&tenant.client).await?;
+        let mut many = keys(600);
+        many["nsclass.io/new"] = json!("x");
+        change(&path, map, many).denied(&tenant.client, "marks", &["at most 500 labels and 500 annotations"]).await?;
+
+        Ask::merge(&path, json!({ "metadata": { map: keys(1000) } })).done(&stage.admin).await?;
+        change(&path, map, json!({ "k0": "other", "k1": null, "new": "" })).done(&tenant.client).await?;
+        let swapped = change(&path, map, json!({ "k0": null, "nsclass.io/new": "x" }));
+        swapped.denied(&tenant.client, "marks", &["nsclass.io/new", "verb manage"]).await?;
+    }
+
+    // An object with copied marks has no limit, and cannot become a marked one.
+    let mut copy = object;
+    copy["metadata"]["name"] = json!("copy");
+    copy["metadata"]["labels"] = keys(2000);
+    Ask::post(&maps, copy).done(&tenant.client).await?;
+    let own = json!({ "nsclass.io/object": format!("/ConfigMap/{room}/copy") });
+    change(&format!("{maps}/copy"), "annotations", own)
+        .denied(&tenant.client, "marks", &["[nsclass.io/object]"])
+        .await?;
+    Ok(())
+}
