@@ -2928,6 +2928,33 @@ spec:
         secret: { secretName: nsclass-webhook-tls }
 
 ---
+# Source: nsclass/templates/controller/flow-schema.yaml
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata:
+  name: nsclass-default-lease
+  labels:
+    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+spec:
+  # Both are those of Kubernetes' own schema for leader election by service accounts.
+  priorityLevelConfiguration: { name: leader-election }
+  matchingPrecedence: 200
+  distinguisherMethod: { type: ByUser }
+  rules:
+  - subjects:
+    - kind: ServiceAccount
+      serviceAccount: { name: "nsclass-controller", namespace: "nsclass-system" }
+    resourceRules:
+    - apiGroups: [coordination.k8s.io]
+      resources: [leases]
+      verbs: [get, create, patch]
+      namespaces: ["nsclass-system"]
+
+---
 # Source: nsclass/templates/config.yaml
 # The Lease for leader election, which `nsclass release` annotates. The chart creates it, so that it is deleted with the
 # release.
@@ -3092,7 +3119,7 @@ spec:
       - '*'
       - '*/status'
   validations:
-  - expression: '!variables.namesItself || size(variables.changed) == 0 || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').name(variables.ns).check(''manage'').allowed()'
+  - expression: size(variables.changed) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').name(variables.ns).check('manage').allowed()
     messageExpression: 'variables.changed[0] + '': '' + variables.itself + '' is managed
       by Namespace Class. To set, change or remove its labels and annotations under
       nsclass.io/, user "'' + request.userInfo.username + ''" needs the verb manage
@@ -3100,6 +3127,10 @@ spec:
       "'' + variables.ns + ''"'') + '', which a cluster admin can grant (apiGroups
       nsclass.io, resources namespaceclassbindings, verbs manage). If you copy the
       object, leave these labels and annotations out'''
+    reason: Forbidden
+  - expression: '!variables.namesItself || !variables.hasTooMany || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').name(variables.ns).check(''manage'').allowed()'
+    message: 'metadata: an object of a NamespaceClass has at most 500 labels and 500
+      annotations; remove some'
     reason: Forbidden
   - expression: '!variables.namesItself || request.options.?fieldManager.orValue('''')
       != ''nsclass-controller'' || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').name(variables.ns).check(''manage'').allowed()'
@@ -3127,14 +3158,20 @@ spec:
     name: annotations
   - expression: 'oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})'
     name: oldAnnotations
-  - expression: variables.labels.filter(k, k.startsWith('nsclass.io/') && (!(k in
-      variables.oldLabels) || variables.oldLabels[k] != variables.labels[k])).map(k,
-      'metadata.labels[' + k + ']') + variables.oldLabels.filter(k, k.startsWith('nsclass.io/')
-      && !(k in variables.labels)).map(k, 'metadata.labels[' + k + ']') + variables.annotations.filter(k,
-      k.startsWith('nsclass.io/') && (!(k in variables.oldAnnotations) || variables.oldAnnotations[k]
-      != variables.annotations[k])).map(k, 'metadata.annotations[' + k + ']') + variables.oldAnnotations.filter(k,
-      k.startsWith('nsclass.io/') && !(k in variables.annotations)).map(k, 'metadata.annotations['
-      + k + ']')
+  - expression: (size(variables.labels) > 500 && size(variables.labels) > size(variables.oldLabels))
+      || (size(variables.annotations) > 500 && size(variables.annotations) > size(variables.oldAnnotations))
+    name: hasTooMany
+  - expression: '!variables.namesItself ? [] : variables.annotations[?''nsclass.io/object'']
+      != variables.oldAnnotations[?''nsclass.io/object''] ? [''metadata.annotations[nsclass.io/object]'']
+      : variables.hasTooMany || (variables.labels == variables.oldLabels && variables.annotations
+      == variables.oldAnnotations) ? [] : variables.labels.filter(k, k.startsWith(''nsclass.io/'')
+      && (!(k in variables.oldLabels) || variables.oldLabels[k] != variables.labels[k])).map(k,
+      ''metadata.labels['' + k + '']'') + variables.oldLabels.filter(k, k.startsWith(''nsclass.io/'')
+      && !(k in variables.labels)).map(k, ''metadata.labels['' + k + '']'') + variables.annotations.filter(k,
+      k.startsWith(''nsclass.io/'') && (!(k in variables.oldAnnotations) || variables.oldAnnotations[k]
+      != variables.annotations[k])).map(k, ''metadata.annotations['' + k + '']'')
+      + variables.oldAnnotations.filter(k, k.startsWith(''nsclass.io/'') && !(k in
+      variables.annotations)).map(k, ''metadata.annotations['' + k + '']'')'
     name: changed
 
 ---
@@ -3256,10 +3293,10 @@ spec:
     message: 'metadata.annotations[nsclass.io/ttl]: the namespace still has the expiry
       of its last ttl; remove nsclass.io/expires-at in the same command, so that the
       new ttl starts now'
-  - expression: '!variables.isOfClaims || variables.annotations == variables.oldAnnotations
-      || variables.annotations.map(k, size(k) + size(bytes(variables.annotations[k]))).sum()
+  - expression: variables.excess != '' || variables.annotations == variables.oldAnnotations
+      || !variables.isOfClaims || variables.annotations.map(k, size(k) + size(bytes(variables.annotations[k]))).sum()
       <= 65536 || variables.annotations.all(k, variables.oldAnnotations[?k] == variables.annotations[?k])
-      || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').check(''manage'').allowed()'
+      || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     message: 'metadata.annotations: a home or a claimed namespace has at most 64 KiB
       of annotations; remove some'
     reason: Forbidden
@@ -3269,10 +3306,8 @@ spec:
       of a home, the home or expiry of a namespace, or to suspend either or take it
       out of the scope; ask a cluster admin'''
     reason: Forbidden
-  - expression: size(variables.labels) <= 100 || size(variables.labels) <= size(variables.oldLabels)
-      || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
-    messageExpression: '''metadata.labels: a namespace has at most 100 labels, and
-      this one would have '' + string(size(variables.labels)) + ''; remove some'''
+  - expression: variables.excess == '' || authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
+    messageExpression: variables.excess + '; remove some'
     reason: Forbidden
   - expression: size(variables.changed) == 0 || authorizer.group('nsclass.io').resource('namespaceclassbindings').name(object.metadata.name).check('manage').allowed()
     messageExpression: 'variables.changed[0] + (size(variables.changed) > 1 ? '' and
@@ -3317,20 +3352,31 @@ spec:
   - expression: 'oldObject == null ? [] : oldObject.metadata.?finalizers.orValue([])
       + oldObject.?spec.?finalizers.orValue([])'
     name: oldFinalizers
-  - expression: (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k]
+  - expression: 'size(variables.labels) > 100 && size(variables.labels) > size(variables.oldLabels)
+      ? ''metadata.labels: a namespace has at most 100 labels, and this one would
+      have '' + string(size(variables.labels)) : size(variables.annotations) > 500
+      && size(variables.annotations) > size(variables.oldAnnotations) ? ''metadata.annotations:
+      a namespace has at most 500 annotations, and this one would have '' + string(size(variables.annotations))
+      : size(variables.finalizers) > 100 && size(variables.finalizers) > size(variables.oldFinalizers)
+      ? ''metadata.finalizers: a namespace has at most 100 finalizers, and this one
+      would have '' + string(size(variables.finalizers)) : '''''
+    name: excess
+  - expression: 'variables.excess != '''' || variables.labels == variables.oldLabels
+      ? [] : (variables.labels.filter(k, !(k in variables.oldLabels) || variables.oldLabels[k]
       != variables.labels[k]) + variables.oldLabels.filter(k, !(k in variables.labels)))
-      .filter(k, k != 'nsclass.io/name' && (k.startsWith('nsclass.io/') || k.contains('.nsclass.io/')
+      .filter(k, k != ''nsclass.io/name'' && (k.startsWith(''nsclass.io/'') || k.contains(''.nsclass.io/'')
       || k in variables.guardedKeys || k in variables.lockedKeys || (k in variables.scopeLabels
-      && (variables.hasClass || variables.isOfClaims))))
+      && (variables.hasClass || variables.isOfClaims))))'
     name: changedLabels
-  - expression: (variables.annotations.filter(k, !(k in variables.oldAnnotations)
-      || variables.oldAnnotations[k] != variables.annotations[k]) + variables.oldAnnotations.filter(k,
-      !(k in variables.annotations))) .filter(k, k.startsWith('nsclass.io/') || k.contains('.nsclass.io/')
-      || k in variables.guardedKeys || k in variables.lockedKeys)
+  - expression: 'variables.excess != '''' || variables.annotations == variables.oldAnnotations
+      ? [] : (variables.annotations.filter(k, !(k in variables.oldAnnotations) ||
+      variables.oldAnnotations[k] != variables.annotations[k]) + variables.oldAnnotations.filter(k,
+      !(k in variables.annotations))) .filter(k, k.startsWith(''nsclass.io/'') ||
+      k.contains(''.nsclass.io/'') || k in variables.guardedKeys || k in variables.lockedKeys)'
     name: changedAnnotations
-  - expression: (variables.finalizers.filter(k, !(k in variables.oldFinalizers)) +
-      variables.oldFinalizers.filter(k, !(k in variables.finalizers))) .filter(k,
-      k.startsWith('nsclass.io/') || k.contains('.nsclass.io/'))
+  - expression: 'variables.excess != '''' || variables.finalizers == variables.oldFinalizers
+      ? [] : (variables.finalizers.filter(k, !(k in variables.oldFinalizers)) + variables.oldFinalizers.filter(k,
+      !(k in variables.finalizers))) .filter(k, k.startsWith(''nsclass.io/'') || k.contains(''.nsclass.io/''))'
     name: changedFinalizers
   - expression: variables.changedLabels.map(k, 'metadata.labels[' + k + ']') + variables.changedAnnotations.map(k,
       'metadata.annotations[' + k + ']') + variables.changedFinalizers.map(k, 'metadata.finalizers['

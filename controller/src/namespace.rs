@@ -8,3 +8,4 @@ pub(crate) mod reconcile;
 pub(crate) mod recover;
 pub(crate) mod scope;
 pub(crate) mod selection;
+mod workers;

@@ -228,6 +228,9 @@ lease:
   # Whether the chart has the Lease. Otherwise the controller creates it. Disable this for Argo CD, which ignores Leases
   # and warns about them.
   create: true
+  # A FlowSchema that gives requests for the Lease the priority level `leader-election`. Without it, they queue with the
+  # controller's other requests in a busy API server, which can end its leadership.
+  flowSchema: true
 
 # The controller's permissions for the kinds in your classes. By default, it has none. `nsclass rbac-check` shows what
 # is missing. You can also grant permissions with ClusterRoles that have the label

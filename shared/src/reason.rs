@@ -97,8 +97,8 @@ impl Reason {
                  kind, or remove the item"
             }
             Self::KindUnreachable => {
-                "repair the APIService or the conversion webhook of that kind, or run nsclass rbac-check to see whether \
-                 the controller may watch it; nothing is removed meanwhile"
+                "repair the APIService or the webhooks of that kind, or run nsclass rbac-check to see whether the \
+                 controller may watch it; nothing is removed meanwhile"
             }
             Self::SourceNotFound => "create that object; it is copied as soon as it exists",
             Self::Drifted => "stop the other client, undo its change, or set drift: Ignore on the class",

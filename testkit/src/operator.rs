@@ -2,7 +2,7 @@
 
 use std::ffi::OsStr;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::{env, fs};
@@ -17,7 +17,10 @@ use nsclass_shared::names::controller_lease;
 use crate::http::http_get;
 use crate::install::ensure_namespace;
 use crate::process::ScratchDir;
+use crate::program::Setup;
 use crate::{ControlPlane, Identity, Program, eventually, series_value};
+
+const CONTROLLER: &str = "nsclass-controller";
 
 /// Controllers that this process started, to keep their files apart.
 static STARTED: AtomicU32 = AtomicU32::new(0);
@@ -81,7 +84,7 @@ impl Operator {
         let identity = options.identity.unwrap_or(Identity::Admin);
         let name = format!("operator-{}", STARTED.fetch_add(1, Ordering::Relaxed));
         let kubeconfig = cp.kubeconfig(&name, &identity)?;
-        Self::launch(kubeconfig, &options.config, &options.args, programs).await
+        Self::launch(Program::named(CONTROLLER), kubeconfig, &options.config, &options.args, programs).await
     }
 
     /// Starts a controller for the cluster of a kubeconfig, in which the CRDs are installed.
@@ -89,10 +92,24 @@ impl Operator {
     /// # Errors
     /// As [`Self::start`].
     pub async fn start_with(kubeconfig: PathBuf, config: &str, args: &[String]) -> Result<Self> {
-        Self::launch(kubeconfig, config, args, &[]).await
+        Self::launch(Program::named(CONTROLLER), kubeconfig, config, args, &[]).await
     }
 
-    async fn launch(kubeconfig: PathBuf, config: &str, args: &[String], programs: &[PathBuf]) -> Result<Self> {
+    /// The same with a controller that is already built, such as that of another version.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    pub async fn start_program(program: &Path, kubeconfig: PathBuf, config: &str, args: &[String]) -> Result<Self> {
+        Self::launch(Program::named(CONTROLLER).built_at(program), kubeconfig, config, args, &[]).await
+    }
+
+    async fn launch(
+        program: Setup,
+        kubeconfig: PathBuf,
+        config: &str,
+        args: &[String],
+        programs: &[PathBuf],
+    ) -> Result<Self> {
         let inherited = env::var_os("PATH").unwrap_or_default();
         let path = env::join_paths(programs.iter().cloned().chain(env::split_paths(&inherited)))?;
         let dir = ScratchDir::new("nsclass-config-")?;
@@ -100,7 +117,7 @@ impl Operator {
         fs::write(&config_file, config)?;
         // Requests are logged, except in benchmarks.
         let log = if args.iter().any(|arg| arg == "--log") { "" } else { "--log=info,nsclass_controller=debug" };
-        let program = Program::named("nsclass-controller")
+        let program = program
             .args(["--log-format", "text", "--admin-address", "127.0.0.1:0"])
             .args(Some(log).filter(|log| !log.is_empty()))
             .args([OsStr::new("--config"), config_file.as_os_str()])

@@ -33,7 +33,7 @@ pub struct Program {
 impl Program {
     /// Names a binary of the workspace. It is built, if necessary, when it starts.
     pub fn named(binary: impl Into<String>) -> Setup {
-        Setup { binary: binary.into(), args: Vec::new(), envs: Vec::new() }
+        Setup { binary: binary.into(), built: None, args: Vec::new(), envs: Vec::new() }
     }
 
     /// Its working directory, in which a test may put files; removed with it.
@@ -132,11 +132,17 @@ impl Program {
 #[must_use = "nothing runs before `start`"]
 pub struct Setup {
     binary: String,
+    built: Option<PathBuf>,
     args: Vec<OsString>,
     envs: Vec<(OsString, OsString)>,
 }
 
 impl Setup {
+    /// Runs this file, and builds nothing.
+    pub(crate) fn built_at(self, file: &Path) -> Self {
+        Self { built: Some(file.to_owned()), ..self }
+    }
+
     /// Adds an argument.
     pub fn arg(mut self, arg: impl Into<OsString>) -> Self {
         self.args.push(arg.into());
@@ -173,8 +179,8 @@ impl Setup {
     /// # Errors
     /// When the build fails, or the workspace has no binary of this name.
     pub async fn start(self) -> Result<Program> {
-        let Self { binary, args, envs } = self;
-        let program = path(binary.clone()).await?;
+        let Self { binary, built, args, envs } = self;
+        let program = if let Some(file) = built { file } else { path(binary.clone()).await? };
         let dir = ScratchDir::new(&format!("{binary}-"))?;
         let (stdout, stderr) = (dir.path().join("stdout"), dir.path().join("stderr"));
         let process = Process::start(Launch {

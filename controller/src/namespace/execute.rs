@@ -22,18 +22,29 @@ use nsclass_shared::{
 };
 use serde_json::{Value, json};
 
-use crate::{api::api_errors, api::requests, state::context::Context};
+use crate::{api::api_errors, api::requests, namespace::workers::Worker, state::context::Context};
 
 /// Executes one step for the namespace `name`, and logs and counts it.
 pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
-    // If this replica no longer leads, stop before any step, because its facts may be outdated.
-    let outcome = if context.guard.may_write() { send(context, name, step).await } else { Outcome::Stale };
+    counted(context, name, step, send(context, name, step).await)
+}
+
+/// The same in a reconcile, which gives up its place while the answer is overdue.
+pub(super) async fn execute_by(worker: &mut Worker, context: &Context, name: &str, step: &Step) -> Outcome {
+    counted(context, name, step, worker.send(step, send(context, name, step)).await)
+}
+
+fn counted(context: &Context, name: &str, step: &Step, outcome: Outcome) -> Outcome {
     tracing::debug!(namespace = name, step = step.word(), outcome = outcome.word(), "step");
     context.metrics.requests.with_label_values(&[step.word(), outcome.word()]).inc();
     outcome
 }
 
 async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
+    // If this replica no longer leads, stop before any step, because its facts may be outdated.
+    if !context.guard.may_write() {
+        return Outcome::Stale;
+    }
     if let Some((object, patch)) = step.as_patch() {
         return merge(context, object, Value::clone(patch), Action::Update).await;
     }

@@ -9,15 +9,16 @@ use nsclass_shared::{
     plan::{Intent, Outcome, Pass, Report, Requeue},
     scope::Verdict,
 };
-use tokio::time::Instant;
+use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
     namespace::confirm,
-    namespace::execute::execute,
+    namespace::execute::execute_by,
     namespace::observe::{self, ObserveError, observe},
     namespace::scope,
     namespace::selection,
+    namespace::workers::{Worker, Workers},
     state::context::Context,
     state::drift::PossibleDrift,
     state::retry_state,
@@ -29,21 +30,32 @@ const MOST_PUSHBACKS: u32 = 3;
 /// The longest Retry-After that a worker waits for. If it is longer, the namespace goes back into the queue.
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
 
-/// Reconciles namespaces until shutdown. A reconcile in progress is completed.
+/// Reconciles namespaces until shutdown, with this many workers. Reconciles in progress are completed.
 ///
 /// # Errors
-/// None; the signature is that of a supervised task.
-pub async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
-    let handle = |name: String| {
-        let context = &context;
-        async move { reconcile(context, &name).await }
+/// The handling of a panic has panicked.
+pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let (workers, mut running) = (Workers::new(workers.into()), JoinSet::new());
+    let next = async || {
+        let name = context.namespace_queue.next().await;
+        (workers.next(context.namespace_queue.is_urgent(&name)).await, name)
     };
-    let panicked = |name: &str| retry(&context, name, "panic");
-    worker::work(&context.namespace_queue, &context.metrics.panics, &shutdown, handle, panicked).await;
+    while let Some((worker, name)) = shutdown.run_until_cancelled(next()).await {
+        let context = context.clone();
+        running.spawn(async move {
+            let panicked = |name: &str| retry(&context, name, "panic");
+            let reconcile = reconcile(&context, &name, worker);
+            worker::handle_one(&context.namespace_queue, &context.metrics.panics, &name, reconcile, panicked).await;
+        });
+        while let Some(ended) = running.try_join_next() {
+            ended?;
+        }
+    }
+    running.join_all().await;
     Ok(())
 }
 
-async fn reconcile(context: &Context, name: &str) {
+async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     let timer = context.metrics.pass_seconds.start_timer();
     // Check the scope first (scope.md S32). Out of scope, no objects are read.
     let verdict = context.scope.handle().verdict(name);
@@ -55,7 +67,7 @@ async fn reconcile(context: &Context, name: &str) {
     }
     let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());
     let possible_drift = context.drift.pass_begins(name);
-    match plan_and_run(context, name, check_all, possible_drift).await {
+    match plan_and_run(context, name, &mut worker, check_all, possible_drift).await {
         Ok(Ran { pass, reason_before, retry_after }) => {
             conclude(context, name, &pass, reason_before.as_deref(), retry_after);
         }
@@ -90,6 +102,7 @@ struct Ran {
 async fn plan_and_run(
     context: &Context,
     name: &str,
+    worker: &mut Worker,
     check_all: bool,
     drift: PossibleDrift,
 ) -> Result<Ran, ObserveError> {
@@ -97,7 +110,7 @@ async fn plan_and_run(
     let (reason_before, mut retry_after) = (ready_reason(cached.binding.as_deref()), Duration::ZERO);
     let mut pass = Pass::begin(observe(context, name, (&cached, verdict), check_all, drift.clone()).await?);
     let mut ended = Ok(());
-    if !run(context, name, &mut pass, &mut retry_after, false).await {
+    if !run(context, name, worker, &mut pass, &mut retry_after, false).await {
         ended = async {
             let live = confirm::read(context, name, Some(&cached)).await?;
             if !cached.holds(&live, pass.binding().map(Arc::as_ref)) {
@@ -105,7 +118,7 @@ async fn plan_and_run(
                 let verdict = observe::verdict(context, name, &live);
                 pass = Pass::begin(observe(context, name, (&live, verdict), check_all, drift).await?);
             }
-            run(context, name, &mut pass, &mut retry_after, true).await;
+            run(context, name, worker, &mut pass, &mut retry_after, true).await;
             Ok(())
         }
         .await;
@@ -117,12 +130,19 @@ async fn plan_and_run(
 }
 
 /// Executes the steps of a pass. Unless it `is_confirmed`, it stops before it takes something away. Returns whether it is over.
-async fn run(context: &Context, name: &str, pass: &mut Pass, retry_after: &mut Duration, is_confirmed: bool) -> bool {
+async fn run(
+    context: &Context,
+    name: &str,
+    worker: &mut Worker,
+    pass: &mut Pass,
+    retry_after: &mut Duration,
+    is_confirmed: bool,
+) -> bool {
     while let Some(step) = pass.next_step() {
         if !is_confirmed && pass.takes_away(&step) {
             return false;
         }
-        let mut outcome = execute(context, name, &step).await;
+        let mut outcome = execute_by(worker, context, name, &step).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.
         for _ in 0..MOST_PUSHBACKS {
@@ -132,7 +152,7 @@ async fn run(context: &Context, name: &str, pass: &mut Pass, retry_after: &mut D
                 break;
             }
             tokio::time::sleep(jittered(*after * 10 / 9, 10, random())).await;
-            outcome = execute(context, name, &step).await;
+            outcome = execute_by(worker, context, name, &step).await;
         }
         pass.record(outcome);
     }

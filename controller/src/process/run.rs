@@ -131,9 +131,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     tasks.spawn("start leading", start_leading(context.clone(), timelines, shutdown.clone()));
     tasks.spawn("classes", class_reconcile::work(context.clone(), shutdown.clone()));
     writeback::start(&context, &mut tasks, &shutdown).await?;
-    for _ in 0..workers {
-        tasks.spawn("namespaces", reconcile::work(context.clone(), shutdown.clone()));
-    }
+    tasks.spawn("namespaces", reconcile::work(context.clone(), workers, shutdown.clone()));
     tasks.spawn("deferred bindings", deferred_bindings::write(context.clone(), shutdown.clone()));
     tasks.run(GRACE).await?;
     tracing::info!("stopped");

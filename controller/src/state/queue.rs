@@ -89,6 +89,11 @@ impl WorkQueue {
         self.keys().is_followed(key)
     }
 
+    /// See [`Keys::is_urgent`].
+    pub(crate) fn is_urgent(&self, key: &str) -> bool {
+        self.keys().is_urgent(key)
+    }
+
     /// See [`Keys::is_busy`].
     pub fn is_busy(&self) -> bool {
         self.keys().is_busy()

@@ -23,14 +23,25 @@ pub async fn work<R: Future<Output = ()>>(
             () = shutdown.cancelled() => return,
             key = queue.next() => key,
         };
-        if AssertUnwindSafe(handle(key.clone())).catch_unwind().await.is_err() {
-            // The panic hook has logged the location.
-            panics.inc();
-            tracing::error!(key, "a reconcile panicked; retrying it later");
-            panicked(&key);
-        }
-        queue.done(&key);
+        handle_one(queue, panics, &key, handle(key.clone()), &panicked).await;
     }
+}
+
+/// Runs `handle` for a key that was taken from `queue`, as [`work`] does.
+pub async fn handle_one(
+    queue: &WorkQueue,
+    panics: &IntCounter,
+    key: &str,
+    handle: impl Future<Output = ()>,
+    panicked: impl Fn(&str),
+) {
+    if AssertUnwindSafe(handle).catch_unwind().await.is_err() {
+        // The panic hook has logged the location.
+        panics.inc();
+        tracing::error!(key, "a reconcile panicked; retrying it later");
+        panicked(key);
+    }
+    queue.done(key);
 }
 
 #[cfg(test)]

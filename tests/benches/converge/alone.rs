@@ -44,7 +44,7 @@ pub(crate) async fn measure(fleet: &mut Fleet, namespaces: usize, rest_seconds: 
 }
 
 /// From the request that labels the namespace `short` until the watch event with Ready.
-pub(crate) async fn label_to_ready(world: &World, short: &str, class: &str) -> Result<Duration> {
+async fn label_to_ready(world: &World, short: &str, class: &str) -> Result<Duration> {
     let name = world.name(short);
     let config = watcher::Config::default().fields(&format!("metadata.name={name}"));
     let events = watcher(world.bindings(), config).applied_objects();

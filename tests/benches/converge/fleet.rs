@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeSet,
+    path::{Path, PathBuf},
     time::{Duration, Instant},
 };
 
@@ -13,11 +14,13 @@ use kube::{
     api::{ListParams, PartialObjectMeta, Resource},
 };
 use nsclass_shared::api::{NamespaceClassBinding, get_condition};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, cpu};
+use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
+use nsclass_testkit::{ControlPlane, Identity, Operator, Options, World, cpu, program};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::{
+    Args,
     class::{self, Revision},
     cost::Cost,
     figure,
@@ -32,12 +35,25 @@ const REST: Duration = Duration::from_secs(3);
 /// The longest wait.
 const PATIENCE: Duration = Duration::from_secs(1800);
 
+/// The kinds of the benchmark's classes.
+const KINDS: &str = r#"rbac.kinds=[
+    {"apiGroups":[""],"resources":["configmaps","limitranges","resourcequotas","secrets","serviceaccounts"]},
+    {"apiGroups":["networking.k8s.io"],"resources":["networkpolicies"]}]"#;
+
+/// How the controller is started.
+struct Start {
+    program: PathBuf,
+    kubeconfig: PathBuf,
+    config: String,
+    args: Vec<String>,
+}
+
 /// The control plane, the controller and its namespaces.
 pub(crate) struct Fleet {
     pub(crate) cp: ControlPlane,
     pub(crate) world: World,
     operator: Option<Operator>,
-    options: OperatorOptions,
+    start: Start,
     /// Parts that are not in the scope yet.
     closed: BTreeSet<String>,
     /// Namespaces in scope that have the class.
@@ -48,21 +64,31 @@ pub(crate) struct Fleet {
 }
 
 impl Fleet {
-    pub(crate) async fn begin(workers: Option<u16>) -> Result<Self> {
+    /// Installs the chart of this version, or of the one in another checkout. No pods run, so there is no webhook.
+    pub(crate) async fn begin(args: &Args, checkout: Option<&Path>) -> Result<Self> {
         // `garbage` needs profiling.
         let cp = ControlPlane::start(Options::default().api_server_flag("--profiling=true")).await?;
-        let world = World::new(&cp, "fleet");
-        let mut args = vec!["--log".to_owned(), "info".to_owned()];
-        args.extend(workers.into_iter().flat_map(|workers| ["--workers".to_owned(), workers.to_string()]));
-        let options = OperatorOptions { args, ..OperatorOptions::default() };
-        Ok(Self { cp, world, operator: None, options, closed: BTreeSet::new(), bound: 0, base: None, peak: 0.0 })
+        let (chart, program) = match checkout {
+            Some(checkout) => (checkout.join("deploy/chart"), checkout.join("target/dist/nsclass-controller")),
+            None => (CHART.into(), program::path("nsclass-controller".to_owned()).await?),
+        };
+        let (chart, policies) = (chart.to_string_lossy(), format!("policies.enabled={}", !args.without_policies));
+        let install = ["install", RELEASE[0], &chart, "--namespace", RELEASE[1], "--create-namespace", "--no-hooks"];
+        let helm = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
+        helm.run(install.into_iter().chain(set(&[KINDS, "rbac.grants=true", &policies])))?.ok()?;
+        let kubeconfig = cp.kubeconfig("controller", &cp.service_account(RELEASE[1], "nsclass-controller").await?)?;
+        let workers = args.workers.into_iter().flat_map(|workers| ["--workers".to_owned(), workers.to_string()]);
+        let args = ["--log".to_owned(), "info".to_owned()].into_iter().chain(workers).collect();
+        let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, args, config: String::new() });
+        Ok(Self { cp, world, operator: None, start, closed: BTreeSet::new(), bound: 0, base: None, peak: 0.0 })
     }
 
     /// Starts the controller, unless it runs; returns how long it took to become ready.
     pub(crate) async fn start(&mut self) -> Result<Duration> {
         let start = Instant::now();
         if self.operator.is_none() {
-            self.operator = Some(Operator::start(&self.cp, self.options.clone()).await?);
+            let Start { program, kubeconfig, config, args } = &self.start;
+            self.operator = Some(Operator::start_program(program, kubeconfig.clone(), config, args).await?);
             if self.base.is_none() {
                 self.base = Some(cpu::memory(self.pid()?, "VmRSS")?);
             }
@@ -103,8 +129,8 @@ impl Fleet {
     /// Adds a part from [`Self::namespaces`] to the scope, so that all its namespaces need the class at once.
     pub(crate) fn open(&mut self, part: &str, namespaces: usize) -> Result<()> {
         self.closed.remove(part);
-        self.options.config = self.scope();
-        self.operator()?.reconfigure(&self.options.config)?;
+        self.start.config = self.scope();
+        self.operator()?.reconfigure(&self.start.config)?;
         self.bound += namespaces;
         Ok(())
     }
@@ -149,7 +175,7 @@ impl Fleet {
         let (accounts, maps) = (self.count::<ServiceAccount>().await?, self.count::<ConfigMap>().await?);
         if of_class {
             self.closed.insert(part.to_owned());
-            self.options.config = self.scope();
+            self.start.config = self.scope();
         }
         let world = &self.world;
         let made = (0..count).map(|i| async move {

@@ -7,27 +7,31 @@
 //! 1. [`alone`]: namespaces labelled one after the other, and no writes afterwards.
 //! 2. [`rates`]: a part of the namespaces, the bare loop, the bare loop, another part, and so on; then edits of the class, each after the
 //!    same change by the bare loop, and an edit that changes no object. Also prints the processor time of each program.
-//! 3. [`amid`]: one label change while all namespaces follow an edit.
+//! 3. [`guarded`]: how soon a new namespace has its guardrails, in three situations.
 //! 4. [`copies`]: a changed `Secret` that a class copies, alternating with the bare loop.
 //! 5. [`restart`]: a restart without changes; and the leader's memory.
 //! 6. [`plan`]: `nsclass plan` for all of these namespaces.
 //!
-//! The admission policies are installed. Before these steps, [`policies`] measures what they cost, on a control plane of its own.
+//! The chart is installed, so the controller has its rights and admission policies. Before these steps, [`policies`] measures what the
+//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark talks to the person at the terminal")]
 
+mod against;
 mod alone;
-mod amid;
 mod bare;
 mod class;
 mod copies;
 mod cost;
 mod fleet;
 mod garbage;
+mod guarded;
 mod plan;
 mod policies;
 mod rates;
 mod restart;
 mod window;
+
+use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Parser;
@@ -72,6 +76,13 @@ struct Args {
     /// How often writes are measured with and without the admission policies; 0 leaves that out.
     #[arg(long, default_value_t = 8)]
     policy_rounds: u32,
+    /// Only compares the load on the control plane with that of the version in this checkout. Build it there first, with
+    /// `cargo build --profile dist --workspace --bin nsclass-controller`.
+    #[arg(long, value_name = "DIRECTORY")]
+    against: Option<PathBuf>,
+    /// Only applies the class, edits it and restarts, to measure the leader's memory.
+    #[arg(long)]
+    memory_only: bool,
     /// Passed by `cargo bench`.
     #[arg(long, hide = true)]
     bench: bool,
@@ -81,24 +92,25 @@ struct Args {
 async fn main() -> Result<()> {
     let args = Args::parse();
     // Cargo needs all cores.
-    for binary in ["nsclass-controller", "nsclass"] {
-        program::path(binary.to_owned()).await?;
+    program::path("nsclass-controller".to_owned()).await?;
+    if let Some(other) = &args.against {
+        return against::measure(&args, &other.canonicalize()?).await;
     }
+    if args.memory_only {
+        return restart::memory(&args).await;
+    }
+    program::path("nsclass".to_owned()).await?;
     // Programs stay on the core on which they are started.
     let start_on = |core| if args.separate_cores { cpu::pin(std::process::id(), core) } else { Ok(()) };
     start_on(CONTROL_PLANE)?;
     if args.policy_rounds > 0 {
         policies::measure(args.policy_rounds).await?;
     }
-    let mut fleet = Fleet::begin(args.workers).await?;
-    if !args.without_policies {
-        fleet.cp.install_crds(&nsclass_shared::api::crds()).await?;
-        fleet.cp.install_policies().await?;
-    }
+    let mut fleet = Fleet::begin(&args, None).await?;
     start_on(CLIENTS)?;
     alone::measure(&mut fleet, args.alone, args.rest_seconds).await?;
     let concurrency = rates::measure(&mut fleet, &args).await?;
-    amid::measure(&mut fleet).await?;
+    guarded::measure(&mut fleet).await?;
     copies::measure(&mut fleet, args.namespaces, concurrency).await?;
     restart::measure(&mut fleet, args.rest_seconds).await?;
     fleet.memory_figures();

@@ -4,8 +4,23 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use nsclass_testkit::OPERATOR_NAMESPACE;
+use serde_json::Value;
 
-use crate::{cost::cpu_seconds, figure, fleet::Fleet};
+use crate::{Args, class::Revision, cost::cpu_seconds, figure, fleet::Fleet};
+
+/// Only what needs the most memory: all namespaces get the class at once, follow an edit, and are listed after a restart.
+pub(crate) async fn memory(args: &Args) -> Result<()> {
+    let mut fleet = Fleet::begin(args, None).await?;
+    let generation = fleet.revise(1, Value::Null).await?;
+    fleet.namespaces("all", args.namespaces, true).await?;
+    fleet.rest().await?;
+    fleet.open("all", args.namespaces)?;
+    fleet.settled(generation).await?;
+    fleet.settled(fleet.revise(Revision { all: 1, one: 1 }, Value::Null).await?).await?;
+    measure(&mut fleet, args.rest_seconds).await?;
+    fleet.memory_figures();
+    Ok(())
+}
 
 pub(crate) async fn measure(fleet: &mut Fleet, rest_seconds: u64) -> Result<()> {
     // Bindings of the last change may still wait to be written, and would count as writes of the restart.

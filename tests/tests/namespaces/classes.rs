@@ -22,6 +22,7 @@ mod policy;
 mod rendering;
 mod rest;
 mod selection;
+mod slow_kind;
 pub(crate) mod stage;
 mod status;
 mod when;

@@ -54,8 +54,10 @@ async fn converge(fault: fn(usize) -> Option<Response<String>>) -> (Vec<ServedRe
         context.namespace_queue.add_to("std", name);
     }
     let shutdown = CancellationToken::new();
-    let mut workers: Vec<_> = (0..8).map(|_| tokio::spawn(work(context.clone(), shutdown.clone()))).collect();
-    workers.push(tokio::spawn(deferred_bindings::write(context.clone(), shutdown.clone())));
+    let workers = [
+        tokio::spawn(work(context.clone(), 8, shutdown.clone())),
+        tokio::spawn(deferred_bindings::write(context.clone(), shutdown.clone())),
+    ];
     let is_ready = |binding: &Value| {
         let conditions = binding["status"]["conditions"].as_array().cloned().unwrap_or_default();
         conditions.iter().any(|c| c["type"] == "Ready" && c["status"] == "True")

@@ -108,6 +108,11 @@ impl Keys {
         matches!(self.working.get(key), Some(Lane::Flow(flow)) if self.flows.contains_key(flow))
     }
 
+    /// Whether this key is being processed because of a change of a single object.
+    pub(super) fn is_urgent(&self, key: &str) -> bool {
+        self.working.get(key) == Some(&Lane::Urgent)
+    }
+
     /// Whether keys wait, or the last ones of a flow are still being processed. Delayed keys that are being processed do
     /// not count, because with many namespaces there is always one.
     pub fn is_busy(&self) -> bool {

@@ -44,7 +44,8 @@ fn extra_values_are_added_to_our_own() -> Result<()> {
     }
     let unlabelled = chart.all().iter().filter(|object| object["metadata"]["labels"]["team"] != "platform");
     ensure!(unlabelled.map(title).collect::<Vec<_>>() == ["ConfigMap /nsclass-extra"]);
-    ensure!(Rendered::with(&["lease.create=false"])?.kind("Lease").is_empty());
+    let without = Rendered::with(&["lease.create=false", "lease.flowSchema=false"])?;
+    ensure!(without.kind("Lease").is_empty() && without.kind("FlowSchema").is_empty());
     Ok(())
 }
 

@@ -5,10 +5,13 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::flowcontrol::v1::PriorityLevelConfiguration;
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
+use kube::client::Body;
 use kube::{Api, Client, ResourceExt};
+use nsclass_shared::names::controller_lease;
 use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
 use nsclass_testkit::install::ensure_accepted;
 use nsclass_testkit::{ControlPlane, Identity, Options, eventually};
@@ -17,13 +20,14 @@ use crate::installation::chart::stage::{Rendered, title};
 use crate::installation::chart::values::COMBINATIONS;
 
 /// The kinds of a release that the control plane serves.
-const KINDS: [(&str, &str, &str); 14] = [
+const KINDS: [(&str, &str, &str); 15] = [
     ("", "v1", "ConfigMap"),
     ("", "v1", "Service"),
     ("", "v1", "ServiceAccount"),
     ("apps", "v1", "Deployment"),
     ("batch", "v1", "Job"),
     ("coordination.k8s.io", "v1", "Lease"),
+    ("flowcontrol.apiserver.k8s.io", "v1", "FlowSchema"),
     ("networking.k8s.io", "v1", "NetworkPolicy"),
     ("policy", "v1", "PodDisruptionBudget"),
     ("rbac.authorization.k8s.io", "v1", "Role"),
@@ -62,6 +66,29 @@ async fn rules(client: &Client, role: &str) -> Result<usize> {
     Ok(roles.get(role).await?.rules.unwrap_or_default().len())
 }
 
+/// The API server names the priority level of a request in its response.
+async fn lease_has_its_own_queue(cp: &ControlPlane) -> Result<()> {
+    let controller = cp.client(&cp.service_account(RELEASE[1], "nsclass-controller").await?);
+    let lease =
+        format!("/apis/coordination.k8s.io/v1/namespaces/{}/leases/{}", RELEASE[1], controller_lease("default"));
+    let levels: Api<PriorityLevelConfiguration> = Api::all(cp.admin());
+    for (method, path, level) in [
+        ("GET", &*lease, "leader-election"),
+        ("PATCH", &*lease, "leader-election"),
+        ("GET", "/api/v1/namespaces/default", "workload-low"),
+    ] {
+        let uid = levels.get(level).await?.uid().context("a UID")?;
+        eventually(format!("{method} {path} has the level {level}"), async || {
+            let response =
+                controller.send(http::Request::builder().method(method).uri(path).body(Body::empty())?).await?;
+            ensure!(response.headers().get("x-kubernetes-pf-prioritylevel-uid").is_some_and(|it| it == &uid));
+            Ok(())
+        })
+        .await?;
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -> Result<()> {
     let cp = ControlPlane::start(Options::default()).await?;
@@ -72,6 +99,8 @@ async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -
     let rendered = Rendered::parse(&admin.manifests()?)?;
     let expected = rendered.names().into_iter().filter(|name| !name.starts_with("CustomResourceDefinition")).count();
     ensure!(installed.len() == expected, "{expected} rendered, and there are {installed:#?}");
+
+    lease_has_its_own_queue(&cp).await?;
 
     // If the API server accepts the defaults, it accepts every combination, for the kinds that it serves. Most objects are the same in many
     // combinations; each is checked once.

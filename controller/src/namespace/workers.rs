@@ -1,0 +1,185 @@
+//! Keeps a slow kind from occupying all workers (class.md C36).
+//!
+//! A reconcile needs one of `controller.workers` places. If the answer to one of its requests is overdue, it gives its
+//! place to another namespace, and takes a place again when the answer has come. Only so many requests of the same sort
+//! can be overdue. Further ones are not sent, so their reconciles continue with the other items and are retried.
+
+use std::{
+    collections::HashMap,
+    pin::pin,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use nsclass_shared::{
+    mutex::lock,
+    plan::{Outcome, Refusal, Step},
+    reason::Reason,
+};
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore},
+    time::{Instant, timeout},
+};
+
+/// The shortest and the longest time after which an answer is overdue.
+const PATIENCE: [Duration; 2] = [Duration::from_millis(400), Duration::from_secs(5)];
+
+/// Group, kind and [word](Step::word) of a request. A webhook that delays creates must not hold back deletions.
+type Sort = (String, String, &'static str);
+
+/// The places of all reconciles.
+#[derive(Debug)]
+pub(super) struct Workers {
+    count: usize,
+    places: Arc<Semaphore>,
+    overdue: Mutex<HashMap<Sort, usize>>,
+    /// The moving average of the time to write a binding. If that is long too, the whole API server is slow, and more
+    /// requests at the same time would only make it slower.
+    usual: Mutex<Duration>,
+}
+
+impl Workers {
+    pub(super) fn new(count: usize) -> Arc<Self> {
+        let places = Arc::new(Semaphore::new(count));
+        Arc::new(Self { count, places, overdue: Mutex::default(), usual: Mutex::default() })
+    }
+
+    /// Waits for a place. `is_urgent` is set for a change of a single namespace.
+    pub(super) async fn next(self: &Arc<Self>, is_urgent: bool) -> Worker {
+        Worker { all: self.clone(), place: self.place().await, is_urgent }
+    }
+
+    async fn place(&self) -> Option<OwnedSemaphorePermit> {
+        self.places.clone().acquire_owned().await.ok()
+    }
+
+    fn patience(&self) -> Duration {
+        (*lock(&self.usual) * 2).clamp(PATIENCE[0], PATIENCE[1])
+    }
+}
+
+/// The place of one reconcile.
+#[derive(Debug)]
+pub(super) struct Worker {
+    all: Arc<Workers>,
+    place: Option<OwnedSemaphorePermit>,
+    is_urgent: bool,
+}
+
+impl Worker {
+    /// Waits for `request`, which executes `step`. It is dropped unsent if too many like it are overdue.
+    pub(super) async fn send(&mut self, step: &Step, request: impl Future<Output = Outcome>) -> Outcome {
+        let (start, mut request) = (Instant::now(), pin!(request));
+        let Some(sort) = sort(step) else {
+            let outcome = request.await;
+            if matches!(outcome, Outcome::BindingWritten(_)) {
+                let mut usual = lock(&self.all.usual);
+                *usual = (*usual * 7 + start.elapsed()) / 8;
+            }
+            return outcome;
+        };
+        // Retries and edits of a class leave room, so that a new namespace does not wait for thousands of them.
+        let most = self.all.count * if self.is_urgent { 3 } else { 1 };
+        if lock(&self.all.overdue).get(&sort).is_some_and(|overdue| *overdue >= most) {
+            let message = "not sent yet, because the same request for other namespaces is very slow".into();
+            return Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message });
+        }
+        if let Ok(outcome) = timeout(self.all.patience(), &mut request).await {
+            return outcome;
+        }
+        let overdue = Overdue::begin(&self.all, sort);
+        self.place = None;
+        let outcome = request.await;
+        drop(overdue);
+        self.place = self.all.place().await;
+        outcome
+    }
+}
+
+/// Counts a request as overdue until it is dropped, also by a panic.
+struct Overdue<'w>(&'w Workers, Sort);
+
+impl<'w> Overdue<'w> {
+    fn begin(workers: &'w Workers, sort: Sort) -> Self {
+        *lock(&workers.overdue).entry(sort.clone()).or_default() += 1;
+        Self(workers, sort)
+    }
+}
+
+impl Drop for Overdue<'_> {
+    fn drop(&mut self) {
+        lock(&self.0.overdue).entry(self.1.clone()).and_modify(|overdue| *overdue -= 1);
+    }
+}
+
+/// Nothing for the steps without which no namespace gets anywhere.
+fn sort(step: &Step) -> Option<Sort> {
+    match step {
+        Step::AskPace { .. } | Step::WriteBinding(_) | Step::RecordSuccess(_) | Step::DeleteBinding(_) => None,
+        Step::HoldNamespace { .. } | Step::FreeNamespace { .. } | Step::MarkProtected { .. } => {
+            Some((String::new(), "Namespace".to_owned(), step.word()))
+        }
+        Step::Read(object)
+        | Step::Inspect { object, .. }
+        | Step::Apply { object, .. }
+        | Step::Replace { object, .. }
+        | Step::Revoke { object, .. }
+        | Step::Delete { object, .. }
+        | Step::Disown { object, .. } => {
+            Some((object.identity.group.clone(), object.identity.kind.clone(), step.word()))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+
+    use futures::{FutureExt, StreamExt, future::join_all, stream::FuturesUnordered};
+    use nsclass_shared::{
+        api::{BindingSpec, NamespaceClassBinding},
+        identity::ObjectIdentity,
+        plan::ObjectRef,
+    };
+
+    use super::*;
+
+    fn object(kind: &str) -> ObjectRef {
+        let identity = ObjectIdentity { group: String::new(), kind: kind.into(), namespace: None, name: "a".into() };
+        ObjectRef { identity, version: "v1".into() }
+    }
+
+    #[tokio::test]
+    async fn c36_overdue_requests_are_bounded_and_hold_back_only_their_like() {
+        let (workers, slow) = (Workers::new(1), Step::Read(object("ConfigMap")));
+        let unanswered = async |is_urgent| workers.next(is_urgent).await.send(&slow, pending()).await;
+        let is_sent = async |step: &Step, is_urgent| {
+            workers.next(is_urgent).await.send(step, async { Outcome::Done }).await == Outcome::Done
+        };
+        let mut all: FuturesUnordered<_> = [false, false, true, true, true].map(unanswered).into_iter().collect();
+        // The second of a class, and the third urgent one.
+        for _ in 0..2 {
+            assert_eq!(all.next().await.unwrap().word(), "KindUnreachable");
+        }
+        assert_eq!(lock(&workers.overdue).values().sum::<usize>(), 3);
+        assert!(!is_sent(&slow, true).await);
+        assert!(is_sent(&Step::Read(object("LimitRange")), false).await);
+        assert!(is_sent(&Step::Delete { object: object("ConfigMap"), uid: "u".into() }, false).await);
+        drop(all);
+        assert!(is_sent(&slow, false).await, "nothing is overdue any more");
+        assert!(workers.next(false).now_or_never().is_some() && workers.places.available_permits() == 1);
+    }
+
+    #[tokio::test]
+    async fn fault10_nothing_is_overdue_that_takes_as_long_as_the_write_of_a_binding() {
+        let (workers, takes) = (Workers::new(32), PATIENCE[0] * 2);
+        let binding = Arc::new(NamespaceClassBinding::new("pay", BindingSpec::default()));
+        let write = async |_| {
+            let answer = tokio::time::sleep(takes).map(|()| Outcome::BindingWritten(binding.clone()));
+            workers.next(false).await.send(&Step::WriteBinding(binding.clone()), answer).await
+        };
+        assert_eq!(workers.patience(), PATIENCE[0]);
+        join_all((0..32).map(write)).await;
+        assert!(workers.patience() > takes);
+    }
+}
