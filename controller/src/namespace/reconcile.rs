@@ -164,7 +164,7 @@ fn conclude(context: &Context, name: &str, pass: &Pass, reason_before: Option<&s
     if pass.has_ended() {
         let class = pass.binding().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let class = class.map(|class| (class, context.classes.get(class).and_then(|class| class.uid())));
-        context.events.record_pass(name, class, pass, &report, reason_before);
+        context.events.record_pass(name, class, pass, &report, reason_before, context.namespace_queue.depth());
     }
     let retried = report.requeue == Requeue::Backoff;
     let failures = context.retry_state.ended(name, report.refused.clone(), retried);

@@ -2,11 +2,12 @@
 //! (class.md C38).
 //!
 //! A reconcile queues at most one event and never waits: [`Events::record_pass`] drops it if the queue is full. One
-//! task writes the events with a pause after each. kube's recorder combines repeated events into a series. Warnings are
-//! written before other events, and other events are written more slowly while many namespaces are queued. Events that
-//! cannot be written are counted and dropped.
+//! task writes the events with a pause after each. kube's recorder combines repeated events into a series, so a class gets
+//! each reason at most once a minute. Warnings are written before other events. While many namespaces are queued, other
+//! events are written more slowly, and none only says that objects were created. Events that cannot be written are
+//! counted and dropped.
 
-use std::{sync::Mutex, time::Duration};
+use std::{collections::HashMap, sync::Mutex, time::Duration};
 
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::{
@@ -24,7 +25,10 @@ use nsclass_shared::{
     text::first_few,
 };
 use prometheus::IntCounterVec;
-use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio::{
+    sync::mpsc::{Receiver, Sender, channel},
+    time::Instant,
+};
 use tokio_util::sync::CancellationToken;
 
 /// The capacity of the queue of warnings, and of the queue of other events.
@@ -36,6 +40,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 const PAUSE_AMID_MANY: Duration = Duration::from_secs(1);
 /// The number of queued namespaces from which on events are written more slowly.
 const MANY: usize = 100;
+/// The shortest time between two events with the same reason on a class. A repetition only raises the count of the first.
+const CLASS_PAUSE: Duration = Duration::from_secs(60);
 /// The maximum length of a note. The API server accepts 1,024 bytes.
 const LONGEST_NOTE: usize = 1000;
 
@@ -94,7 +100,8 @@ impl Events {
     }
 
     /// Queues the event of a reconcile, if it has one. Never waits. `class` is the name and UID of the class that the
-    /// namespace has. `reason_before` is the reason of the binding's `Ready` condition before the reconcile.
+    /// namespace has. `reason_before` is the reason of the binding's `Ready` condition before the reconcile, and `depth`
+    /// the number of queued namespaces.
     pub fn record_pass(
         &self,
         namespace: &str,
@@ -102,8 +109,12 @@ impl Events {
         pass: &Pass,
         report: &Report,
         reason_before: Option<&str>,
+        depth: usize,
     ) {
         let Some(summary) = managed_elsewhere(pass.intent()).or_else(|| summary(report, reason_before)) else { return };
+        if is_routine(&summary, report, depth) {
+            return self.count("dropped");
+        }
         let uid = self.scope.load().namespace(namespace).and_then(|namespace| namespace.uid());
         let version = format!("{}/{}", names::GROUP, names::VERSION);
         let class = class.map(|(name, uid)| reference(&version, "NamespaceClass", name, uid));
@@ -136,7 +147,7 @@ impl Events {
         let taken = lock(&self.waiting).take();
         let mut waiting = taken.ok_or_else(|| anyhow::anyhow!("another task writes events already"))?;
         let reporter = Reporter { controller: names::REPORTING_CONTROLLER.to_owned(), instance: Some(instance) };
-        let recorder = Recorder::new(client, reporter);
+        let (recorder, mut told) = (Recorder::new(client, reporter), Told::default());
         loop {
             let pending = tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),
@@ -144,7 +155,7 @@ impl Events {
             };
             let Some(Pending { about, class, summary }) = pending else { return Ok(()) };
             self.publish(&recorder, &summary, &about, class.as_ref()).await;
-            if let Some(class) = &class {
+            if let Some(class) = class.as_ref().filter(|class| told.is_due(class, &summary.reason, Instant::now())) {
                 // The recorder combines these into one event per reason for all namespaces of the class.
                 self.publish(&recorder, &for_class(&summary, &about), class, None).await;
             }
@@ -192,6 +203,25 @@ impl Events {
     fn count(&self, result: &str) {
         self.counts.with_label_values(&[result]).inc();
     }
+}
+
+/// When each class, by name and UID, last got an event with each reason.
+#[derive(Default)]
+struct Told(HashMap<[Option<String>; 3], Instant>);
+
+impl Told {
+    /// Whether the class gets this event. It is assumed to get it then.
+    fn is_due(&mut self, class: &ObjectReference, reason: &str, now: Instant) -> bool {
+        self.0.retain(|_, at| now < *at + CLASS_PAUSE);
+        let (key, before) = ([class.name.clone(), class.uid.clone(), Some(reason.to_owned())], self.0.len());
+        self.0.entry(key).or_insert(now);
+        self.0.len() > before
+    }
+}
+
+/// Whether the event only says that one of very many namespaces got its objects, which its binding says too.
+fn is_routine(summary: &Summary, report: &Report, depth: usize) -> bool {
+    depth >= MANY && !summary.is_warning && report.deleted.is_empty()
 }
 
 /// The pause after an event while `depth` namespaces are queued.

@@ -1,9 +1,13 @@
 //! The processor time of the control plane for each object, compared with another version of the operator.
 //!
 //! Each version has a control plane with its own chart. Both get the same work at the same time, and are measured until
-//! neither writes any more, so that the speed of the machine and the cost of idling are the same for both.
+//! neither writes any more, so that the speed of the machine is the same for both. What a control plane needs in the
+//! same time at rest is subtracted.
 
-use std::{path::Path, time::Duration};
+use std::{
+    path::Path,
+    time::{Duration, Instant},
+};
 
 use anyhow::Result;
 use serde_json::Value;
@@ -50,20 +54,25 @@ async fn together(
         fleet.rest().await?;
         garbage::begin_at(&fleet.cp, point).await?;
     }
-    let mut before = Vec::new();
+    let (mut before, start) = (Vec::new(), Instant::now());
     for fleet in &mut *fleets {
         before.push((fleet.cp.audit().mark().await?, Cost::so_far(&fleet.cp.pids())?));
         change(fleet).await?;
     }
-    // A changed configuration is read within seconds.
     let (quiet, [ours, theirs]) = (Duration::from_secs(6), fleets.each_ref().map(|fleet| fleet.cp.audit()));
+    // A changed configuration is read within ten seconds.
+    tokio::time::sleep(quiet).await;
     while tokio::try_join!(writes_during(&ours, quiet), writes_during(&theirs, quiet))? != (0, 0) {}
+    let costs = || fleets.iter().map(|fleet| Cost::so_far(&fleet.cp.pids())).collect::<Result<Vec<_>>>();
+    let (after, took) = (costs()?, start.elapsed());
+    tokio::time::sleep(quiet).await;
+    let rest: f64 = costs()?.iter().zip(&after).map(|(later, after)| later.since(after).seconds()).sum();
+    let rest = rest / 2.0 * took.div_duration_f64(quiet);
     let mut seconds = [0.0; 2];
-    for ((fleet, (mark, before)), seconds) in fleets.iter().zip(before).zip(&mut seconds) {
-        let cost = Cost::so_far(&fleet.cp.pids())?.since(&before);
-        let writes = fleet.cp.audit().since(mark).await?.by_agent("nsclass-controller").writes();
-        eprintln!("  {:.2} s for {:?}", cost.seconds(), writes.count_by(|r| r.resource.clone()));
-        *seconds = cost.seconds();
+    for (side, (mark, before)) in before.into_iter().enumerate() {
+        seconds[side] = after[side].since(&before).seconds() - rest;
+        let writes = fleets[side].cp.audit().since(mark).await?.by_agent("nsclass-controller").writes();
+        eprintln!("  {:.2} s above {rest:.2} s for {:?}", seconds[side], writes.count_by(|r| r.resource.clone()));
     }
     Ok(seconds)
 }

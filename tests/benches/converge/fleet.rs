@@ -11,7 +11,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
 use kube::{
     Api, ResourceExt,
-    api::{ListParams, PartialObjectMeta, Resource},
+    api::{DeleteParams, ListParams, PartialObjectMeta, Resource},
 };
 use nsclass_shared::api::{NamespaceClassBinding, get_condition};
 use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
@@ -76,6 +76,9 @@ impl Fleet {
         let install = ["install", RELEASE[0], &chart, "--namespace", RELEASE[1], "--create-namespace", "--no-hooks"];
         let helm = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
         helm.run(install.into_iter().chain(set(&[KINDS, "rbac.grants=true", &policies])))?.ok()?;
+        // One of them is the template of the webhook configuration, which the controller would publish.
+        let ours = ListParams::default().labels("app.kubernetes.io/name=nsclass");
+        Api::<ConfigMap>::namespaced(cp.admin(), RELEASE[1]).delete_collection(&DeleteParams::default(), &ours).await?;
         let kubeconfig = cp.kubeconfig("controller", &cp.service_account(RELEASE[1], "nsclass-controller").await?)?;
         let workers = args.workers.into_iter().flat_map(|workers| ["--workers".to_owned(), workers.to_string()]);
         let args = ["--log".to_owned(), "info".to_owned()].into_iter().chain(workers).collect();

@@ -81,3 +81,24 @@ fn c38_only_events_that_are_not_warnings_are_slowed_down_while_thousands_of_name
     assert_eq!([pause(false, 0), pause(true, 10_000)], [PAUSE; 2]);
     assert_eq!(pause(false, 10_000), PAUSE_AMID_MANY);
 }
+
+#[test]
+fn c38_only_the_mere_creation_in_one_of_many_namespaces_gets_no_event() {
+    let is_left_out = |report: &Report, depth| is_routine(&summary(report, None).unwrap(), report, depth);
+    let created = Report { created: vec![object("a")], ..rest() };
+    assert!(is_left_out(&created, MANY) && !is_left_out(&created, MANY - 1));
+    assert!(!is_left_out(&Report { deleted: vec![object("b")], ..created.clone() }, MANY));
+    let failures = vec![Failure::of(&object("b"), Reason::NotOwned, "it is there already".into())];
+    assert!(!is_left_out(&Report { failures, ..created }, MANY));
+}
+
+#[test]
+fn c38_a_class_gets_each_reason_once_a_minute() {
+    let (mut told, start) = (Told::default(), Instant::now());
+    let mut is_due = |uid: &str, reason, seconds| {
+        let class = reference("v1", "NamespaceClass", "std", Some(uid.to_owned()));
+        told.is_due(&class, reason, start + Duration::from_secs(seconds))
+    };
+    assert!(is_due("u", "Created", 0) && is_due("u", "Forbidden", 1) && is_due("made again", "Created", 2));
+    assert!(!is_due("u", "Created", 59) && is_due("u", "Created", 60) && !is_due("u", "Created", 61));
+}
