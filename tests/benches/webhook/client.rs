@@ -70,7 +70,7 @@ impl Client {
 }
 
 /// Whether a response is complete. It must allow the request.
-fn is_whole(answer: &[u8]) -> Result<bool> {
+pub(crate) fn is_whole(answer: &[u8]) -> Result<bool> {
     let Some(end) = answer.windows(4).position(|four| four == b"\r\n\r\n") else { return Ok(false) };
     let head = std::str::from_utf8(&answer[..end])?;
     ensure!(head.starts_with("HTTP/1.1 200"), "{head}");

@@ -11,6 +11,7 @@
 #![allow(clippy::cast_precision_loss, reason = "counts of requests are far below 2^52")]
 
 mod client;
+mod largest;
 mod load;
 mod preemption;
 mod review;
@@ -115,7 +116,7 @@ async fn measure(args: &Args) -> Result<()> {
         println!("figure {figure}.parse_alone_rps_ratio {:.2} ratio", median(&mut rates) / bare_rate);
     }
     println!("figure webhook.rss_mb {:.1} MB", cpu::memory(ours.pid, "VmRSS")?);
-    Ok(())
+    largest::measure(&files, ours.address, bare.address)
 }
 
 /// The process of the sink. It ends when this is dropped.
