@@ -62,7 +62,7 @@ async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     if verdict == Verdict::OutOfScope {
         context.metrics.out_of_scope.inc();
     }
-    if context.guard.may_write() && selection::assign(context, name).await {
+    if context.guard.may_write() && selection::assign(context, name, &mut worker).await {
         return;
     }
     let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());

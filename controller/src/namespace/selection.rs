@@ -9,6 +9,7 @@ use kube::{
     api::{DynamicObject, Patch, PatchParams},
 };
 use nsclass_shared::{
+    backoff::{jittered, random},
     mutex::lock,
     names::{CLASS_LABEL, FIELD_MANAGER, SELECTED_ANNOTATION},
     plan::is_suspended,
@@ -19,7 +20,7 @@ use nsclass_shared::{
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{confirm, observe};
+use super::{confirm, observe, workers::Worker};
 use crate::state::context::{Context, WatchedNamespace, class_of};
 
 /// When to try again after the API server refused to change a label.
@@ -50,7 +51,7 @@ pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
 
 /// Sets or removes the class label of a namespace, if the selectors say so. Returns whether it was changed; the watch
 /// then enqueues the namespace again.
-pub async fn assign(context: &Context, name: &str) -> bool {
+pub(super) async fn assign(context: &Context, name: &str, worker: &mut Worker) -> bool {
     let scope = context.scope.handle().load_full();
     let Some(cached) = scope.namespace(name) else { return false };
     let Some(mut label) = choice(context, &scope, cached) else { return false };
@@ -74,7 +75,10 @@ pub async fn assign(context: &Context, name: &str) -> bool {
     }});
     let api: Api<Namespace> = Api::all(context.client.clone());
     let params = PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() };
-    let result = api.patch_metadata(name, &params, &Patch::Merge(patch)).await;
+    let Some(result) = worker.label(api.patch_metadata(name, &params, &Patch::Merge(patch))).await else {
+        context.namespace_queue.add_at(name, Instant::now() + jittered(RETRY / 2, 50, random()));
+        return false;
+    };
     context.selections.matching(namespace.labels()).for_each(|class| context.class_queue.add(&class));
     match result {
         Ok(_) => {

@@ -69,30 +69,41 @@ pub(super) struct Worker {
 impl Worker {
     /// Waits for `request`, which executes `step`. It is dropped unsent if too many like it are overdue.
     pub(super) async fn send(&mut self, step: &Step, request: impl Future<Output = Outcome>) -> Outcome {
-        let (start, mut request) = (Instant::now(), pin!(request));
         let Some(sort) = sort(step) else {
-            let outcome = request.await;
+            let (start, outcome) = (Instant::now(), request.await);
             if matches!(outcome, Outcome::BindingWritten(_)) {
                 let mut usual = lock(&self.all.usual);
                 *usual = (*usual * 7 + start.elapsed()) / 8;
             }
             return outcome;
         };
+        self.ask(sort, request).await.unwrap_or_else(|| {
+            let message = "not sent yet, because the same request for other namespaces is very slow".into();
+            Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message })
+        })
+    }
+
+    /// The same for the request that sets the class label. Nothing if it was not sent.
+    pub(super) async fn label<T>(&mut self, request: impl Future<Output = T>) -> Option<T> {
+        self.ask(of_namespace("label"), request).await
+    }
+
+    async fn ask<T>(&mut self, sort: Sort, request: impl Future<Output = T>) -> Option<T> {
         // Retries and edits of a class leave room, so that a new namespace does not wait for thousands of them.
         let most = self.all.count * if self.is_urgent { 3 } else { 1 };
         if lock(&self.all.overdue).get(&sort).is_some_and(|overdue| *overdue >= most) {
-            let message = "not sent yet, because the same request for other namespaces is very slow".into();
-            return Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message });
+            return None;
         }
-        if let Ok(outcome) = timeout(self.all.patience(), &mut request).await {
-            return outcome;
+        let mut request = pin!(request);
+        if let Ok(answer) = timeout(self.all.patience(), &mut request).await {
+            return Some(answer);
         }
         let overdue = Overdue::begin(&self.all, sort);
         self.place = None;
-        let outcome = request.await;
+        let answer = request.await;
         drop(overdue);
         self.place = self.all.place().await;
-        outcome
+        Some(answer)
     }
 }
 
@@ -112,12 +123,16 @@ impl Drop for Overdue<'_> {
     }
 }
 
+fn of_namespace(word: &'static str) -> Sort {
+    (String::new(), "Namespace".to_owned(), word)
+}
+
 /// Nothing for the steps without which no namespace gets anywhere.
 fn sort(step: &Step) -> Option<Sort> {
     match step {
         Step::AskPace { .. } | Step::WriteBinding(_) | Step::RecordSuccess(_) | Step::DeleteBinding(_) => None,
         Step::HoldNamespace { .. } | Step::FreeNamespace { .. } | Step::MarkProtected { .. } => {
-            Some((String::new(), "Namespace".to_owned(), step.word()))
+            Some(of_namespace(step.word()))
         }
         Step::Read(object)
         | Step::Inspect { object, .. }
