@@ -8,6 +8,7 @@
 #
 # Others cannot give a marked object more than 500 labels or 500 annotations, because the time that the API server needs
 # to search keys grows with the square of their number. An object that already has more can be written, but not get more.
+# With more than 2,000, which a tenant can prepare for an adoption, they cannot be changed either.
 #
 # The policy applies to nearly all writes in the cluster, so most of them are decided by the lookup of one key. Leases,
 # events and reviews are excluded, because they are written most often and never managed. kube-system and the operator's
@@ -62,20 +63,24 @@ spec:
   - name: hasTooMany
     expression: >-
       (size(variables.labels) > 500 && size(variables.labels) > size(variables.oldLabels)) ||
-      (size(variables.annotations) > 500 && size(variables.annotations) > size(variables.oldAnnotations))
-  # Keys are searched only in an object that was marked before, so never in one that a tenant has filled without a limit.
+      (size(variables.annotations) > 500 && size(variables.annotations) > size(variables.oldAnnotations)) ||
+      (size(variables.oldLabels) > 2000 && variables.labels != variables.oldLabels) ||
+      (size(variables.oldAnnotations) > 2000 && variables.annotations != variables.oldAnnotations)
+  # A write with too many keys needs the verb, which allows every key. So its keys are not searched.
   - name: changed
     expression: >-
       !variables.namesItself ? [] :
       variables.annotations[?'nsclass.io/object'] != variables.oldAnnotations[?'nsclass.io/object'] ?
       ['metadata.annotations[nsclass.io/object]'] :
-      variables.hasTooMany || (variables.labels == variables.oldLabels && variables.annotations == variables.oldAnnotations) ? [] :
+      variables.hasTooMany ? [] :
+      (variables.labels == variables.oldLabels ? [] :
       variables.labels.filter(k, k.startsWith('nsclass.io/') &&
       (!(k in variables.oldLabels) || variables.oldLabels[k] != variables.labels[k])).map(k, 'metadata.labels[' + k + ']') +
-      variables.oldLabels.filter(k, k.startsWith('nsclass.io/') && !(k in variables.labels)).map(k, 'metadata.labels[' + k + ']') +
+      variables.oldLabels.filter(k, k.startsWith('nsclass.io/') && !(k in variables.labels)).map(k, 'metadata.labels[' + k + ']')) +
+      (variables.annotations == variables.oldAnnotations ? [] :
       variables.annotations.filter(k, k.startsWith('nsclass.io/') &&
       (!(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k])).map(k, 'metadata.annotations[' + k + ']') +
-      variables.oldAnnotations.filter(k, k.startsWith('nsclass.io/') && !(k in variables.annotations)).map(k, 'metadata.annotations[' + k + ']')
+      variables.oldAnnotations.filter(k, k.startsWith('nsclass.io/') && !(k in variables.annotations)).map(k, 'metadata.annotations[' + k + ']'))
   validations:
   - expression: >-
       size(variables.changed) == 0 ||
@@ -92,7 +97,7 @@ spec:
       !variables.namesItself || !variables.hasTooMany ||
       authorizer.group('nsclass.io').resource('namespaceclassbindings').name(variables.ns).check('manage').allowed()
     reason: Forbidden
-    message: "metadata: an object of a NamespaceClass has at most 500 labels and 500 annotations; remove some"
+    message: "metadata: an object of a NamespaceClass has at most 500 labels and 500 annotations; remove some. Beyond 2,000, ask a cluster admin"
   # The operator detects drift by its own field manager, so it would not notice changes by others with this name.
   - expression: >-
       !variables.namesItself || request.options.?fieldManager.orValue('') != 'nsclass-controller' ||

@@ -1,4 +1,4 @@
-//! No write makes the policies search more than some hundred keys (admission.md A26).
+//! No write makes the policies search an unlimited number of keys (admission.md A26).
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -18,7 +18,9 @@ fn finalizers(count: usize) -> Value {
 }
 
 fn change(path: &str, map: &str, keys: Value) -> Ask {
-    Ask::merge(path, json!({ "metadata": { map: keys } })).dry()
+    let mut patch = json!({});
+    patch["metadata"][map] = keys;
+    Ask::merge(path, patch).dry()
 }
 
 #[tokio::test]
@@ -80,6 +82,12 @@ async fn a26_a_marked_object_cannot_be_filled_and_a_full_one_stays_writable() ->
         let swapped = change(&path, map, json!({ "k0": null, "nsclass.io/new": "x" }));
         swapped.denied(&tenant.client, "marks", &["nsclass.io/new", "verb manage"]).await?;
     }
+
+    // As after the adoption of an object that a tenant has filled.
+    Ask::merge(&path, json!({ "metadata": { "labels": keys(HUGE) } })).done(&stage.admin).await?;
+    change(&path, "labels", json!({ "k0": "other" })).denied(&tenant.client, "marks", &["Beyond 2,000"]).await?;
+    change(&path, "annotations", json!({ "k0": "other" })).done(&tenant.client).await?;
+    Ask::merge(&path, json!({ "data": { "a": "b" } })).done(&tenant.client).await?;
 
     // An object with copied marks has no limit, and cannot become a marked one.
     let mut copy = object;
