@@ -88,6 +88,13 @@ impl PruneTask {
         self.departing == OnDelete::Delete && self.entry.was_created()
     }
 
+    /// Whether the API server has refused to remove a grant, which is therefore still in effect.
+    pub(super) fn still_grants(&self) -> bool {
+        let is_refused =
+            matches!(self.ended(), Some(Pruned::Stays(failure)) if failure.reason != Reason::DeleteBlocked);
+        is_refused && self.rank() == Rank::Grant && self.deletes()
+    }
+
     pub(super) fn rank(&self) -> Rank {
         Rank::of(&self.entry.group, &self.entry.kind)
     }

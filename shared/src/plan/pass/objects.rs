@@ -107,6 +107,9 @@ impl Pass {
 
     pub(super) fn end_prune(&mut self, task: &PruneTask) {
         self.has_deleted |= task.deleted();
+        if task.still_grants() {
+            self.tasks.prunes.retain(|later| later.rank() != Rank::Restriction || !later.deletes());
+        }
         match task.ended() {
             Some(Pruned::Gone) => {
                 if task.deleted() {

@@ -141,3 +141,37 @@ async fn fault14_a_webhook_denial_affects_only_the_denied_object() -> Result<()>
     ensure!(unchanged == before.len(), "the others were written again");
     Ok(())
 }
+
+#[tokio::test]
+async fn c32_guardrails_stay_while_the_deletion_of_a_grant_is_refused() -> Result<()> {
+    let world = Stage::open("c32-refused").await?;
+    let (name, rbac) = (world.name("policy"), "rbac.authorization.k8s.io");
+    let role = json!({ "apiVersion": format!("{rbac}/v1"), "kind": "Role", "metadata": { "name": "reader" } });
+    let range =
+        json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": { "name": "a" }, "spec": { "limits": [] } });
+    world.class("std", json!({ "optOutDelay": "0s", "resources": [role, range, config_map("a", &json!({}))] })).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    world.ready("pay", "std").await?;
+    let mut constraints = new_config_maps(&world);
+    constraints["resourceRules"] =
+        json!([{ "apiGroups": [rbac], "apiVersions": ["v1"], "resources": ["roles"], "operations": ["DELETE"] }]);
+    let spec = json!({ "spec": { "matchConstraints": constraints, "validations": [{ "expression": "false", "message": "it stays" }] } });
+    cluster_object(&world, ADMISSION, "ValidatingAdmissionPolicy", &name, spec).await?;
+    let binding = json!({ "spec": { "policyName": name, "validationActions": ["Deny"] } });
+    let bindings = cluster_object(&world, ADMISSION, "ValidatingAdmissionPolicyBinding", &name, binding).await?;
+    let (roles, dry) =
+        (objects(&world, "pay", &format!("{rbac}/v1"), "Role", "roles"), DeleteParams::default().dry_run());
+    until_rule_denies("it stays", async || roles.delete("reader", &dry).await).await?;
+
+    world.label("pay", nsclass_shared::names::CLASS_LABEL, None).await?;
+    world.not_ready("pay", "DeleteFailed").await?;
+    ensure_maps(&world, "pay", &[]).await?;
+    let ranges = objects(&world, "pay", "v1", "LimitRange", "limitranges");
+    ranges.get("a").await?;
+    bindings.delete(&name, &DeleteParams::default()).await?;
+    eventually("the guardrail goes after the grant", async || {
+        ensure!(ranges.get_opt("a").await?.is_none() && roles.get_opt("reader").await?.is_none(), "not yet");
+        Ok(())
+    })
+    .await
+}
