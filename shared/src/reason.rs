@@ -29,7 +29,7 @@ vocabulary! {
         GVKDenied,
         /// The API server does not serve a kind.
         KindNotFound,
-        /// The objects of a kind cannot be read or watched (Ready=Unknown).
+        /// The objects of a kind cannot be read or watched, or requests for them are very slow (Ready=Unknown).
         KindUnreachable,
         /// The object that an item copies does not exist. Existing copies are kept.
         SourceNotFound,
@@ -98,7 +98,7 @@ impl Reason {
             }
             Self::KindUnreachable => {
                 "repair the APIService or the webhooks of that kind, or run nsclass rbac-check to see whether the \
-                 controller may watch it; nothing is removed meanwhile"
+                 controller may watch it; no object of that kind is removed meanwhile"
             }
             Self::SourceNotFound => "create that object; it is copied as soon as it exists",
             Self::Drifted => "stop the other client, undo its change, or set drift: Ignore on the class",

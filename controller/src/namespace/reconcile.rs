@@ -13,6 +13,7 @@ use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    api::api_errors::NOT_SENT,
     namespace::confirm,
     namespace::execute::execute_by,
     namespace::observe::{self, ObserveError, observe},
@@ -35,16 +36,20 @@ const LONGEST_WAIT: Duration = Duration::from_secs(5);
 /// # Errors
 /// The handling of a panic has panicked.
 pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationToken) -> anyhow::Result<()> {
-    let (workers, mut running) = (Workers::new(workers.into()), JoinSet::new());
+    let enqueue = {
+        let context = context.clone();
+        move |name: &str| context.namespace_queue.add_to("a slow kind", name)
+    };
+    let (workers, mut running) = (Workers::new(workers.into(), enqueue), JoinSet::new());
     let next = async || {
         let name = context.namespace_queue.next().await;
-        (workers.next(context.namespace_queue.is_urgent(&name)).await, name)
+        (workers.next(&name, context.namespace_queue.is_urgent(&name)).await, name)
     };
     while let Some((worker, name)) = shutdown.run_until_cancelled(next()).await {
         let context = context.clone();
         running.spawn(async move {
             let panicked = |name: &str| retry(&context, name, "panic");
-            let reconcile = reconcile(&context, &name, worker);
+            let reconcile = Box::pin(reconcile(&context, &name, worker));
             worker::handle_one(&context.namespace_queue, &context.metrics.panics, &name, reconcile, panicked).await;
         });
         while let Some(ended) = running.try_join_next() {
@@ -243,7 +248,7 @@ fn log_report(context: &Context, name: &str, pass: &Pass, report: &Report) {
     for failure in &report.failures {
         context.metrics.failures.with_label_values(&[failure.reason.as_str()]).inc();
     }
-    if !pass.has_ended() {
+    if !pass.has_ended() || (!report.failures.is_empty() && report.failures.iter().all(|it| it.message == NOT_SENT)) {
         return;
     }
     // One line when the reasons change, not one for each object and retry (class.md C55).

@@ -2,10 +2,11 @@
 //!
 //! A reconcile needs one of `controller.workers` places. If the answer to one of its requests is overdue, it gives its
 //! place to another namespace, and takes a place again when the answer has come. Only so many requests of the same sort
-//! can be overdue. Further ones are not sent, so their reconciles continue with the other items and are retried.
+//! can be overdue. Further ones are not sent, so their reconciles continue with the other items. These namespaces are
+//! enqueued again in their order as answers come.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet, VecDeque},
     pin::pin,
     sync::{Arc, Mutex},
     time::Duration,
@@ -21,36 +22,57 @@ use tokio::{
     time::{Instant, timeout},
 };
 
+use crate::api::api_errors::NOT_SENT;
+
 /// The shortest and the longest time after which an answer is overdue.
 const PATIENCE: [Duration; 2] = [Duration::from_millis(400), Duration::from_secs(5)];
 
 /// Group, kind and [word](Step::word) of a request. A webhook that delays creates must not hold back deletions.
 type Sort = (String, String, &'static str);
 
+/// The requests of one sort.
+#[derive(Default)]
+struct Line {
+    overdue: usize,
+    /// The namespaces whose requests were not sent, each once.
+    waiting: VecDeque<String>,
+    is_waiting: HashSet<String>,
+}
+
 /// The places of all reconciles.
-#[derive(Debug)]
 pub(super) struct Workers {
     count: usize,
     places: Arc<Semaphore>,
-    overdue: Mutex<HashMap<Sort, usize>>,
+    lines: Mutex<HashMap<Sort, Line>>,
+    enqueue: Box<dyn Fn(&str) + Send + Sync>,
     /// The moving average of the time to write a binding. If that is long too, the whole API server is slow, and more
     /// requests at the same time would only make it slower.
     usual: Mutex<Duration>,
 }
 
 impl Workers {
-    pub(super) fn new(count: usize) -> Arc<Self> {
+    pub(super) fn new(count: usize, enqueue: impl Fn(&str) + Send + Sync + 'static) -> Arc<Self> {
         let places = Arc::new(Semaphore::new(count));
-        Arc::new(Self { count, places, overdue: Mutex::default(), usual: Mutex::default() })
+        Arc::new(Self { count, places, lines: Mutex::default(), enqueue: Box::new(enqueue), usual: Mutex::default() })
     }
 
     /// Waits for a place. `is_urgent` is set for a change of a single namespace.
-    pub(super) async fn next(self: &Arc<Self>, is_urgent: bool) -> Worker {
-        Worker { all: self.clone(), place: self.place().await, is_urgent }
+    pub(super) async fn next(self: &Arc<Self>, namespace: &str, is_urgent: bool) -> Worker {
+        Worker { all: self.clone(), place: self.place().await, namespace: namespace.to_owned(), is_urgent }
     }
 
     async fn place(&self) -> Option<OwnedSemaphorePermit> {
         self.places.clone().acquire_owned().await.ok()
+    }
+
+    /// Enqueues the namespaces that have waited longest, if there is room for their requests.
+    fn wake(&self, sort: &Sort, most: usize) {
+        let mut lines = lock(&self.lines);
+        let Some(line) = lines.get_mut(sort).filter(|line| line.overdue < self.count) else { return };
+        for namespace in line.waiting.drain(..most.min(line.waiting.len())) {
+            line.is_waiting.remove(&namespace);
+            (self.enqueue)(&namespace);
+        }
     }
 
     fn patience(&self) -> Duration {
@@ -59,10 +81,10 @@ impl Workers {
 }
 
 /// The place of one reconcile.
-#[derive(Debug)]
 pub(super) struct Worker {
     all: Arc<Workers>,
     place: Option<OwnedSemaphorePermit>,
+    namespace: String,
     is_urgent: bool,
 }
 
@@ -77,10 +99,8 @@ impl Worker {
             }
             return outcome;
         };
-        self.ask(sort, request).await.unwrap_or_else(|| {
-            let message = "not sent yet, because the same request for other namespaces is very slow".into();
-            Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message })
-        })
+        let not_sent = || Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message: NOT_SENT.to_owned() });
+        self.ask(sort, request).await.unwrap_or_else(not_sent)
     }
 
     /// The same for the request that sets the class label. Nothing if it was not sent.
@@ -91,17 +111,23 @@ impl Worker {
     async fn ask<T>(&mut self, sort: Sort, request: impl Future<Output = T>) -> Option<T> {
         // Retries and edits of a class leave room, so that a new namespace does not wait for thousands of them.
         let most = self.all.count * if self.is_urgent { 3 } else { 1 };
-        if lock(&self.all.overdue).get(&sort).is_some_and(|overdue| *overdue >= most) {
+        if let Some(line) = lock(&self.all.lines).get_mut(&sort).filter(|line| line.overdue >= most) {
+            if line.is_waiting.insert(self.namespace.clone()) {
+                line.waiting.push_back(self.namespace.clone());
+            }
             return None;
         }
         let mut request = pin!(request);
         if let Ok(answer) = timeout(self.all.patience(), &mut request).await {
+            // The line gets shorter faster and faster once the kind answers again.
+            self.all.wake(&sort, 2);
             return Some(answer);
         }
-        let overdue = Overdue::begin(&self.all, sort);
+        let overdue = Overdue::begin(&self.all, sort.clone());
         self.place = None;
         let answer = request.await;
         drop(overdue);
+        self.all.wake(&sort, 1);
         self.place = self.all.place().await;
         Some(answer)
     }
@@ -112,14 +138,14 @@ struct Overdue<'w>(&'w Workers, Sort);
 
 impl<'w> Overdue<'w> {
     fn begin(workers: &'w Workers, sort: Sort) -> Self {
-        *lock(&workers.overdue).entry(sort.clone()).or_default() += 1;
+        lock(&workers.lines).entry(sort.clone()).or_default().overdue += 1;
         Self(workers, sort)
     }
 }
 
 impl Drop for Overdue<'_> {
     fn drop(&mut self) {
-        lock(&self.0.overdue).entry(self.1.clone()).and_modify(|overdue| *overdue -= 1);
+        lock(&self.0.lines).entry(self.1.clone()).and_modify(|line| line.overdue -= 1);
     }
 }
 
@@ -166,32 +192,38 @@ mod tests {
 
     #[tokio::test]
     async fn c36_overdue_requests_are_bounded_and_hold_back_only_their_like() {
-        let (workers, slow) = (Workers::new(1), Step::Read(object("ConfigMap")));
-        let unanswered = async |is_urgent| workers.next(is_urgent).await.send(&slow, pending()).await;
+        let (woken, enqueued) = std::sync::mpsc::channel();
+        let workers = Workers::new(1, move |namespace| woken.send(namespace.to_owned()).unwrap());
+        let slow = Step::Read(object("ConfigMap"));
+        let unanswered = async |(name, is_urgent)| workers.next(name, is_urgent).await.send(&slow, pending()).await;
         let is_sent = async |step: &Step, is_urgent| {
-            workers.next(is_urgent).await.send(step, async { Outcome::Done }).await == Outcome::Done
+            workers.next("late", is_urgent).await.send(step, async { Outcome::Done }).await == Outcome::Done
         };
-        let mut all: FuturesUnordered<_> = [false, false, true, true, true].map(unanswered).into_iter().collect();
+        let all = [("a", false), ("b", false), ("c", true), ("d", true), ("e", true)];
+        let mut all: FuturesUnordered<_> = all.map(unanswered).into_iter().collect();
         // The second of a class, and the third urgent one.
         for _ in 0..2 {
             assert_eq!(all.next().await.unwrap().word(), "KindUnreachable");
         }
-        assert_eq!(lock(&workers.overdue).values().sum::<usize>(), 3);
-        assert!(!is_sent(&slow, true).await);
+        assert!(!is_sent(&slow, true).await && !is_sent(&slow, true).await);
         assert!(is_sent(&Step::Read(object("LimitRange")), false).await);
         assert!(is_sent(&Step::Delete { object: object("ConfigMap"), uid: "u".into() }, false).await);
+        assert_eq!(enqueued.try_iter().count(), 0);
         drop(all);
-        assert!(is_sent(&slow, false).await, "nothing is overdue any more");
-        assert!(workers.next(false).now_or_never().is_some() && workers.places.available_permits() == 1);
+        for next in [&["b", "e"][..], &["late"], &[]] {
+            assert!(is_sent(&slow, false).await, "nothing is overdue any more");
+            assert_eq!(enqueued.try_iter().collect::<Vec<_>>(), next);
+        }
+        assert_eq!(workers.places.available_permits(), 1);
     }
 
     #[tokio::test]
     async fn fault10_nothing_is_overdue_that_takes_as_long_as_the_write_of_a_binding() {
-        let (workers, takes) = (Workers::new(32), PATIENCE[0] * 2);
+        let (workers, takes) = (Workers::new(32, |_| ()), PATIENCE[0] * 2);
         let binding = Arc::new(NamespaceClassBinding::new("pay", BindingSpec::default()));
         let write = async |_| {
             let answer = tokio::time::sleep(takes).map(|()| Outcome::BindingWritten(binding.clone()));
-            workers.next(false).await.send(&Step::WriteBinding(binding.clone()), answer).await
+            workers.next("a", false).await.send(&Step::WriteBinding(binding.clone()), answer).await
         };
         assert_eq!(workers.patience(), PATIENCE[0]);
         join_all((0..32).map(write)).await;

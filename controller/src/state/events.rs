@@ -31,6 +31,8 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
+use crate::api::api_errors::NOT_SENT;
+
 /// The capacity of the queue of warnings, and of the queue of other events.
 const WAITING: usize = 256;
 /// The pause after each event, so that events do not slow down reconciles.
@@ -243,7 +245,8 @@ fn managed_elsewhere(intent: &Intent) -> Option<Summary> {
 /// that the binding already reports gets no new event, also after a restart.
 fn summary(report: &Report, reason_before: Option<&str>) -> Option<Summary> {
     let repairs: Vec<_> = report.repairs.iter().filter(|repair| repair.done).collect();
-    if let Some(failure) = report.failures.first().filter(|failure| reason_before != Some(failure.reason.as_str())) {
+    let sent = report.failures.iter().find(|failure| failure.message != NOT_SENT);
+    if let Some(failure) = sent.filter(|failure| reason_before != Some(failure.reason.as_str())) {
         let object = failure.object.as_ref().map(|object| format!("{}: ", object.readable())).unwrap_or_default();
         let note = format!("{object}{}. Remedy: {}.", failure.message, failure.reason.remedy());
         return Some(summary_of(failure.reason.as_str(), "Apply", true, note));

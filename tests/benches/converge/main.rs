@@ -46,6 +46,7 @@ const CLIENTS: usize = 1;
 
 /// Sizes.
 #[derive(Parser)]
+#[allow(clippy::struct_excessive_bools, reason = "flags of a command line")]
 struct Args {
     /// Namespaces that have the class, each with five objects.
     #[arg(long, default_value_t = 1000)]
