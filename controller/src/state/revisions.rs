@@ -11,7 +11,7 @@ use std::{
 use k8s_openapi::{api::apps::v1::ControllerRevision, apimachinery::pkg::runtime::RawExtension};
 use kube::{
     Api, Client, ResourceExt,
-    api::{DeleteParams, ListParams, Patch, PatchParams, PostParams},
+    api::{DeleteParams, ListParams, Patch, PatchParams, PostParams, Request},
 };
 use nsclass_shared::{
     api::Revision,
@@ -102,7 +102,7 @@ impl Revisions {
         let has = find(last).and_then(|found| found.annotations().get(CHECKPOINT_ANNOTATION));
         if has != wanted.as_ref() && (wanted.is_some() || kept.is_rolled_out) {
             let patch = json!({ "metadata": { "annotations": { CHECKPOINT_ANNOTATION: wanted } } });
-            api.patch_metadata(&last.object_name(class), &params(), &Patch::Merge(patch)).await?;
+            self.amend(place, &last.object_name(class), patch).await?;
         }
         Ok(())
     }
@@ -126,14 +126,14 @@ impl Revisions {
         match all.iter().find(|other| other.name_any() == name) {
             Some(found) if found.revision == last => {}
             // An earlier revision is the last one again.
-            Some(_) => drop(api.patch(&name, &params(), &Patch::Merge(json!({ "revision": last + 1 }))).await?),
+            Some(_) => self.amend(place, &name, json!({ "revision": last + 1 })).await?,
             None => {
                 let mut new = ControllerRevision { revision: last + 1, ..ControllerRevision::default() };
                 new.metadata.name = Some(name.clone());
                 let labels = [(REVISION_LABEL, class), (MANAGED_BY_LABEL, "nsclass")];
                 new.metadata.labels = Some(labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
                 new.data = Some(RawExtension(json!(specs)));
-                api.create(&PostParams::default(), &new).await?;
+                self.create(place, &new).await?;
             }
         }
         self.remember(class, revision, specs.clone().into_iter().collect());
@@ -146,6 +146,32 @@ impl Revisions {
             }
         }
         Ok(())
+    }
+
+    /// The API server compares `data` byte by byte after it has encoded it again for a patch. So this escapes what its
+    /// encoder escapes. JSON can have these characters only inside of strings.
+    async fn create(&self, place: &str, revision: &ControllerRevision) -> Result<(), kube::Error> {
+        let mut text = serde_json::to_string(revision).map_err(kube::Error::SerdeError)?;
+        for special in ['&', '<', '>', '\u{2028}', '\u{2029}'] {
+            text = text.replace(special, &format!("\\u{:04x}", u32::from(special)));
+        }
+        let request = Request::new(self.api(place).resource_url()).create(&PostParams::default(), text.into_bytes());
+        self.client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
+    }
+
+    /// Patches the revision that the class has now. One that was stored without escapes refuses that, and is created
+    /// again. If that is interrupted, the class has all that is needed to record it.
+    async fn amend(&self, place: &str, name: &str, patch: Value) -> Result<(), kube::Error> {
+        let (api, patch) = (self.api(place), Patch::Merge(patch));
+        match api.patch_metadata(name, &params(), &patch).await {
+            Err(kube::Error::Api(status)) if status.code == 422 && status.message.contains("field is immutable") => {}
+            answer => return answer.map(drop),
+        }
+        let mut again = api.get(name).await?;
+        api.delete(name, &DeleteParams::default()).await?;
+        (again.metadata.resource_version, again.metadata.uid) = (None, None);
+        self.create(place, &again).await?;
+        api.patch_metadata(name, &params(), &patch).await.map(drop)
     }
 
     /// The classes of which a revision in use copies this object.

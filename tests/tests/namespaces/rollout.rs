@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use kube::ResourceExt;
-use kube::api::{ListParams, Patch, PatchParams, PostParams};
+use k8s_openapi::api::apps::v1::ControllerRevision;
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
+use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, get_condition};
-use nsclass_shared::names::SUSPEND_ANNOTATION;
-use nsclass_testkit::{GENEROUS, Identity, Program, eventually, holds_for};
+use nsclass_shared::names::{REVISION_LABEL, SUSPEND_ANNOTATION};
+use nsclass_testkit::{GENEROUS, Identity, OPERATOR_NAMESPACE, Program, eventually, holds_for};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, maps, says};
@@ -323,4 +324,30 @@ async fn c71_a_class_that_is_created_again_continues_its_rollout() -> Result<()>
         world.ready(short, "std").await?;
     }
     ensure_count(&world, "2", 1).await
+}
+
+#[tokio::test]
+async fn c71_characters_that_the_api_server_escapes_stop_no_rollout_and_no_undo() -> Result<()> {
+    let (steps, value) = (json!({ "steps": [1], "pause": "0s" }), "a && b > c < d \\u0026 é");
+    let world = open("c71-escapes", &steps).await?;
+    for value in [value, "plain"] {
+        world.class("std", spec(value, &[], &steps)).await?;
+        have(&world, &SHORTS, value).await?;
+        health(&world, ["True", "False", "False"]).await?;
+    }
+    // As earlier releases stored it.
+    let revisions: Api<ControllerRevision> = Api::namespaced(world.client(), OPERATOR_NAMESPACE);
+    let of_class = ListParams::default().labels(&format!("{REVISION_LABEL}={}", world.name("std")));
+    let mut stored = revisions.list(&of_class).await?.into_iter().find(|it| it.revision == 2).context("no revision")?;
+    revisions.delete(&stored.name_any(), &DeleteParams::default()).await?;
+    (stored.metadata.resource_version, stored.metadata.uid) = (None, None);
+    revisions.create(&PostParams::default(), &stored).await?;
+
+    let (code, said) = rollout(&world, "undo").await?;
+    ensure!(code == 0, "{said}");
+    have(&world, &SHORTS, value).await?;
+    health(&world, ["True", "False", "False"]).await?;
+    let last = revisions.get(&stored.name_any()).await?;
+    ensure!(last.revision == 4 && last.data == stored.data, "{last:?}");
+    Ok(())
 }
