@@ -1,6 +1,7 @@
 //! `nsclass explain`: why a namespace has the objects that it has, and what is wrong with them (class.md C81). It works
 //! whether the operator runs or not, and shows as much as the permissions of the user allow.
 
+mod causes;
 pub(crate) mod claims;
 mod explanation;
 mod look;
@@ -10,6 +11,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
+use k8s_openapi::api::core::v1::Event;
 use nsclass_shared::plan::Failure;
 
 use crate::cluster::block_on;
@@ -18,6 +20,7 @@ use crate::escape::one_line;
 use crate::output::{Output, Style};
 use crate::plan::classes::Classes;
 use crate::plan::cluster::{Operator, Reader};
+use crate::plan::items;
 use crate::words;
 pub(crate) use explanation::{Explained, Explanation};
 pub(crate) use look::look;
@@ -77,16 +80,22 @@ async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
     let (namespace, object) = command.subject(reader.client.default_namespace())?;
     let (seen, classes) = look(&reader, &namespace).await?;
     let environment = reader.environment(&command.operator, classes.values()).await?;
-    let classes = Classes::new(&classes, &environment);
+    let (mut stored, classes) = (classes.clone(), Classes::new(&classes, &environment));
     if let Some(object) = object {
         let found = objects::called(&reader, &seen.objects, object).await;
-        let found =
-            found.with_context(|| format!("no object {object} of a class was found in namespace {}", seen.name))?;
+        let found = found.with_context(|| {
+            let hint = objects::like(&seen.objects, object).map(|it| format!("; did you mean {it}?"));
+            format!("no object {object} of a class was found in namespace {}{}", seen.name, hint.unwrap_or_default())
+        })?;
         fields(found, seen.namespace.as_ref(), seen.binding.as_deref(), &classes, out)?;
         return Ok(ExitCode::SUCCESS);
     }
     let is_complete = seen.missing.is_empty();
     let mut explanation = seen.explain(&classes);
+    if let Some(class) = explanation.class_name.as_ref().filter(|_| explanation.has_wrong_item()) {
+        stored.retain(|name, _| classes.has_part(class, &[name.clone()].into()));
+        items::check(&reader.client, &*environment.kinds, &stored, &stored, &mut explanation.notes).await;
+    }
     explanation.notes.append(&mut reader.notes);
     print(&explanation, out)?;
     out.data(&explanation.data(is_complete))?;
@@ -106,15 +115,14 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     }
     if let Some(ready) = ready {
         let style = if ready.status == "True" { Style::Good } else { Style::Bad };
-        out.line(format!(
-            "Ready: {} ({}): {}",
-            out.paint(style, &ready.status),
-            ready.reason,
-            one_line(&ready.message)
-        ))?;
+        // The failures below say the same, each with its remedy.
+        let is_repeated =
+            failures.iter().any(|it| it.reason.as_str() == ready.reason && ready.message.contains(&it.message));
+        let message = if is_repeated { String::new() } else { format!(": {}", one_line(&ready.message)) };
+        out.line(format!("Ready: {} ({}){message}", out.paint(style, &ready.status), ready.reason))?;
     }
     if let Some(at) = removal {
-        out.line(format!("The objects are removed at {at:.0}"))?;
+        out.line(format!("The objects are removed at {at:.0}, except those with onDelete: Orphan"))?;
     }
     out.line(format!("\n{}", out.paint(Style::Strong, "Objects")))?;
     for Explained { identity, faults, others, .. } in objects {
@@ -142,6 +150,8 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     for line in explanation.claims.lines.iter().cloned().chain(claimed) {
         out.line(format!("  {}", one_line(&line)))?;
     }
+    let is_cause = |event: &&Event| ready.as_ref().is_some_and(|ready| event.reason.as_ref() == Some(&ready.reason));
+    let events: Vec<&Event> = events.iter().filter(|event| !is_cause(event)).collect();
     if !events.is_empty() {
         out.line(format!("\n{}", out.paint(Style::Strong, "Last events")))?;
     }
@@ -151,7 +161,7 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
         out.line(format!("  {reason}: {}", one_line(message)))?;
     }
     for note in notes {
-        out.line(format!("\n{}: {note}", out.paint(Style::Warning, "Note")))?;
+        out.line(format!("\n{}: {}", out.paint(Style::Warning, "Note"), one_line(note)))?;
     }
     Ok(())
 }

@@ -17,7 +17,7 @@ pub(crate) mod existing;
 mod files;
 mod grant;
 mod homes;
-mod items;
+pub(crate) mod items;
 mod manifests;
 mod print;
 mod report;

@@ -1,5 +1,6 @@
 //! Classes and their namespaces: objects are applied, kept, repaired and deleted.
 
+mod causes;
 mod classes;
 mod deleting;
 mod drift;

@@ -8,9 +8,11 @@ use nsclass_shared::api::{Exception, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
 use nsclass_shared::plan::Failure;
+use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
+use super::causes;
 use super::claims::Claims;
 use super::look::Seen;
 use crate::plan::classes::{Classes, class_of};
@@ -34,6 +36,8 @@ pub(crate) struct Explanation {
     pub(crate) failures: Vec<Failure>,
     pub(crate) claims: Claims,
     pub(crate) events: Vec<Event>,
+    /// Whether it should have a class, and has no binding. A note says why.
+    is_unbound: bool,
     /// What else to know.
     pub(crate) notes: Vec<String>,
 }
@@ -75,10 +79,20 @@ impl Explanation {
         })
     }
 
+    /// Whether the API server does not know the kind or a field of an item.
+    pub(super) fn has_wrong_item(&self) -> bool {
+        let mut reasons =
+            self.failures.iter().map(|it| it.reason.as_str()).chain(self.ready.iter().map(|it| &*it.reason));
+        reasons.any(|it| it == Reason::KindNotFound.as_str() || it == Reason::InvalidManifest.as_str())
+    }
+
     /// Whether everything is as it should be.
     pub(crate) fn is_fine(&self) -> bool {
         let is_ready = self.ready.as_ref().is_none_or(|ready| ready.status == "True");
-        is_ready && self.failures.is_empty() && self.objects.iter().all(|object| object.faults.is_empty())
+        is_ready
+            && !self.is_unbound
+            && self.failures.is_empty()
+            && self.objects.iter().all(|object| object.faults.is_empty())
     }
 }
 
@@ -107,7 +121,10 @@ impl Seen {
             let part = parts.get(object).filter(|_| is_requested);
             part.map_or(class.unwrap_or_default(), String::as_str).to_owned()
         };
-        let mut notes = missing.clone();
+        let seen = namespace.as_ref().filter(|_| missing.is_empty());
+        let unbound = seen.filter(|_| binding.is_none()).and_then(|it| causes::unbound(it, classes));
+        let mut notes: Vec<String> = missing.iter().chain(&unbound).cloned().collect();
+        notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, classes, &failures)));
         if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace)) {
             let version = classes.version(class, namespace, binding.as_deref());
             for found in found.iter().filter(|found| !changes.contains_key(&found.object.identity)) {
@@ -148,6 +165,7 @@ impl Seen {
                 home.map(|it| classes.with_revisions(&it)).as_ref(),
                 classes.rules(),
             ),
+            is_unbound: unbound.is_some(),
             notes,
         }
     }

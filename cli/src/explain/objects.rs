@@ -9,6 +9,7 @@ use kube::discovery::{Discovery, Scope, verbs};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{InventoryEntry, NamespaceClassBinding};
 use nsclass_shared::class::path::{FieldPath, Step};
+use nsclass_shared::class::schema::nearest;
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
@@ -115,6 +116,13 @@ pub(super) async fn called<'f>(reader: &Reader, objects: &'f [Found], text: &str
     None
 }
 
+/// The object whose KIND/NAME is most like this text.
+pub(super) fn like(objects: &[Found], text: &str) -> Option<String> {
+    let all: Vec<_> =
+        objects.iter().map(|it| format!("{}/{}", it.object.identity.kind, it.object.identity.name)).collect();
+    nearest(text, all.iter().map(String::as_str)).map(str::to_owned)
+}
+
 impl Found {
     /// What is not as it should be. `changes` is what the operator would do now.
     pub(super) fn states(&self, namespace: &str, changes: &BTreeMap<ObjectIdentity, Change>) -> Vec<String> {
@@ -143,7 +151,8 @@ impl Found {
                 Some(change @ Change::Updated(_)) if !change.is_copy() => {
                     states.push("the current version of the class is not applied yet".to_owned());
                 }
-                Some(Change::Deleted | Change::Released) => states.push("it will be removed".to_owned()),
+                Some(Change::Deleted) => states.push("it will be removed".to_owned()),
+                Some(Change::Released) => states.push("it will leave its class, and stay".to_owned()),
                 _ => {}
             }
         }

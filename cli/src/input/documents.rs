@@ -1,5 +1,6 @@
 //! Splits a text into objects, which remember where they are.
 
+use std::fmt::Display;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -92,7 +93,7 @@ impl Source {
                         | ErrorKind::ContentAfterEnd
                         | ErrorKind::SeparatorContent
                 );
-                return self.leniently(is_readable, &format!("{}: {}", self.at(error.position.line), error.kind));
+                return self.leniently(is_readable, error.position.line, &error.kind);
             }
         };
         let values: Result<_, _> =
@@ -105,11 +106,20 @@ impl Source {
                     | ValueErrorKind::Tag(_)
                     | ValueErrorKind::Merge
             );
-            self.leniently(is_readable, &format!("{}: {error}", self.at(file.position(error.offset).line)))
+            self.leniently(is_readable, file.position(error.offset).line, &error)
         })
     }
 
-    fn leniently(&self, is_readable: bool, problem: &str) -> Result<Vec<Value>> {
+    fn leniently(&self, is_readable: bool, line: usize, problem: &dyn Display) -> Result<Vec<Value>> {
+        let before = self.text.lines().nth(line.saturating_sub(1)).and_then(|line| line.split_once("{{"));
+        ensure!(
+            !before.is_some_and(
+                |(before, _)| before.trim_end().ends_with([':', '-', '[', ',']) && !before.contains(['"', '\''])
+            ),
+            "{}: a value that begins with a variable needs quotes, as in \"{{{{ .Namespace.Name }}}}\"",
+            self.at(line)
+        );
+        let problem = &format!("{}: {problem}", self.at(line));
         ensure!(is_readable, "{problem}");
         let options = serde_saphyr::options! { legacy_octal_numbers: true, duplicate_keys: serde_saphyr::DuplicateKeyPolicy::LastWins };
         let values = serde_saphyr::from_multiple_with_options(&self.text, options).map_err(|_| anyhow!("{problem}"))?;

@@ -64,6 +64,7 @@ impl Environment {
 pub(crate) struct Classes<'a> {
     environment: &'a Environment,
     pub(crate) catalog: ClassSnapshot,
+    pub(crate) names: Vec<String>,
     selecting: Vec<Selecting>,
     general: Mutex<GeneralManifests>,
     /// The revisions that a change has just replaced.
@@ -76,7 +77,8 @@ impl<'a> Classes<'a> {
         let catalog = environment.snapshot(objects);
         let selecting =
             objects.values().filter_map(|class| selecting(&catalog, &environment.settings, class)).collect();
-        Self { environment, catalog, selecting, general: Mutex::default(), replaced: BTreeMap::new() }
+        let names = objects.keys().cloned().collect();
+        Self { environment, catalog, names, selecting, general: Mutex::default(), replaced: BTreeMap::new() }
     }
 
     /// The classes after a change, when the rollouts that it starts are over.
@@ -146,11 +148,26 @@ impl<'a> Classes<'a> {
         }
     }
 
+    pub(crate) fn is_in_scope(&self, namespace: &WatchedNamespace) -> bool {
+        self.environment.scope(namespace) == Verdict::InScope
+    }
+
+    pub(crate) fn is_reserved(&self, namespace: &WatchedNamespace) -> bool {
+        self.environment.settings.is_reserved(&namespace.name_any())
+    }
+
+    /// The classes whose selectors match a namespace, in or out of scope.
+    pub(crate) fn selecting<'s>(&'s self, namespace: &'s WatchedNamespace) -> impl Iterator<Item = &'s str> {
+        self.selecting
+            .iter()
+            .filter(|class| class.selector.matches(namespace.labels()))
+            .map(|class| class.name.as_str())
+    }
+
     /// The classes whose selectors match a [labelled](Self::labelled) namespace that has another class.
     pub(crate) fn selecting_in_vain<'s>(&'s self, namespace: &'s WatchedNamespace) -> impl Iterator<Item = &'s str> {
-        let has_other = |class: &&Selecting| class_of(namespace).is_some_and(|has| has != class.name);
-        let others = self.selecting.iter().filter(has_other).filter(|class| class.selector.matches(namespace.labels()));
-        others.filter(|_| self.environment.scope(namespace) == Verdict::InScope).map(|class| class.name.as_str())
+        let has_other = |class: &&str| class_of(namespace).is_some_and(|has| has != *class);
+        self.selecting(namespace).filter(has_other).filter(|_| self.is_in_scope(namespace))
     }
 
     /// What a reconcile of a [labelled](Self::labelled) namespace begins with, if no object was changed by others.

@@ -21,7 +21,7 @@ pub(crate) struct BlockedItem {
 }
 
 /// The mistakes that the change brings in. Those in unchanged items, and those that can become right later, are notes.
-pub(super) async fn check(
+pub(crate) async fn check(
     client: &Client,
     kinds: &dyn Kinds,
     stored: &BTreeMap<String, DynamicObject>,

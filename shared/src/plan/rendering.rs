@@ -80,6 +80,9 @@ pub fn protection(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
 }
 
 fn waits(kind: crate::identity::GroupKind, name: Option<String>, reason: Reason, message: String) -> Waiting {
+    // Whoever shows the message adds the remedy of its reason.
+    let remedy = format!("; {}", reason.remedy());
+    let message = if message.contains(&remedy) { message.replace(&remedy, "") } else { message };
     Waiting { kind, name, reason, message, withdrawn: false, last: None }
 }
 

@@ -59,7 +59,7 @@ fn c64_the_policy_judges_the_real_type() {
 fn c64_a_copy_waits_for_its_source_and_stays() {
     let all = applied(&Err((Reason::SourceNotFound, "Secret platform/regcred does not exist".into())));
     assert!(all.desired.is_empty() && all.waiting[0].name.as_deref() == Some("regcred"));
-    insta::assert_snapshot!(all.waiting[0].message, @"spec.resources[0].metadata.annotations[nsclass.io/from] (v1/Secret regcred): Secret platform/regcred does not exist; create that object; it is copied as soon as it exists");
+    insta::assert_snapshot!(all.waiting[0].message, @"spec.resources[0].metadata.annotations[nsclass.io/from] (v1/Secret regcred): Secret platform/regcred does not exist");
 }
 
 #[test]

@@ -1,0 +1,81 @@
+//! Why a namespace gets nothing where no binding says so, and what a mistyped name may mean.
+
+use kube::ResourceExt;
+use nsclass_shared::api::{ClassStatus, get_condition};
+use nsclass_shared::class::schema::nearest;
+use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL, PROTECTED_LABEL};
+use nsclass_shared::plan::Failure;
+use nsclass_shared::reason::{Reason, Remark};
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::Catalog;
+use serde_json::Value;
+
+use crate::plan::classes::{Classes, class_of};
+
+/// Why a namespace without a binding does not get the class that it requests, or that selects it.
+pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Option<String> {
+    if !classes.is_in_scope(namespace) || classes.is_reserved(namespace) {
+        let class = class_of(namespace).or_else(|| classes.selecting(namespace).next())?;
+        return Some(format!(
+            "it does not get NamespaceClass {class}, because it is out of the operator's scope; see the values under \
+             `scope`. The namespaces default and kube-*, and that of the operator, also need scope.allowReserved"
+        ));
+    }
+    let labelled = classes.labelled(namespace);
+    let class = class_of(&labelled)?;
+    let status = classes.catalog.get(class).and_then(|class| ClassStatus::of(&class)).unwrap_or_default();
+    let refused = get_condition(&status.conditions, "Selected")
+        .filter(|it| class_of(namespace).is_none() && it.reason == Remark::SelectionRefused.as_str());
+    Some(match refused {
+        Some(refused) => format!("NamespaceClass {class} selects it, but {}", refused.message),
+        None => {
+            format!("the controller has not begun with NamespaceClass {class} here; if that lasts, run nsclass check")
+        }
+    })
+}
+
+/// The nearest right words for the name of the class, for its label, and for the keys that items lack.
+pub(super) fn typos(namespace: &WatchedNamespace, classes: &Classes<'_>, failures: &[Failure]) -> Vec<String> {
+    let keys = || namespace.labels().keys().chain(namespace.annotations().keys()).map(String::as_str);
+    let mut typos = Vec::new();
+    match class_of(namespace) {
+        Some(class) => {
+            let includes = classes.catalog.get(class).map(|it| it.data["spec"]["includes"].clone()).unwrap_or_default();
+            let named = includes.as_array().into_iter().flatten().filter_map(Value::as_str).chain([class]);
+            for missing in named.filter(|name| classes.catalog.get(name).is_none()) {
+                let meant = nearest(missing, classes.names.iter().map(String::as_str));
+                typos.extend(meant.map(|meant| format!("there is no class {missing}; did you mean {meant}?")));
+            }
+        }
+        None if namespace.labels().contains_key(CLASS_LABEL) => {}
+        None if namespace.annotations().contains_key(CLASS_LABEL) => {
+            typos.push(format!("{CLASS_LABEL} is an annotation here; did you mean a label?"));
+        }
+        None => {
+            let labels = namespace.labels().keys().map(String::as_str);
+            let written = nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key)));
+            typos.extend(written.map(|written| format!("it has the label {written}; did you mean {CLASS_LABEL}?")));
+        }
+    }
+    let messages = failures.iter().filter(|it| it.reason == Reason::RenderFailed).map(|it| &it.message);
+    for wanted in messages.flat_map(|message| lacking_keys(message)) {
+        // Keys of one domain differ only in their names.
+        let (domain, name) = wanted.split_at(wanted.rfind('/').map_or(0, |at| at + 1));
+        let written = nearest(name, keys().filter_map(|key| key.strip_prefix(domain)).filter(|other| *other != name));
+        let written = written.map(|name| format!("{domain}{name}")).or_else(|| {
+            let same_name = keys().filter(|key| *key != wanted && key.rsplit('/').next() == Some(name));
+            nearest(wanted, same_name).map(str::to_owned)
+        });
+        typos.extend(written.map(|written| format!("it has the key {written}; did you mean {wanted}?")));
+    }
+    typos.dedup();
+    typos
+}
+
+/// The keys in a message about a variable without a value.
+fn lacking_keys(message: &str) -> impl Iterator<Item = &str> {
+    let rests = ["has no .Namespace.Labels.", "has no .Namespace.Annotations."]
+        .into_iter()
+        .flat_map(|words| message.split(words).skip(1));
+    rests.filter_map(|rest| rest.split(';').next())
+}

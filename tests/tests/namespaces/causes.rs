@@ -1,0 +1,69 @@
+//! `nsclass explain` names each cause, once, and the word that a typo may mean (class.md C81).
+
+use anyhow::{Result, ensure};
+use nsclass_shared::names::CLASS_LABEL;
+use nsclass_testkit::{ControlPlane, Identity, Options, Program, World, eventually};
+use serde_json::json;
+
+use super::classes::stage::{Stage, config_map, items, says};
+
+async fn explained(cp: &ControlPlane, arguments: &[&str], code: i32) -> Result<String> {
+    let kubeconfig = cp.kubeconfig(&format!("explain-{}", arguments[0]), &Identity::Admin)?;
+    Program::named("nsclass").arg("explain").args(arguments).env("KUBECONFIG", kubeconfig).exits_with(code).await
+}
+
+#[tokio::test]
+async fn c81_a_cause_and_its_remedy_are_said_once() -> Result<()> {
+    let world = Stage::open("c81-once").await?;
+    let mut copy = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "copy" } });
+    copy["metadata"]["annotations"] = json!({ "nsclass.io/from": "default/nowhere" });
+    world.class("std", items(&[copy])).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    let message = world.not_ready("pay", "SourceNotFound").await?;
+    let said = explained(world.cp, &[&world.name("pay")], 1).await?;
+    for text in [message, said] {
+        let times = ["default/nowhere does not exist", "copied as soon as"].map(|words| text.matches(words).count());
+        ensure!(times == [1, 1], "{text}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c81_a_mistyped_class_label_key_or_kind_gets_the_nearest_word() -> Result<()> {
+    let world = Stage::open("c81-typos").await?;
+    let (class, team) = (world.name("std"), json!({ "team": "{{ .Namespace.Labels.example.com/team }}" }));
+    let misspelt = json!({ "apiVersion": "v1", "kind": "ConfgMap", "metadata": { "name": "b" } });
+    world.class("std", items(&[config_map("a", &team), misspelt, config_map("about", &json!({}))])).await?;
+    world.namespace("class").label(CLASS_LABEL, class.replace("std", "sdt")).create().await?;
+    world.namespace("label").label("nsclass.io/nmae", &class).create().await?;
+    world.namespace("key").of_class("std").label("example.com/taem", "blue").create().await?;
+    for (short, code, words) in [
+        ("class", 1, format!("did you mean {class}?")),
+        ("label", 0, "it has the label nsclass.io/nmae; did you mean nsclass.io/name?".to_owned()),
+        ("key", 1, "it has the key example.com/taem; did you mean example.com/team?".to_owned()),
+        ("key", 1, "did you mean ConfigMap?".to_owned()),
+    ] {
+        says(&explained(world.cp, &[&world.name(short)], code).await?, &[&words])?;
+    }
+    eventually("an object with a similar name is offered", async || {
+        says(
+            &explained(world.cp, &[&world.name("key"), "confgmap/about"], 2).await?,
+            &["did you mean ConfigMap/about?"],
+        )
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c81_a_namespace_without_a_binding_is_told_why() -> Result<()> {
+    let cp = ControlPlane::start(Options::default()).await?;
+    cp.install_crds(&nsclass_shared::api::crds()).await?;
+    let world = World::new(&cp, "c81");
+    world.class("std", json!({ "namespaceSelector": {}, "resources": [config_map("a", &json!({}))] })).await?;
+    world.namespace("pay").create().await?;
+    says(
+        &explained(&cp, &["default"], 1).await?,
+        &[&world.name("std"), "out of the operator's scope", "allowReserved"],
+    )?;
+    says(&explained(&cp, &[&world.name("pay")], 1).await?, &["has not begun", "nsclass check"])
+}
