@@ -5,11 +5,13 @@ pub(crate) mod holder;
 mod kinds;
 mod role;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 use clap::Args as ClapArgs;
+use k8s_openapi::api::rbac::v1::PolicyRule;
 use kube::Client;
 use nsclass_shared::class::rights::grant::Spelled;
 use nsclass_shared::class::rights::{Needed, Object, Verb, needed_by_controller};
@@ -29,11 +31,12 @@ Examples:
   nsclass rbac-check -f class.yaml | kubectl apply -f -        # also grant the missing permissions
   nsclass rbac-check -f class.yaml --roles roles.yaml          # without a cluster
 
-The output is YAML: comments with the missing permissions, and for each class that lacks some, a
-ClusterRole with all permissions that the class needs. Its label grants them to the controller of
-the instance. For an object that the class copies, it is a Role and a RoleBinding in the namespace of
-that object. Without --roles, the command creates SubjectAccessReviews for the controller's
-ServiceAccount, which requires the permission to do so.
+The output is YAML: comments with the missing permissions, and for each class a ClusterRole with all
+permissions that the class needs. Its label grants them to the controller of the instance. For an
+object that the class copies, there are also a Role and a RoleBinding in the namespace of that object.
+A role that exists keeps its rules, because other classes and removed items can still need them.
+Standard error says what the roles grant. Without --roles, the command creates SubjectAccessReviews for
+the controller's ServiceAccount, which requires the permission to do so.
 
 Classes with roles and role bindings need the verbs escalate and bind, unless the controller has all
 permissions that they grant. With these verbs, everyone who can write classes can become cluster
@@ -75,11 +78,14 @@ struct Requirement {
 }
 
 /// The permissions that one class needs.
+#[derive(Default)]
 struct Verdict {
     class: String,
     requirements: Vec<Requirement>,
     /// Kinds whose resource is unknown.
     unknown: Vec<String>,
+    /// The rules that its roles have today, by namespace. The `ClusterRole` has none.
+    existing: BTreeMap<Option<String>, Vec<PolicyRule>>,
 }
 
 impl Verdict {
@@ -101,7 +107,7 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
         Some(client) if command.files.is_empty() => {
             classes::of_cluster(client).await.context("cannot list NamespaceClasses")?
         }
-        _ => classes::of_files(&command.files, command.recursion)?,
+        _ => classes::with_included(classes::of_files(&command.files, command.recursion)?, client.as_ref()).await?,
     };
     let resources = match &client {
         Some(client) => Resources::of_cluster(client),
@@ -113,7 +119,14 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
     };
     let mut verdicts = Vec::new();
     for class in &classes {
-        verdicts.push(judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?);
+        let mut verdict = judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?;
+        let places: BTreeSet<_> =
+            verdict.requirements.iter().map(|it| it.right.namespace.clone()).chain([None]).collect();
+        for place in places {
+            let rules = holder.role(&role::name(command, &class.name), place.as_deref()).await?;
+            verdict.existing.insert(place, rules);
+        }
+        verdicts.push(verdict);
     }
     Ok(verdicts)
 }
@@ -133,7 +146,7 @@ pub(crate) async fn classes_without_rights(client: &Client, account: &[String; 2
 }
 
 async fn judge(class: &Class, resources: &Resources, holder: &Holder) -> Result<Verdict> {
-    let mut verdict = Verdict { class: class.name.clone(), requirements: Vec::new(), unknown: Vec::new() };
+    let mut verdict = Verdict { class: class.name.clone(), ..Verdict::default() };
     for needed in needed_by_controller(&class.compiled) {
         // invariant: the controller only needs permissions for kinds.
         let Object::Kind { gvk, namespace, name } = &needed.right.object else { continue };

@@ -13,10 +13,12 @@ use k8s_openapi::api::{
 use kube::{Api, Client, api::PostParams};
 use nsclass_shared::{
     class::{
-        finding::Finding,
+        finding::{Finding, Reason, Severity},
+        path::FieldPath,
         rights::{Missing, Needed, Object, missing},
     },
     identity::Gvk,
+    names::GROUP,
 };
 use nsclass_writeback::rules::{
     access::{Question, VERBS},
@@ -60,6 +62,47 @@ impl Authors {
         let lacking: Vec<Option<Missing>> = self.in_time(asked.buffered(AT_ONCE).try_collect()).await?;
         let lacking: Vec<Missing> = lacking.into_iter().flatten().collect();
         Ok(missing(author.username.as_deref().unwrap_or_default(), &lacking))
+    }
+
+    /// A warning if the controller lacks one of these permissions (admission.md A27). Nothing if the answers are late, or
+    /// if this account is not the controller's, which always has the verb `manage`.
+    pub(crate) async fn warn_of_controller(
+        &self,
+        [namespace, name]: [&str; 2],
+        needed: Vec<Needed>,
+    ) -> Option<Finding> {
+        let groups = ["system:serviceaccounts", &format!("system:serviceaccounts:{namespace}"), "system:authenticated"];
+        let (user, groups) = (format!("system:serviceaccount:{namespace}:{name}"), groups.map(str::to_owned).to_vec());
+        let account = UserInfo { username: Some(user.clone()), groups: Some(groups.clone()), ..UserInfo::default() };
+        let manage = ResourceAttributes {
+            group: Some(GROUP.to_owned()),
+            resource: Some("namespaceclassbindings".to_owned()),
+            verb: Some("manage".to_owned()),
+            ..ResourceAttributes::default()
+        };
+        let spec = SubjectAccessReviewSpec {
+            user: Some(user),
+            groups: Some(groups),
+            resource_attributes: Some(manage),
+            ..SubjectAccessReviewSpec::default()
+        };
+        let lacking = async {
+            self.is_allowed(spec).await.ok().filter(|is_controller| *is_controller)?;
+            // A kind that is not served has a warning of its own.
+            let is_served =
+                |it: &Needed| matches!(&it.right.object, Object::Kind { gvk, .. } if (self.resource_of)(gvk).is_some());
+            let asked = stream::iter(needed.into_iter().filter(is_served).map(|needed| self.ask(&account, needed)));
+            asked.buffered(AT_ONCE).try_collect::<Vec<_>>().await.ok()
+        };
+        let lacking = timeout(self.deadline / 2, lacking).await.ok()??;
+        let Missing { needed, resource } = lacking.into_iter().flatten().next()?;
+        // Clients cut a warning at 120 characters.
+        let (verb, resource) = (needed.right.verb.as_str(), resource.split('.').next().unwrap_or_default());
+        let message = format!(
+            "the controller may not {verb} {resource:.26}; run: nsclass rbac-check -f FILE | kubectl apply -f -"
+        );
+        let finding = Finding::of_class(Reason::Forbidden, &FieldPath::of(["spec"]), message, "");
+        Some(Finding { severity: Severity::Warning, ..finding })
     }
 
     /// A fault for each kind that the author of a rule cannot read (folders.md F58).

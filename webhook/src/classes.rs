@@ -13,14 +13,14 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 use futures::{
     FutureExt,
-    future::{BoxFuture, try_join},
+    future::{BoxFuture, join, try_join},
 };
 pub(crate) use items::ItemChecks;
 use nsclass_shared::{
     class::{
         ReadClass,
         finding::Finding,
-        rights::{State, all_of, needed},
+        rights::{State, all_of, needed, needed_by_controller},
         schema::add_mistakes,
     },
     config::Settings,
@@ -106,8 +106,13 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         }
         findings.extend(state::bad_time(&new));
         let own = self.lacking(request, old.as_ref(), Some(&new));
-        let (own, others) = try_join(own, self.lacking_to_suspend(request, old.as_ref(), &new)).await?;
+        let of_author = try_join(own, self.lacking_to_suspend(request, old.as_ref(), &new));
+        let (of_author, of_controller) = join(of_author, self.lacking_in_controller(is_edited.then_some(&new))).await;
+        let (own, others) = of_author?;
         findings.extend(own.into_iter().chain(others));
+        // A class that is refused needs no rights.
+        let is_refused = findings.iter().any(Finding::is_error);
+        findings.extend(of_controller.filter(|_| !is_refused));
         Ok(Answer::of_findings(findings))
     }
 
@@ -144,6 +149,14 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     ) -> Result<Vec<Finding>, Failure> {
         let Some(authors) = &self.authors else { return Ok(Vec::new()) };
         authors.check(request.user_info, needed(old, new)).await
+    }
+
+    /// A warning if the controller cannot apply an edited class. The chart names its account like the webhook's Service.
+    async fn lacking_in_controller(&self, edited: Option<&State<'_>>) -> Option<Finding> {
+        let (authors, settings) = (self.authors.as_ref()?, self.settings.load_full());
+        let needed = needed_by_controller(&edited?.class.as_ref().ok()?.compiled);
+        let account = format!("{}-controller", settings.config.certificates.service.strip_suffix("-webhook")?);
+        authors.warn_of_controller([&settings.config.operator_namespace, &account], needed).await
     }
 
     /// The permissions that the author lacks for classes that the change suspends or resumes through an include.

@@ -1,5 +1,6 @@
 //! Reads the classes to check.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
@@ -10,7 +11,9 @@ use nsclass_shared::class::{CompiledClass, ReadClass};
 use serde_json::Value;
 
 use crate::input;
+use crate::output::print_warning;
 use crate::pages;
+use crate::plan::cluster::Reader;
 
 /// A compiled class.
 pub(super) struct Class {
@@ -36,6 +39,29 @@ pub(super) fn of_files(files: &[PathBuf], recursion: input::Recursion) -> Result
         );
     }
     ensure!(!classes.is_empty(), "there is no NamespaceClass in {}", input::all_shown(files));
+    Ok(classes)
+}
+
+/// Adds the classes of the cluster that these include, also through others.
+pub(super) async fn with_included(mut classes: Vec<Class>, client: Option<&Client>) -> Result<Vec<Class>> {
+    let mut open: Vec<String> = classes.iter().flat_map(|class| class.compiled.includes().to_vec()).collect();
+    let mut seen: BTreeSet<String> = classes.iter().map(|class| class.name.clone()).collect();
+    let mut stored = None;
+    while let Some(name) = open.pop() {
+        if !seen.insert(name.clone()) {
+            continue;
+        }
+        if let Some(client) = client.filter(|_| stored.is_none()) {
+            stored = Some(Reader::new(client.clone()).classes().await?);
+        }
+        let Some(found) = stored.as_ref().and_then(|stored| stored.get(&name)) else {
+            print_warning(&format!("the included class {name} was not found, so it is not checked"));
+            continue;
+        };
+        let class = Class::of(&name, found.data["spec"].clone())?;
+        open.extend_from_slice(class.compiled.includes());
+        classes.push(class);
+    }
     Ok(classes)
 }
 

@@ -4,19 +4,20 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail};
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec};
-use k8s_openapi::api::rbac::v1::PolicyRule;
+use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule, Role};
 use kube::api::PostParams;
 use kube::{Api, Client};
 use nsclass_shared::class::rights::grant::{Spelled, is_given};
 
 use crate::input;
+use crate::output::print_warning;
 
 /// The controller, as an account in a cluster or with rules from files.
 pub(super) enum Holder {
     /// A `ServiceAccount`, whose permissions the API server checks.
     Account(Client, [String; 2]),
-    /// Rules, each with the namespace in which it applies, or for all.
-    Rules(Vec<(Option<String>, PolicyRule)>),
+    /// Rules, each with the namespace in which it applies, or for all, and with the name of its role.
+    Rules(Vec<(Option<String>, String, PolicyRule)>),
 }
 
 impl Holder {
@@ -32,12 +33,37 @@ impl Holder {
             let namespace = role["metadata"]["namespace"].as_str().map(str::to_owned);
             let list: Option<Vec<PolicyRule>> = serde_json::from_value(role["rules"].clone())
                 .with_context(|| format!("{}: a role has invalid rules", document.place("rules")))?;
-            rules.extend(list.into_iter().flatten().map(|rule| (namespace.clone(), rule)));
+            let name = role["metadata"]["name"].as_str().unwrap_or_default();
+            rules.extend(list.into_iter().flatten().map(|rule| (namespace.clone(), name.to_owned(), rule)));
         }
         if count == 0 {
             bail!("there is no ClusterRole or Role in the files of --roles");
         }
         Ok(Self::Rules(rules))
+    }
+
+    /// The rules of a `Role`, or without a namespace of a `ClusterRole`. None if there is no such role.
+    pub(super) async fn role(&self, name: &str, namespace: Option<&str>) -> Result<Vec<PolicyRule>> {
+        let rules = match (self, namespace) {
+            (Self::Rules(rules), _) => {
+                let of_role = rules.iter().filter(|(place, role, _)| place.as_deref() == namespace && role == name);
+                return Ok(of_role.map(|(.., rule)| rule.clone()).collect());
+            }
+            (Self::Account(client, _), Some(namespace)) => {
+                Api::<Role>::namespaced(client.clone(), namespace).get_opt(name).await.map(|role| role?.rules)
+            }
+            (Self::Account(client, _), None) => {
+                Api::<ClusterRole>::all(client.clone()).get_opt(name).await.map(|role| role?.rules)
+            }
+        };
+        match rules {
+            // Such a user cannot apply the role either.
+            Err(kube::Error::Api(status)) if status.code == 403 => {
+                print_warning(&format!("you may not read the role {name}; if it exists, keep its rules"));
+                Ok(Vec::new())
+            }
+            rules => Ok(rules.with_context(|| format!("cannot read the role {name}"))?.unwrap_or_default()),
+        }
     }
 
     /// Whether it has the permission.
@@ -46,7 +72,7 @@ impl Holder {
             Self::Rules(rules) => {
                 let applies = |place: &Option<String>| place.is_none() || *place == right.namespace;
                 let rules: Vec<_> =
-                    rules.iter().filter(|(place, _)| applies(place)).map(|(_, rule)| rule.clone()).collect();
+                    rules.iter().filter(|(place, ..)| applies(place)).map(|(.., rule)| rule.clone()).collect();
                 return Ok(is_given(&rules, right));
             }
             Self::Account(client, account) => (client, account),

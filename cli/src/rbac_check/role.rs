@@ -1,20 +1,26 @@
-//! Prints the missing permissions as comments, and the roles to add. Each role has all permissions that its class
-//! needs, so adding a role again never removes a permission.
+//! Prints the missing permissions as comments, and the roles to apply. Each role has all permissions that its class
+//! needs and those that it has today, so applying it never removes a permission.
 
 use std::collections::BTreeMap;
 
 use anyhow::Result;
-use k8s_openapi::api::rbac::v1::{ClusterRole, Role, RoleBinding, RoleRef, Subject};
+use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule, Role, RoleBinding, RoleRef, Subject};
 use kube::core::ObjectMeta;
-use nsclass_shared::class::rights::RBAC_GROUP;
-use nsclass_shared::class::rights::grant::{Spelled, rules};
+use nsclass_shared::class::rights::grant::{Spelled, is_given, rules};
 use nsclass_shared::class::rights::own::AGGREGATE_LABEL;
+use nsclass_shared::class::rights::{RBAC_GROUP, Verb};
 use serde_json::{Value, json};
 
-use super::{RbacCheck, Verdict, is_grant};
-use crate::output::Output;
+use super::{RbacCheck, Verdict};
+use crate::output::{Output, Style, print_warning};
 
-/// Prints every verdict, and a role for each class that lacks something.
+const ADMIN: &str = "With the verbs escalate and bind, everyone who can write classes can become cluster admin.";
+
+pub(super) fn name(command: &RbacCheck, class: &str) -> String {
+    format!("nsclass-{}-class-{class}", command.instance)
+}
+
+/// Prints every verdict, and the roles of each class.
 pub(super) fn print(command: &RbacCheck, verdicts: &[Verdict], out: &mut Output) -> Result<()> {
     let mut all = Vec::new();
     if verdicts.is_empty() {
@@ -22,46 +28,83 @@ pub(super) fn print(command: &RbacCheck, verdicts: &[Verdict], out: &mut Output)
     }
     for verdict in verdicts {
         comment(verdict, out)?;
+        for kind in &verdict.unknown {
+            print_warning(&format!("class {}: the kind {kind} is unknown, so no role has it", verdict.class));
+        }
     }
-    for verdict in
-        verdicts.iter().filter(|verdict| verdict.requirements.iter().any(|requirement| !requirement.is_granted))
-    {
+    // The files can have several versions of a class.
+    let mut by_class: BTreeMap<&str, Vec<&Verdict>> = BTreeMap::new();
+    for verdict in verdicts {
+        by_class.entry(&verdict.class).or_default().push(verdict);
+    }
+    for (class, versions) in by_class {
+        let mut places: BTreeMap<_, _> = versions.iter().flat_map(|it| it.existing.clone()).collect();
+        let name = name(command, class);
+        for (place, existing) in &mut places {
+            let rights = versions.iter().flat_map(|it| &it.requirements).map(|it| &it.right);
+            let rights = rights.filter(|right| right.namespace == *place);
+            let new: Vec<Spelled> = rights.filter(|right| !is_given(existing, right)).cloned().collect();
+            existing.extend(rules(&new));
+        }
         out.line("---")?;
-        let rights: Vec<Spelled> = verdict.requirements.iter().map(|requirement| requirement.right.clone()).collect();
-        if rights.iter().any(is_grant) {
-            out.line("# With the verbs escalate and bind, everyone who can write classes can become cluster admin.")?;
+        if places.values().any(|rules| has_verb(rules, &["escalate", "bind"])) {
+            out.line(format!("# {ADMIN}"))?;
         }
-        let mut places: BTreeMap<Option<String>, Vec<Spelled>> = BTreeMap::new();
-        for right in rights {
-            places.entry(right.namespace.clone()).or_default().push(right);
-        }
-        let name = format!("nsclass-{}-class-{}", command.instance, verdict.class);
-        let roles = places.into_iter().flat_map(|(namespace, rights)| match namespace {
-            None => vec![cluster_role(command, &name, &rights)],
-            Some(namespace) => role(command, &name, &namespace, &rights).to_vec(),
+        let roles = places.iter().flat_map(|(namespace, rules)| match namespace {
+            None => vec![cluster_role(command, &name, rules)],
+            Some(namespace) => role(command, &name, namespace, rules).to_vec(),
         });
         let roles: Vec<String> =
             roles.inspect(|role| all.push(role.clone())).map(|role| nsclass_manifests::edit::new_file(&role)).collect();
         out.line(roles.join("---\n").trim_end())?;
+        for (place, rules) in &places {
+            tell(&name, place.as_deref(), rules, out);
+        }
     }
     out.objects(&all)
 }
 
+fn has_verb(rules: &[PolicyRule], verbs: &[&str]) -> bool {
+    rules.iter().flat_map(|rule| &rule.verbs).any(|verb| verb == "*" || verbs.contains(&verb.as_str()))
+}
+
+/// Says what a role grants where a pipe does not hide it.
+fn tell(role: &str, namespace: Option<&str>, rules: &[PolicyRule], out: &Output) {
+    let place = namespace.map_or("all namespaces".to_owned(), |namespace| format!("namespace {namespace}"));
+    for rule in rules {
+        let names = rule.resource_names.as_ref().map(|names| format!(" named {}", names.join(", ")));
+        let (verbs, resources) = (rule.verbs.join(", "), rule.resources.clone().unwrap_or_default().join(", "));
+        out.complain(Style::Strong, role, &format!("{verbs} on {resources}{} in {place}", names.unwrap_or_default()));
+    }
+    let namespace = namespace.map(str::to_owned);
+    let secrets = Spelled { group: String::new(), resource: "secrets".into(), namespace, name: None, verb: Verb::List };
+    if is_given(rules, &secrets) {
+        out.complain(
+            Style::Warning,
+            "warning",
+            &format!("With {role}, the controller can read every Secret in {place}."),
+        );
+    }
+    if has_verb(rules, &["escalate", "bind"]) {
+        out.complain(Style::Warning, "warning", ADMIN);
+    }
+}
+
 /// A role for all namespaces. Its label grants it to the controller.
-fn cluster_role(command: &RbacCheck, name: &str, rights: &[Spelled]) -> Value {
+fn cluster_role(command: &RbacCheck, name: &str, rules: &[PolicyRule]) -> Value {
     json!(ClusterRole {
         metadata: ObjectMeta {
             name: Some(name.to_owned()),
             labels: Some([(AGGREGATE_LABEL.to_owned(), command.instance.clone())].into()),
             ..ObjectMeta::default()
         },
-        rules: Some(rules(rights)),
+        rules: Some(rules.to_vec()),
         aggregation_rule: None,
     })
 }
 
 /// A role for one namespace, and the binding that grants it to the controller.
-fn role(command: &RbacCheck, name: &str, namespace: &str, rights: &[Spelled]) -> [Value; 2] {
+fn role(command: &RbacCheck, name: &str, namespace: &str, rules: &[PolicyRule]) -> [Value; 2] {
     let [of_account, account] = &command.service_account;
     let metadata =
         ObjectMeta { name: Some(name.to_owned()), namespace: Some(namespace.to_owned()), ..ObjectMeta::default() };
@@ -73,7 +116,7 @@ fn role(command: &RbacCheck, name: &str, namespace: &str, rights: &[Spelled]) ->
     };
     let role_ref = RoleRef { api_group: RBAC_GROUP.to_owned(), kind: "Role".to_owned(), name: name.to_owned() };
     [
-        json!(Role { metadata: metadata.clone(), rules: Some(rules(rights)) }),
+        json!(Role { metadata: metadata.clone(), rules: Some(rules.to_vec()) }),
         json!(RoleBinding { metadata, role_ref, subjects: Some(vec![subject]) }),
     ]
 }
@@ -112,7 +155,8 @@ fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
     }
     for (resource, Missing { verbs, items }) in missing {
         let line = format!("the controller cannot {} {resource}", verbs.join(", "));
-        say(format!("{line}, which is needed for {}", items.join(", ")))?;
+        let purpose = if items.is_empty() { "spec.namespaceSelector".to_owned() } else { items.join(", ") };
+        say(format!("{line}, which is needed for {purpose}"))?;
     }
     Ok(())
 }

@@ -131,7 +131,8 @@ pub fn needed_by_controller(class: &CompiledClass<'_>) -> Vec<Needed> {
             needed.items.push(item.item_ref().clone());
         }
     }
-    needed.into_values().collect()
+    let selecting = class.selector().map(|_| Needed::new(change::to_use(class.name())));
+    needed.into_values().chain(selecting).collect()
 }
 
 /// The permissions that an author requires for one item.

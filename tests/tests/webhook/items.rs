@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use http::{Method, Request, header::CONTENT_TYPE};
-use k8s_openapi::api::rbac::v1::ClusterRole;
+use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule};
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams};
 use kube::core::TypeMeta;
 use kube::{Api, Client};
@@ -162,4 +162,42 @@ async fn a19_nothing_is_refused_while_the_schemas_cannot_be_read() -> Result<()>
     let (status, body) = webhook.get("/readyz?verbose").await?;
     ensure!(status == 200, "{body}");
     says(&body, &["wrong items only get warnings", "403"])
+}
+
+#[tokio::test]
+async fn a27_a_class_gets_a_warning_while_the_controller_lacks_a_right_for_it() -> Result<()> {
+    let (cp, files) = (ControlPlane::start(Options::default()).await?, ServingFiles::new()?);
+    cp.install_crds(&crds()).await?;
+    let webhook = Webhook::start(&cp, &files, "").await?;
+    ask_about_classes(&cp, "a27-", webhook.address(), files.ca()).await?;
+    let world = World::new(&cp, "a27");
+    world.class("std", json!({ "resources": [config_map("a")] })).await?;
+    let grant = async |rules: &[PolicyRule]| {
+        let (api, metadata) = ("rbac.authorization.k8s.io/v1", json!({ "name": "controller" }));
+        let role = json!({ "apiVersion": api, "kind": "ClusterRole", "metadata": metadata, "rules": rules });
+        let binding = json!({
+            "apiVersion": api, "kind": "ClusterRoleBinding", "metadata": metadata,
+            "roleRef": { "kind": "ClusterRole", "name": "controller" },
+            "subjects": [{ "kind": "ServiceAccount", "namespace": "nsclass-system", "name": "nsclass-controller" }],
+        });
+        cp.apply_yaml(&format!("{role}\n---\n{binding}")).await
+    };
+    let edit = [config_map("a"), policy(&json!({ "podSelector": {} }))];
+    ensure!(warnings_of_edit(&world, &edit).await?.is_empty(), "an account without `manage` is not the controller");
+
+    let manage = PolicyRule { verbs: vec!["manage".into()], ..for_kinds("nsclass.io", &["namespaceclassbindings"]) };
+    let rules = [manage, for_kinds("", &["configmaps"]), for_kinds("networking.k8s.io", &["networkpolicies"])];
+    grant(&rules[..2]).await?;
+    eventually("the warning has the kind and the whole command", async || {
+        let command = "may not get networkpolicies; run: nsclass rbac-check -f FILE | kubectl apply -f -";
+        says(&warnings_of_edit(&world, &edit).await?, &[command])
+    })
+    .await?;
+    grant(&rules).await?;
+    eventually("there is no warning", async || {
+        let said = warnings_of_edit(&world, &edit).await?;
+        ensure!(said.is_empty(), "{said}");
+        Ok(())
+    })
+    .await
 }

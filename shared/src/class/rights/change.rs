@@ -170,7 +170,7 @@ fn to_patch_namespaces() -> Right {
 }
 
 /// The permission to put namespaces into a class, and to take them out.
-fn to_use(class: &str) -> Right {
+pub(super) fn to_use(class: &str) -> Right {
     let gvk = Gvk { group: GROUP.to_owned(), version: VERSION.to_owned(), kind: "NamespaceClass".to_owned() };
     Right { object: Object::Kind { gvk, namespace: None, name: Some(class.to_owned()) }, verb: Verb::Use }
 }

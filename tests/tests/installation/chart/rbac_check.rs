@@ -18,6 +18,10 @@ async fn check(kubeconfig: &Path, arguments: &[&str]) -> Result<(i32, String)> {
     let status = program.wait(GENEROUS).await?;
     let code = status.code().context("killed")?;
     ensure!(code != 2, "{}", program.stderr()?);
+    // What a pipe hides is on standard error too.
+    let (roles, told) = (program.stdout()?, program.stderr()?);
+    ensure!(roles.contains("- bind") == told.contains("can become cluster admin"), "{told}");
+    ensure!(roles.contains("- secrets") == told.contains("can read every Secret in all namespaces"), "{told}");
     Ok((code, program.stdout()?))
 }
 
@@ -66,8 +70,34 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
     ");
     cp.apply_yaml(&said).await?;
     eventually("no permission is missing", async || {
-        let (code, said) = check(&admin, &["-f", file]).await?;
-        ensure!(code == 0 && said == "# class team: no permissions are missing\n", "{code}: {said}");
+        let (code, again) = check(&admin, &["-f", file]).await?;
+        ensure!(code == 0 && again.starts_with("# class team: no permissions are missing\n---\n"), "{code}: {again}");
+        ensure!(again.split_once("---").map(|it| it.1) == said.split_once("---").map(|it| it.1), "{again}");
+        Ok(())
+    })
+    .await?;
+
+    // The next version has other items and a selector. The objects of the first one must still be deleted.
+    let next = dir.path().join("next.yaml");
+    let (head, _) = CLASS.split_once("  resources:").context("no items")?;
+    fs::write(
+        &next,
+        format!(
+            "{head}  namespaceSelector: {{}}\n  resources: [{{ apiVersion: v1, kind: Service, metadata: {{ name: a }} }}]"
+        ),
+    )?;
+    let next = next.to_str().context("a path")?;
+    let (code, more) = check(&admin, &["-f", next]).await?;
+    ensure!(
+        code == 1 && more.contains("cannot use namespaceclasses.nsclass.io/team, which is needed for spec.name"),
+        "{more}"
+    );
+    cp.apply_yaml(&more).await?;
+    eventually("both versions have their permissions", async || {
+        for version in [next, file] {
+            let (code, said) = check(&admin, &["-f", version]).await?;
+            ensure!(code == 0, "{said}");
+        }
         Ok(())
     })
     .await?;
@@ -78,6 +108,10 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
     world.class("odd", json!({ "resources": [widget] })).await?;
     let (code, said) = check(&admin, &[]).await?;
     ensure!(code == 1 && said.contains("the kind example.com/Widget is unknown"), "{code}: {said}");
+    let above = dir.path().join("above.yaml");
+    fs::write(&above, format!("{head}  includes: [{}]", world.name("odd")))?;
+    let (code, said) = check(&admin, &["-f", above.to_str().context("a path")?]).await?;
+    ensure!(code == 1 && said.contains("the kind example.com/Widget is unknown"), "an included class counts: {said}");
     // Another account has no permissions.
     let (code, said) = check(&admin, &["-f", file, "--service-account", "default/default"]).await?;
     ensure!(code == 1 && said.contains("delete configmaps"), "{code}: {said}");
