@@ -75,6 +75,9 @@ pub(crate) async fn find() -> Result<&'static FoundCluster> {
                 refresh_with_kubectl().await;
                 found = choice.find("nsclass").await?;
             }
+            if let Some(program) = found.config.auth_info.exec.as_ref().and_then(|plugin| plugin.command.as_deref()) {
+                crate::kuberc::ensure_allowed(program)?;
+            }
             found.config.read_timeout = found.config.read_timeout.max(Some(*request_timeout));
             let user = &mut found.config.auth_info;
             user.impersonate = as_user.clone().or(user.impersonate.take());

@@ -7,6 +7,7 @@ mod args;
 mod check;
 mod claim;
 mod cluster;
+mod complete;
 mod connection;
 mod dashboard;
 mod errors;
@@ -16,6 +17,7 @@ mod folder;
 mod import;
 mod input;
 mod installation;
+mod kuberc;
 mod licence;
 mod output;
 mod pages;
@@ -28,6 +30,7 @@ mod smoke;
 mod usage;
 mod words;
 
+use std::io::Write;
 use std::process::ExitCode;
 
 use clap::{Command as Definition, CommandFactory, FromArgMatches};
@@ -41,6 +44,19 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// The definition of the command line, for a tool with this name.
 pub fn command(name: &'static str) -> Definition {
     args::with_common_flags(Args::command()).name(name).bin_name(name)
+}
+
+/// Runs the tool as what its file, or the link to it, is called: `nsclass`, the plugin of kubectl, or its completion.
+pub fn run_as_called() -> ExitCode {
+    let mut words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
+    match words.next().unwrap_or_default().rsplit('/').next() {
+        Some("kubectl-nsclass") => run("kubectl nsclass"),
+        Some("kubectl_complete-nsclass") => {
+            let lines = complete::answer(command("kubectl nsclass"), &words.collect::<Vec<_>>());
+            ExitCode::from(u8::from(writeln!(std::io::stdout(), "{}", lines.join("\n")).is_err()))
+        }
+        _ => run("nsclass"),
+    }
 }
 
 /// Runs the tool under the name that the user called it by. The exit code is 0 for success, 1 if there is

@@ -19,8 +19,9 @@ use anyhow::{Result, anyhow};
 
 pub(crate) use cache::cache_dir;
 pub(crate) use conda::find_gitea;
+pub use conda::{COSIGN, CondaProgram, KYVERNO, SYFT, find_conda};
 pub(crate) use debian::{BROWSER, find_installed, find_nss_wrapper, install};
-pub use debian::{CURL, PROMETHEUS, PS, Package, SSH, SSHD, find_debian};
+pub use debian::{CURL, PROMETHEUS, PS, Package, REGISTRY, SSH, SSHD, find_debian};
 use machine::{Machine, Source};
 
 /// Where Go modules are listed, relative to this crate.

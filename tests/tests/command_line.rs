@@ -1,5 +1,6 @@
 //! Every command of `nsclass` goes through the same connection flags, file forms and server errors (class.md C82 to C85).
 
+mod completion;
 mod connection;
 mod credentials;
 mod files;

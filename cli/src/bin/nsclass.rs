@@ -1,5 +1,5 @@
 //! The `nsclass` command.
 
 fn main() -> std::process::ExitCode {
-    nsclass_cli::run("nsclass")
+    nsclass_cli::run_as_called()
 }

@@ -3,6 +3,7 @@
 mod exec;
 mod kubeconfig;
 mod proxy;
+mod tls;
 mod transport;
 
 use anyhow::{Context, bail};

@@ -1,8 +1,8 @@
-//! Gitea, which Debian does not have: from conda-forge.
+//! Programs that Debian does not have: from conda-forge.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs};
 
 use anyhow::{Context, Result};
 
@@ -10,23 +10,61 @@ use super::cache::{cache_dir, make_once, run};
 use crate::process::ScratchDir;
 use crate::progress;
 
-const VERSION: &str = "1.25.5";
+/// A program in a package of conda-forge.
+#[derive(Debug)]
+pub struct CondaProgram {
+    program: &'static str,
+    package: &'static str,
+    version: &'static str,
+    /// Whether any version will do that is on `PATH`.
+    may_be_installed: bool,
+}
+
+static GITEA: CondaProgram =
+    CondaProgram { program: "gitea", package: "gitea", version: "1.25.5", may_be_installed: false };
+
+/// The command line of Kyverno, which contains its engine.
+pub static KYVERNO: CondaProgram =
+    CondaProgram { program: "kyverno", package: "kyverno-cli", version: "1.17.1", may_be_installed: false };
+
+/// cosign, which signs a release.
+pub static COSIGN: CondaProgram =
+    CondaProgram { program: "cosign", package: "cosign", version: "3.0.4", may_be_installed: true };
+
+/// syft, which lists the packages in an image.
+pub static SYFT: CondaProgram =
+    CondaProgram { program: "syft", package: "syft", version: "1.44.0", may_be_installed: true };
 
 /// The path of `gitea`; blocks while it is downloaded.
 pub(crate) fn find_gitea() -> Result<PathBuf> {
-    let dir = cache_dir()?.join(format!("conda/gitea-{VERSION}"));
-    make_once(&dir, "gitea.lock", |dir| dir.join("gitea").is_file(), fetch).with_context(|| {
-        format!("Gitea is missing: install micromamba, or put the program gitea into {}", dir.display())
-    })?;
-    Ok(dir.join("gitea"))
+    find_conda(&GITEA)
 }
 
-fn fetch(to: &Path) -> Result<()> {
-    progress::say(&format!("downloading Gitea {VERSION} from conda-forge, once"));
+/// The path of a program; blocks while it is downloaded.
+///
+/// # Errors
+/// If it cannot be downloaded. The error says what to install.
+pub fn find_conda(wanted: &CondaProgram) -> Result<PathBuf> {
+    let CondaProgram { program, package, version, may_be_installed } = wanted;
+    let path = env::var_os("PATH").filter(|_| *may_be_installed);
+    if let Some(file) = path.iter().flat_map(env::split_paths).map(|dir| dir.join(program)).find(|file| file.is_file())
+    {
+        return Ok(file);
+    }
+    let dir = cache_dir()?.join(format!("conda/{package}-{version}"));
+    make_once(&dir, &format!("{package}.lock"), |dir| dir.join(program).is_file(), |to| fetch(wanted, to))
+        .with_context(|| {
+            format!("{program} is missing: install micromamba, or put the program into {}", dir.display())
+        })?;
+    Ok(dir.join(program))
+}
+
+fn fetch(CondaProgram { program, package, version, .. }: &CondaProgram, to: &Path) -> Result<()> {
+    progress::say(&format!("downloading {package} {version} from conda-forge, once"));
     let scratch = ScratchDir::new("nsclass-conda-")?;
     let prefix = scratch.path().join("env");
     let create = ["create", "--yes", "--no-deps", "--override-channels", "--channel", "conda-forge", "--prefix"];
-    run(Command::new("micromamba").args(create).arg(&prefix).arg(format!("gitea={VERSION}")))?;
-    fs::copy(prefix.join("bin/gitea"), to.join("gitea"))?;
+    run(Command::new("micromamba").args(create).arg(&prefix).arg(format!("{package}={version}")))?;
+    fs::copy(prefix.join("bin").join(program), to.join(program))?;
     Ok(())
 }

@@ -34,6 +34,9 @@ pub static SSHD: Package = Package { name: "openssh-server", programs: &["usr/sb
 /// The SSH client, and the program that makes keys.
 pub static SSH: Package = Package { name: "openssh-client", programs: &["usr/bin/ssh", "usr/bin/ssh-keygen"] };
 
+/// A registry for images.
+pub static REGISTRY: Package = Package { name: "docker-registry", programs: &["usr/bin/docker-registry"] };
+
 /// `ps`.
 pub static PS: Package = Package { name: "procps", programs: &["bin/ps"] };
 

@@ -54,6 +54,7 @@ impl Pki {
         let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
         let ca = dir.join("ca.crt");
         fs::write(&ca, authority.pem())?;
+        write_secret(&ca.with_extension("key"), &authority.key().serialize_pem())?;
 
         let pair = |file: &str, mut params: CertificateParams, usage| -> Result<Pair> {
             params.extended_key_usages = vec![usage];

@@ -1,4 +1,4 @@
-//! Runs the credential plugin of a kubeconfig once, and again when its credential expires. kube runs it three times for each
+//! Runs the credential plugin of a kubeconfig once, and again when its credential expires or is refused. kube runs it three times for each
 //! client, and each run can ask the user to log in.
 
 use std::{
@@ -19,6 +19,8 @@ use crate::mutex::lock;
 /// A credential must last until its request has arrived.
 const MARGIN: SignedDuration = SignedDuration::from_secs(5);
 
+static KNOWN: Mutex<BTreeMap<String, Credential>> = Mutex::new(BTreeMap::new());
+
 #[derive(Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Credential {
@@ -35,8 +37,7 @@ struct Answer {
 
 /// The current credential, which all clients of the process share. This blocks while the plugin runs.
 pub(super) fn credential(plugin: &ExecConfig) -> Result<Credential> {
-    static KNOWN: Mutex<BTreeMap<String, Credential>> = Mutex::new(BTreeMap::new());
-    let (mut known, key) = (lock(&KNOWN), json!([plugin, plugin.cluster]).to_string());
+    let (mut known, key) = (lock(&KNOWN), key(plugin));
     let is_valid = |it: &&Credential| it.expiration_timestamp.is_none_or(|end| Timestamp::now() + MARGIN < end);
     if let Some(credential) = known.get(&key).filter(is_valid) {
         return Ok(credential.clone());
@@ -44,6 +45,21 @@ pub(super) fn credential(plugin: &ExecConfig) -> Result<Credential> {
     let credential = run(plugin)?;
     known.insert(key, credential.clone());
     Ok(credential)
+}
+
+/// Runs the plugin again because the API server has refused this token, unless another request has done so. As in kubectl,
+/// the refused request is not repeated.
+pub(super) fn renew(plugin: &ExecConfig, refused: &str) {
+    let (mut known, key) = (lock(&KNOWN), key(plugin));
+    if known.get(&key).is_some_and(|it| it.token.as_deref() == Some(refused)) {
+        known.remove(&key);
+        // The next request reports a failure.
+        known.extend(run(plugin).ok().map(|credential| (key, credential)));
+    }
+}
+
+fn key(plugin: &ExecConfig) -> String {
+    json!([plugin, plugin.cluster]).to_string()
 }
 
 fn run(plugin: &ExecConfig) -> Result<Credential> {

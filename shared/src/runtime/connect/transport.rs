@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, bail};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::Bytes;
-use http::{HeaderValue, Request, Response, Uri, header::AUTHORIZATION};
+use http::{HeaderValue, Request, Response, StatusCode, Uri, header::AUTHORIZATION};
 use http_body_util::combinators::UnsyncBoxBody;
 use hyper::rt::{Read, Write};
 use hyper_timeout::TimeoutConnector;
@@ -25,12 +25,13 @@ use kube::{
     client::{Body, ConfigExt},
     config::ExecConfig,
 };
+use tokio::task::spawn_blocking;
 use tower::{
     BoxError, Service, ServiceBuilder, ServiceExt,
     util::{BoxCloneSyncService, BoxService},
 };
 
-use super::{UNUSABLE, exec};
+use super::{UNUSABLE, exec, tls};
 use crate::runtime::{retry_after::KeepRetryAfter, trim::TrimAnswers};
 
 type Transport = BoxService<Request<Body>, Response<UnsyncBoxBody<Bytes, BoxError>>, BoxError>;
@@ -56,7 +57,7 @@ where
     let mut config = config.clone();
     let plugin = take_plugin(&mut config)?;
     let sockets = through_proxy(&config, Connector::new(tcp.map_err(Into::into)))?;
-    let mut connector = TimeoutConnector::new(config.rustls_https_connector_with_connector(sockets).context(UNUSABLE)?);
+    let mut connector = TimeoutConnector::new(tls::over(&config, sockets).context(UNUSABLE)?);
     connector.set_connect_timeout(config.connect_timeout);
     connector.set_read_timeout(config.read_timeout);
     connector.set_write_timeout(config.write_timeout);
@@ -64,13 +65,17 @@ where
     let send = move |mut request: Request<Body>| {
         let (http, plugin) = (http.clone(), plugin.clone());
         async move {
-            if let Some(plugin) = plugin {
-                let token = tokio::task::spawn_blocking(move || exec::credential(&plugin)).await??.token;
-                let mut value = HeaderValue::try_from(format!("Bearer {}", token.unwrap_or_default()))?;
-                value.set_sensitive(true);
-                request.headers_mut().insert(AUTHORIZATION, value);
+            let Some(plugin) = plugin else { return Ok::<_, BoxError>(http.request(request).await?) };
+            let asked = plugin.clone();
+            let token = spawn_blocking(move || exec::credential(&asked)).await??.token.unwrap_or_default();
+            let mut value = HeaderValue::try_from(format!("Bearer {token}"))?;
+            value.set_sensitive(true);
+            request.headers_mut().insert(AUTHORIZATION, value);
+            let response = http.request(request).await?;
+            if response.status() == StatusCode::UNAUTHORIZED {
+                spawn_blocking(move || exec::renew(&plugin, &token)).await?;
             }
-            Ok::<_, BoxError>(http.request(request).await?)
+            Ok(response)
         }
     };
     let service = ServiceBuilder::new()
@@ -111,7 +116,7 @@ where
     // As with kubectl, a proxy with TLS needs a certificate that the kubeconfig trusts.
     let mut of_proxy = config.clone();
     of_proxy.tls_server_name = None;
-    let first_hop = of_proxy.rustls_https_connector_with_connector(tcp).context(UNUSABLE)?;
+    let first_hop = tls::over(&of_proxy, tcp).context(UNUSABLE)?;
     let Some(proxy) = proxy else {
         let server =
             without_tls(&config.cluster_url, if config.cluster_url.scheme_str() == Some("http") { 80 } else { 443 })?;

@@ -93,7 +93,7 @@ fn later_chart(dir: &Path) -> Result<PathBuf> {
     // Inserts the field before the first property of the spec.
     let neighbour = "              adoption:\n";
     edit(&crd, neighbour, &format!("              {FIELD}:\n                type: string\n{neighbour}"))?;
-    edit(&later.join("Chart.yaml"), "\nversion: 0.1.0\n", "\nversion: 0.1.1\n")?;
+    edit(&later.join("Chart.yaml"), concat!("\nversion: ", env!("CARGO_PKG_VERSION"), "\n"), "\nversion: 99.0.0\n")?;
     Ok(later)
 }
 

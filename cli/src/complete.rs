@@ -1,0 +1,45 @@
+//! Completes the words after `kubectl nsclass`. kubectl asks a program with the name `kubectl_complete-nsclass`.
+
+use clap::{Arg, Command};
+
+/// The last line of an answer, by which the shell offers files, or does not.
+const FILES: &str = ":0";
+const NO_FILES: &str = ":4";
+
+/// The lines that answer for the last of these words, which is incomplete.
+pub(crate) fn answer(mut tool: Command, words: &[String]) -> Vec<String> {
+    tool.build();
+    let (last, before) = words.split_last().map_or(("", words), |(last, before)| (last.as_str(), before));
+    let (mut command, mut pending) = (&tool, None);
+    for word in before {
+        if pending.take().is_none() {
+            pending = flag(command, word).filter(|flag| flag.get_action().takes_values());
+            command = command.find_subcommand(word).unwrap_or(command);
+        }
+    }
+    let with_value = last.split_once('=').and_then(|(name, value)| Some((flag(command, name)?, value)));
+    let (pending, last) = with_value.map_or((pending, last), |(flag, value)| (Some(flag), value));
+    let values = |arg: &Arg| arg.get_possible_values().iter().map(|it| it.get_name().to_owned()).collect::<Vec<_>>();
+    let mut choices: Vec<String> = match pending {
+        Some(flag) => values(flag),
+        None if last.starts_with('-') => {
+            let flags = command.get_arguments().filter(|it| !it.is_hide_set());
+            flags.filter_map(|it| Some(format!("--{}", it.get_long()?))).collect()
+        }
+        None => {
+            let commands = command.get_subcommands().filter(|it| !it.is_hide_set());
+            commands.map(|it| it.get_name().to_owned()).chain(command.get_positionals().flat_map(values)).collect()
+        }
+    };
+    let end = if choices.is_empty() { FILES } else { NO_FILES };
+    choices.retain(|choice| choice.starts_with(last));
+    choices.push(end.to_owned());
+    choices
+}
+
+fn flag<'c>(command: &'c Command, word: &str) -> Option<&'c Arg> {
+    command.get_arguments().find(|arg| {
+        arg.get_long().is_some_and(|long| word.strip_prefix("--") == Some(long))
+            || arg.get_short().is_some_and(|short| word == format!("-{short}"))
+    })
+}

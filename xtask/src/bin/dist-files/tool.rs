@@ -1,0 +1,74 @@
+//! The files of the command-line tool.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::Result;
+use nsclass_testkit::ScratchDir;
+use serde_json::{Value, json};
+
+use crate::crates;
+use crate::shell::{ROOT, cargo, output, sha256};
+use crate::version::VERSION;
+
+/// Our names of platforms, and those of krew.
+const PLATFORMS: [(&str, [&str; 2]); 4] = [
+    ("linux-x86_64", ["linux", "amd64"]),
+    ("linux-aarch64", ["linux", "arm64"]),
+    ("macos-x86_64", ["darwin", "amd64"]),
+    ("macos-aarch64", ["darwin", "arm64"]),
+];
+
+/// Compiles the tool for a target, and writes its files.
+pub(crate) fn build(target: &str, dist: &Path) -> Result<()> {
+    let dir = Path::new(ROOT).join("target");
+    let build = ["build", "--locked", "--profile=dist", "--package=nsclass-cli", "--bin=nsclass", "--target", target];
+    output(cargo().args(build).arg("--target-dir").arg(&dir))?;
+    write(&dir.join(target).join("dist/nsclass"), target, dist)
+}
+
+/// Writes the bare program, and an archive with its other names, its completions and the licences.
+pub(crate) fn write(program: &Path, target: &str, dist: &Path) -> Result<()> {
+    let system = if target.ends_with("-darwin") { "macos" } else { "linux" };
+    let name = format!("nsclass-{VERSION}-{system}-{}", target.split('-').next().unwrap_or_default());
+    fs::copy(program, dist.join(&name))?;
+
+    let scratch = ScratchDir::new("nsclass-tool-")?;
+    let dir = scratch.path().join("archive");
+    fs::create_dir_all(dir.join("completions"))?;
+    fs::copy(program, dir.join("nsclass"))?;
+    for link in ["kubectl-nsclass", "kubectl_complete-nsclass"] {
+        symlink("nsclass", dir.join(link))?;
+    }
+    for shell in [clap_complete::Shell::Bash, clap_complete::Shell::Fish, clap_complete::Shell::Zsh] {
+        clap_complete::generate_to(shell, &mut nsclass_cli::command("nsclass"), "nsclass", dir.join("completions"))?;
+    }
+    fs::copy(Path::new(ROOT).join("LICENSE"), dir.join("LICENSE"))?;
+    fs::write(dir.join("NOTICES"), crates::notices(&crates::of(crates::TOOL, target)?)?)?;
+    let files = ["nsclass", "kubectl-nsclass", "kubectl_complete-nsclass", "completions", "LICENSE", "NOTICES"];
+    output(Command::new("tar").arg("-czf").arg(dist.join(name + ".tar.gz")).args(files).current_dir(dir)).map(drop)
+}
+
+/// The manifest for krew, with the archives in `dist`, which can be downloaded below this URL.
+pub(crate) fn krew(dist: &Path, downloads: &str) -> Result<Value> {
+    let mut platforms = Vec::new();
+    for (platform, [os, arch]) in PLATFORMS {
+        let name = format!("nsclass-{VERSION}-{platform}.tar.gz");
+        if dist.join(&name).exists() {
+            let files = ["nsclass", "LICENSE", "NOTICES"].map(|file| json!({ "from": file, "to": "." }));
+            platforms.push(json!({
+                "selector": { "matchLabels": { "os": os, "arch": arch } }, "bin": "nsclass", "files": files,
+                "uri": format!("{downloads}/{name}"), "sha256": sha256(&dist.join(&name))?,
+            }));
+        }
+    }
+    Ok(json!({
+        "apiVersion": "krew.googlecontainertools.github.com/v1alpha2", "kind": "Plugin", "metadata": { "name": "nsclass" },
+        "spec": {
+            "version": format!("v{VERSION}"), "platforms": platforms,
+            "shortDescription": "Plan, explain and check classes of namespaces",
+        },
+    }))
+}
