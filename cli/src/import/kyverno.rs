@@ -84,6 +84,9 @@ pub(crate) fn run(command: &Kyverno, out: &mut Output) -> Result<ExitCode> {
     for (title, why) in &import.refused {
         out.complain(Style::Warning, "not imported", &format!("{title}: {why}"));
     }
+    for rule in &import.imported {
+        rule.differences().for_each(|it| out.complain(Style::Warning, "differs", &format!("{}: {it}", rule.title)));
+    }
     let yaml = import.yaml(&command.name);
     out.line(yaml.trim_end())?;
     out.objects(&input::parse("the classes", &yaml)?.into_iter().map(|it| it.value).collect::<Vec<_>>())?;
@@ -204,6 +207,8 @@ impl Imports {
             "The namespaces default and kube-*, and that of the operator, are out of scope and get nothing.".to_owned(),
         );
         lines.push("To change that, list them in the value scope.allowReserved.".to_owned());
+        lines.push("The class leaves out the namespace kyverno. If Kyverno runs in another one, or its".to_owned());
+        lines.push("resourceFilters name more namespaces, leave these out too, in spec.namespaceSelector.".to_owned());
         lines.join("\n")
     }
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
-use kube::api::{DynamicObject, Patch, PatchParams, PostParams};
+use kube::api::{DynamicObject, ListParams, Patch, PatchParams, PostParams};
+use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::audit::Mark;
 use nsclass_testkit::{Identity, ScratchDir, eventually};
 use serde_json::{Value, json};
@@ -172,5 +173,16 @@ async fn c92_a_class_takes_over_what_kyverno_generated_and_gives_it_back() -> Re
         Ok(())
     })
     .await?;
+    let labelled = ListParams::default().labels(&format!("{CLASS_LABEL}={}", world.name("std")));
+    let (namespaces, unlabel) =
+        (world.namespaces(), Patch::Merge(json!({ "metadata": { "labels": { CLASS_LABEL: null } } })));
+    for name in namespaces.list(&labelled).await?.iter().map(ResourceExt::name_any) {
+        namespaces.patch(&name, &PatchParams::default(), &unlabel).await?;
+        eventually(format!("{name} has no binding that could fail"), async || {
+            ensure!(world.bindings().get_opt(&name).await?.is_none(), "it has one");
+            Ok(())
+        })
+        .await?;
+    }
     nothing_came_or_went(&world, mark).await
 }

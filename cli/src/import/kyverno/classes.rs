@@ -2,13 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use nsclass_manifests::edit::new_file;
-use nsclass_shared::names::WHEN_ANNOTATION;
+use nsclass_shared::names::{FROM_ANNOTATION, NAMESPACE_NAME_LABEL, WHEN_ANNOTATION};
 use nsclass_shared::scope::Selector;
 use serde_json::{Value, json};
 
 use super::items::Items;
+
+/// Kyverno generates nothing in its own namespace, where a network policy would cut off its webhook.
+const KYVERNO: &str = "kyverno";
 
 /// Comments above the classes.
 const ONCE: &str = "\
@@ -28,13 +31,39 @@ pub(super) struct Imported {
     pub(super) synchronize: bool,
 }
 
+impl Imported {
+    /// What the class does otherwise than the rule.
+    pub(super) fn differences(&self) -> impl Iterator<Item = &'static str> {
+        let items = || self.items.iter().map(|(_, item)| item);
+        let copies = items().any(|item| item["metadata"]["annotations"][FROM_ANNOTATION].is_string());
+        // The defaults of CEL replace only what is missing, as ours do.
+        let has_default = self.title.starts_with("ClusterPolicy ")
+            && items()
+                .any(|item| item.to_string().split(r#"| default \""#).skip(1).any(|rest| !rest.starts_with(r#"\""#)));
+        let all = [
+            (copies, "new copies lack the labels and annotations of their source; add those that you need to the item"),
+            (copies && !self.synchronize, "a copy follows its source, although the rule does not synchronize"),
+            (has_default, "a default replaces only a missing label or annotation, and in Kyverno also an empty one"),
+        ];
+        all.into_iter().filter_map(|(applies, difference)| applies.then_some(difference))
+    }
+}
+
 /// The classes as YAML. A namespace can have only one class, so there is one for all rules. Objects that Kyverno creates
 /// once and then leaves alone are in a second class, which the first one includes.
 pub(super) fn write(name: &str, rules: &[Imported]) -> Vec<String> {
     let selectors: BTreeMap<_, _> =
         rules.iter().flat_map(|rule| selectors(&rule.items)).map(|it| (condition(&it), it)).collect();
     let is_common = selectors.len() == 1;
-    let common = selectors.into_values().next().filter(|_| is_common).unwrap_or_default();
+    let mut common = selectors.into_values().next().filter(|_| is_common).unwrap_or_default();
+    if Selector::with_patterns(&common).is_ok_and(|it| may_match_kyverno(&it)) {
+        let (key, values) = (NAMESPACE_NAME_LABEL.to_owned(), Some(vec![KYVERNO.to_owned()]));
+        common.match_expressions.get_or_insert_default().push(LabelSelectorRequirement {
+            key,
+            operator: "NotIn".to_owned(),
+            values,
+        });
+    }
     let (kept, once): (Vec<&Imported>, Vec<&Imported>) = rules.iter().partition(|rule| rule.synchronize);
     let settings = |drift: &str| json!({ "adoption": "Adopt", "drift": drift, "onDelete": "Orphan" });
     let mut main = settings(if kept.is_empty() { "Ignore" } else { "Repair" });
@@ -49,6 +78,12 @@ pub(super) fn write(name: &str, rules: &[Imported]) -> Vec<String> {
         format!("{ONCE}{}", class(&second, &settings("Ignore"), &once, is_common)),
         format!("{GOING_BACK}{}", class(name, &main, &kept, is_common)),
     ]
+}
+
+/// Whether the name of Kyverno's namespace is no reason not to select it.
+fn may_match_kyverno(selector: &Selector) -> bool {
+    selector.keys().any(|key| key != NAMESPACE_NAME_LABEL)
+        || selector.matches(&BTreeMap::from([(NAMESPACE_NAME_LABEL.to_owned(), KYVERNO.to_owned())]))
 }
 
 pub(super) fn selectors(items: &Items) -> impl Iterator<Item = LabelSelector> {

@@ -27,8 +27,14 @@ const KNOWN: [(&str, &str); 17] = [
     ("foreach", "apiVersion kind name namespace data clone cloneList list context preconditions"),
     ("clone", "namespace name"),
     ("cloneList", "namespace kinds selector"),
-    ("GeneratingPolicy", "matchConstraints matchConditions variables generate evaluation webhookConfiguration"),
-    ("evaluation", "admission synchronize generateExisting orphanDownstreamOnPolicyDelete"),
+    (
+        "GeneratingPolicy",
+        "matchConstraints matchConditions variables generate evaluation webhookConfiguration useServerSideApply",
+    ),
+    (
+        "evaluation",
+        "admission synchronize generateExisting orphanDownstreamOnPolicyDelete skipBackgroundRequests useServerSideApply",
+    ),
     ("matchConstraints", "resourceRules objectSelector matchPolicy"),
     ("resourceRules", "apiGroups apiVersions operations resources scope"),
 ];

@@ -34,6 +34,8 @@ pub(super) enum Term {
 pub(super) struct Fallback {
     text: String,
     replaces_empty: bool,
+    /// Unless it is made part of a text, Kyverno writes a number or a boolean, which our variables never are.
+    is_text: bool,
 }
 
 /// In all other namespaces the test fails, because they lack a label. Kyverno generates nothing there.
@@ -128,13 +130,27 @@ impl Term {
     }
 
     pub(super) fn joined(parts: Vec<Self>) -> Self {
-        parts.iter().map(Self::constant).collect::<Option<_>>().map_or(Self::Joined(parts), Self::Text)
+        let text = parts.iter().map(Self::constant).collect::<Option<_>>();
+        text.map_or_else(|| Self::Joined(parts.into_iter().map(Self::into_text).collect()), Self::Text)
+    }
+
+    /// A variable whose default is written as text.
+    pub(super) fn into_text(mut self) -> Self {
+        if let Self::Variable(_, Some(fallback), _) = &mut self {
+            fallback.is_text = true;
+        }
+        self
     }
 
     pub(super) fn or(self, other: &Self, replaces_empty: bool) -> Option<Self> {
         match self {
             Self::Variable(variable, None, functions) if functions.is_empty() => {
-                Some(Self::Variable(variable, Some(Fallback { text: other.constant()?, replaces_empty }), functions))
+                let is_text = matches!(other, Self::Text(_));
+                Some(Self::Variable(
+                    variable,
+                    Some(Fallback { text: other.constant()?, replaces_empty, is_text }),
+                    functions,
+                ))
             }
             Self::Text(ref text) if !text.is_empty() => Some(self),
             Self::Keys(_) if *other == Self::map([]) => Some(self),
@@ -215,6 +231,9 @@ impl Term {
         Some(match self {
             Self::Text(text) => json!(text.replace(OPEN, r#"{{ "{{" }}"#)),
             Self::Scalar(value) => value.clone(),
+            Self::Variable(variable, Some(fallback), _) if variable.key().is_some() && !fallback.is_text => {
+                return None;
+            }
             Self::Variable(variable, fallback, functions) => {
                 let default = fallback
                     .iter()

@@ -65,7 +65,12 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     spec:
       adoption: Adopt
       drift: Repair
-      namespaceSelector: {}
+      namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy neighbours, rule same-namespace
@@ -86,7 +91,12 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     spec:
       adoption: Adopt
       drift: Ignore
-      namespaceSelector: {}
+      namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy scraping, rule metrics-port
@@ -113,7 +123,12 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     spec:
       adoption: Adopt
       drift: Repair
-      namespaceSelector: {}
+      namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy storage, rule total
@@ -148,7 +163,12 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     spec:
       adoption: Adopt
       drift: Repair
-      namespaceSelector: {}
+      namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy tracing, rule sampler
@@ -166,7 +186,12 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     spec:
       adoption: Adopt
       drift: Repair
-      namespaceSelector: {}
+      namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy support, rule hours
@@ -186,7 +211,12 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
     spec:
       adoption: Adopt
       drift: Repair
-      namespaceSelector: {}
+      namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy proxy, rule login
@@ -223,6 +253,10 @@ fn c90_guarded_keys_make_more_rules_possible() {
           operator: NotIn
           values:
           - ""
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy squad-pipeline, rule account
@@ -291,7 +325,12 @@ fn c90_a_namespace_has_one_class_for_all_policies() {
       drift: Repair
       includes:
       - team-once
-      namespaceSelector: {}
+      namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kyverno
       onDelete: Orphan
       resources:
       # ClusterPolicy p, rule about
@@ -322,6 +361,8 @@ fn c90_a_namespace_has_one_class_for_all_policies() {
     - Switch: kubectl apply -f FILE
     The namespaces default and kube-*, and that of the operator, are out of scope and get nothing.
     To change that, list them in the value scope.allowReserved.
+    The class leaves out the namespace kyverno. If Kyverno runs in another one, or its
+    resourceFilters name more namespaces, leave these out too, in spec.namespaceSelector.
     "#);
 }
 
@@ -425,4 +466,37 @@ fn c90_a_rule_keeps_its_namespaces_or_is_refused() {
         assert!(words.map_or(whys.is_empty(), |words| whys.contains(words)), "{case}: {whys}");
         assert_eq!(given(&import), case["gives"].as_str().unwrap_or_default(), "{case}");
     }
+}
+
+#[test]
+fn c90_what_a_class_does_otherwise_is_said() {
+    let said = |generate: Value| {
+        let differences: Vec<_> = imported(&[policy(&json!({}), &generate)], &[]).imported[0].differences().collect();
+        ["labels", "follows", "empty"].map(|word| differences.iter().any(|it| it.contains(word)))
+    };
+    let (clone, data) =
+        (json!({ "namespace": "a", "name": "b" }), |text: &str| json!({ "data": { "data": { "a": text } } }));
+    assert_eq!(said(json!({ "clone": clone })), [true, false, false]);
+    assert_eq!(said(json!({ "clone": clone, "synchronize": false })), [true, true, false]);
+    assert_eq!(said(data("{{ request.object.metadata.labels.a || 'b' }}")), [false, false, true]);
+    assert_eq!(said(data("{{ request.object.metadata.labels.a || '' }}")), [false; 3]);
+}
+
+#[test]
+fn c90_a_stored_generating_policy_is_imported_unless_a_default_is_no_text() {
+    let import = |default: &str| {
+        let object = format!(
+            r#"{{"apiVersion": dyn("v1"), "kind": dyn("ConfigMap"), "metadata": dyn({{"name": "a"}}),
+            "data": dyn({{"a": object.metadata.?annotations.?least.orValue({default})}})}}"#
+        );
+        let rules = json!([{ "apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["namespaces"] }]);
+        let spec = json!({
+            "evaluation": { "synchronize": { "enabled": true }, "skipBackgroundRequests": true }, "useServerSideApply": false,
+            "matchConstraints": { "resourceRules": rules },
+            "generate": [{ "expression": format!("generator.Apply(object.metadata.name, [{object}])") }],
+        });
+        imported(&[json!({ "kind": "GeneratingPolicy", "metadata": { "name": "p" }, "spec": spec })], &[])
+    };
+    assert_eq!(import(r#""1""#).refused, []);
+    assert!(import("1").imported.is_empty());
 }

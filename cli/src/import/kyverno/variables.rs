@@ -66,10 +66,8 @@ impl Context {
     }
 
     fn text(&self, text: &str) -> Result<Term, String> {
-        if text.contains("$(./") || text.contains("$(../") {
-            return Err("it refers to another field with $(…); write the value itself".to_owned());
-        }
-        let (mut rest, mut parts) = (text, Vec::new());
+        let text = without_escapes(text)?;
+        let (mut rest, mut parts) = (text.as_str(), Vec::new());
         while let Some((before, after)) = rest.split_once(OPEN) {
             if let Some(before) = before.strip_suffix('\\') {
                 // Kyverno leaves these braces as they are.
@@ -89,6 +87,20 @@ impl Context {
         parts.retain(|part| *part != Term::Text(String::new()));
         Ok(if parts.len() == 1 { parts.remove(0) } else { Term::joined(parts) })
     }
+}
+
+/// Kyverno reads `$(…)` without a space in it as a reference to another field, unless a backslash is before it.
+fn without_escapes(text: &str) -> Result<String, String> {
+    let (mut plain, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once("$(") {
+        let is_reference = after.chars().skip(1).take_while(|it| *it != ' ').any(|it| it == ')');
+        let before = if is_reference { before.strip_suffix('\\') } else { Some(before) };
+        plain +=
+            before.ok_or("it refers to another field with $(…); write the value itself, or \\$(…) for the text")?;
+        plain += "$(";
+        rest = after;
+    }
+    Ok(plain + rest)
 }
 
 fn parse(text: &str) -> Option<Ast> {
@@ -143,7 +155,7 @@ fn left_out(predicate: &Ast) -> Option<Vec<String>> {
 fn call(function: &str, arguments: &[Term]) -> Option<Term> {
     let (first, rest) = arguments.split_first()?;
     match (function, first, rest) {
-        ("to_string", Term::Text(_) | Term::Variable(..), []) => Some(first.clone()),
+        ("to_string", Term::Text(_) | Term::Variable(..), []) => Some(first.clone().into_text()),
         ("to_lower", _, []) => first.through("lower", rest),
         ("to_upper", _, []) => first.through("upper", rest),
         ("base64_encode", _, []) => first.through("b64enc", rest),
@@ -167,6 +179,8 @@ fn unknown(expression: &str) -> String {
     let remedy = if expression.contains("request.userInfo") || expression.contains("serviceAccount") {
         "write the user into a guarded annotation of the namespace, such as var.nsclass.io/owner, and use \
          {{ .Namespace.Annotations.var.nsclass.io/owner }}"
+    } else if expression.contains("|| `") {
+        "its variables are always text, so write a default in single quotes, or one rule for each value"
     } else {
         "use a label or an annotation of the namespace"
     };
@@ -192,6 +206,8 @@ mod tests {
                 r#"{{ .Namespace.Annotations.x | default "it\"s" }}"#,
             ),
             ("{{ request.object.metadata.labels.x || `\"1\"` }}", r#"{{ .Namespace.Labels.x | default "1" }}"#),
+            (r"\$(POD) \$(date +%s) $(date +%s) \\$(A)", r"$(POD) \$(date +%s) $(date +%s) \$(A)"),
+            ("n={{ request.object.metadata.labels.x || `1` }}", r#"n={{ .Namespace.Labels.x | default "1" }}"#),
             (r"\{{ .Values.x }}", r#"{{ "{{" }} .Values.x }}"#),
         ] {
             assert_eq!(Context::new().in_text(theirs).as_deref(), Ok(ours), "{theirs}");
@@ -207,6 +223,8 @@ mod tests {
             "{{ request[99999999999] }}",
             "{{ request.object.metadata.labels }}",
             "{{ request.name || other }}",
+            "{{ request.object.metadata.labels.x || `1` }}",
+            "{{ request.object.metadata.labels.x || `false` }}",
         ] {
             let error = Context::new().in_text(text).unwrap_err();
             assert!(error.contains(&text.replace("{{ ", "{{").replace(" }}", "}}")), "{error}");

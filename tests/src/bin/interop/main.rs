@@ -1,5 +1,6 @@
-//! `cargo interop`: tests the operator together with Gitea and Flux.
+//! `cargo interop`: tests the operator together with Gitea and Flux, and compares its import with Kyverno.
 
+mod kyverno;
 mod move_in;
 mod repository;
 mod stage;
@@ -10,7 +11,7 @@ use clap::Parser;
 
 /// Tests the operator together with Gitea and the controllers of Flux, all on loopback
 ///
-/// Needs Linux, Go, git, curl and micromamba. The first run builds Flux and downloads Gitea from conda-forge.
+/// Needs Linux, Go, git, curl and micromamba. The first run builds Flux and downloads Gitea and Kyverno from conda-forge.
 #[derive(Parser)]
 #[command(name = "interop", bin_name = "cargo interop --", about, long_about)]
 struct Args {}

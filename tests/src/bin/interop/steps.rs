@@ -37,6 +37,7 @@ spec:
 const TWO_HEALTH_CHECKS: Duration = Duration::from_secs(11);
 
 pub async fn play(stage: &Stage) -> Result<()> {
+    crate::kyverno::play(&stage.screen).await?;
     deploy(stage).await?;
     wait_for_a_class(stage).await?;
     protected_branch(stage).await?;
