@@ -61,6 +61,15 @@ async fn c101_pages_show_what_is_wrong_and_what_to_do() -> Result<()> {
 }
 
 #[tokio::test]
+async fn c101_the_page_of_a_class_has_its_items_its_canaries_and_the_step_of_its_rollout() -> Result<()> {
+    let stage = Stage::shared().await?;
+    let item = r#"<strong>jobs</strong><span class="kind">ResourceQuota</span>"#;
+    stage.dashboard.says("/classes/batch", &[item, r#"<li aria-current="step">2</li><li>all</li>"#]).await?;
+    let included = r#"<strong>baseline</strong><span class="kind">included class</span>"#;
+    stage.dashboard.says("/classes/team-standard", &[included, "Canaries", "get an edit first · 1 namespace"]).await
+}
+
+#[tokio::test]
 async fn c77_the_pages_of_a_class_and_a_namespace_show_exceptions() -> Result<()> {
     let stage = Stage::shared().await?;
     stage

@@ -6,10 +6,11 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use kube::runtime::watcher::{Error, Event, Result};
-use nsclass_shared::api::{ClassStatus, get_condition};
+use nsclass_shared::api::{ClassStatus, Rollout, get_condition};
 use nsclass_shared::plan::class_status::NamespaceSummary;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
+use serde_json::Value;
 
 use crate::plan::cluster::binding;
 
@@ -36,8 +37,10 @@ pub(super) struct Kept<T> {
 /// A class.
 pub(super) struct Class {
     pub(super) status: ClassStatus,
-    pub(super) items: usize,
+    /// The kind and the name of each of its own items.
+    pub(super) items: Vec<[String; 2]>,
     pub(super) includes: Vec<String>,
+    pub(super) rollout: Option<Rollout>,
 }
 
 /// A namespace with a binding.
@@ -75,12 +78,17 @@ impl State {
     }
 }
 
+fn kind_and_name(item: &Value) -> [String; 2] {
+    [&item["kind"], &item["metadata"]["name"]].map(|text| text.as_str().unwrap_or_default().to_owned())
+}
+
 impl Cluster {
     pub(super) fn on_class(&mut self, event: Result<Event<DynamicObject>>) {
         self.changes += 1;
         self.classes.on(event, |class| Class {
             status: ClassStatus::of(&class).unwrap_or_default(),
-            items: class.data["spec"]["resources"].as_array().map_or(0, Vec::len),
+            items: class.data["spec"]["resources"].as_array().into_iter().flatten().map(kind_and_name).collect(),
+            rollout: serde_json::from_value(class.data["spec"]["rollout"].clone()).ok(),
             includes: serde_json::from_value(class.data["spec"]["includes"].clone()).unwrap_or_default(),
         });
     }

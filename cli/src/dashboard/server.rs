@@ -16,12 +16,16 @@ use axum::response::{Html, IntoResponse, Response};
 use axum::routing::get;
 use futures::{Stream, StreamExt, pin_mut, stream};
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::ResourceExt;
+use kube::api::ListParams;
 use kube::api::{ApiResource, DynamicObject};
 use kube::runtime::watcher::{self, Config};
 use kube::{Api, Resource};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
-use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL};
 use nsclass_shared::runtime::{WATCH_SECONDS, watch_in_pages};
+use nsclass_shared::scope::Selector;
 use serde::Deserialize;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -122,6 +126,21 @@ impl App {
         }
     }
 
+    /// The namespaces that the selector for the canaries of a class matches. Bindings do not have their labels.
+    async fn canaries(&self, class: &str) -> Result<Vec<String>> {
+        let mut cluster = self.cluster.subscribe();
+        let _ = timeout(FIRST_LIST, cluster.wait_for(Cluster::is_known)).await;
+        let canary = cluster.borrow().classes.by_name.get(class).and_then(|it| it.rollout.as_ref()?.canary.clone());
+        let Some(canary) = canary else { return Ok(Vec::new()) };
+        // The API server does not know patterns.
+        let exact = Selector::compile(&canary).map(|it| it.to_string()).unwrap_or_default();
+        let labels = format!("{CLASS_LABEL}={class},{exact}");
+        let api = Api::<Namespace>::all(self.reader.client.clone());
+        let listed = api.list_metadata(&ListParams::default().labels(labels.trim_end_matches(','))).await?;
+        let selector = Selector::with_patterns(&canary)?;
+        Ok(listed.iter().filter(|it| selector.matches(it.labels())).map(ResourceExt::name_any).collect())
+    }
+
     /// Explains a namespace, as `nsclass explain` does.
     async fn explain(self: Arc<Self>, name: String) -> Result<Explanation> {
         // The futures of the command cannot move between threads.
@@ -160,7 +179,8 @@ async fn homes(State(app): State<Arc<App>>) -> Response {
 }
 
 async fn class(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
-    app.page(|view| pages::class(view, &name)).await
+    let canaries = app.canaries(&name).await;
+    app.page(|view| pages::class(view, &name, &canaries)).await
 }
 
 async fn history(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {

@@ -157,7 +157,12 @@ impl Stage {
         self.class("baseline", &baseline).await?;
         let about = |data: Value| json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": data });
         let team = json!({ "team": "{{ .Namespace.Labels.team }}" });
-        self.class("team-standard", &json!({ "includes": ["baseline"], "resources": [about(team)] })).await?;
+        let rollout = json!({ "canary": { "matchLabels": { "kubernetes.io/metadata.name": "bill*" } } });
+        self.class(
+            "team-standard",
+            &json!({ "includes": ["baseline"], "rollout": rollout, "resources": [about(team)] }),
+        )
+        .await?;
         let sandbox =
             json!({ "optOutDelay": "12h", "resources": [quota("compute", "10"), about(json!({ "kind": "sandbox" }))] });
         self.class("sandbox", &sandbox).await?;

@@ -1,6 +1,8 @@
-//! A class: its rollout, and its namespaces by reason.
+//! A class: its rollout, its namespaces by reason, and its items.
 
+use anyhow::Result;
 use maud::{Markup, html};
+use serde_json::json;
 
 use super::super::cluster::{Class, Namespace, State};
 use super::super::summary::{Counts, Group, groups, of_class};
@@ -12,7 +14,7 @@ use nsclass_shared::api::{ExceptionCounts, get_condition};
 /// How many namespaces of a group are shown.
 const MOST: usize = 12;
 
-pub(in super::super) fn class(view: &View<'_>, name: &str) -> Option<Page> {
+pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec<String>>) -> Option<Page> {
     let class = view.cluster.classes.by_name.get(name)?;
     let counts = Counts::of(view.cluster.of_class(name));
     let content = html! {
@@ -34,7 +36,9 @@ pub(in super::super) fn class(view: &View<'_>, name: &str) -> Option<Page> {
             (super::parts::command(&format!("kubectl label namespace NAMESPACE nsclass.io/name={name}")))
         }
         @for group in groups(view.cluster.of_class(name)) { (self::group(view, &group)) }
+        (self::canaries(view, name, canaries))
         (exceptions(view, name))
+        (items(view, class))
     };
     Some(Page::new(name, content).below(view.home(), "Overview"))
 }
@@ -65,8 +69,53 @@ fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
                     (number(there.len())) " of " (count(there.len() + behind.len(), "namespace"))
                     " have the last revision."
                 }
+                (steps(class))
                 progress max=(there.len() + behind.len()) value=(there.len()) {}
                 p.soft { (sentence(&said.message)) }
+            }
+        }
+    }
+}
+
+/// All steps of the rollout, with a mark on the current one.
+fn steps(class: &Class) -> Markup {
+    let (Some(rollout), Some(progress)) = (&class.rollout, &class.status.rollout) else { return html! {} };
+    let shares = (1..).zip(&rollout.steps).map(|(step, share)| (step, json!(share).to_string().replace('"', "")));
+    let canaries = rollout.canary.as_ref().map(|_| (0, "canaries".to_owned()));
+    html! {
+        ol.steps {
+            @for (step, word) in canaries.into_iter().chain(shares) {
+                li aria-current=[(step == progress.step).then_some("step")] { (word) }
+            }
+            li { "all" }
+        }
+    }
+}
+
+/// The namespaces that get an edit first.
+fn canaries(view: &View<'_>, class: &str, names: &Result<Vec<String>>) -> Markup {
+    let found = names.iter().flatten().filter_map(|name| view.cluster.namespaces.by_name.get(name));
+    let namespaces: Vec<&Namespace> = found.filter(|namespace| namespace.class == class).collect();
+    html! {
+        @if names.is_err() { p.soft { "With the permission to list namespaces, you also see the canaries." } }
+        @if !namespaces.is_empty() {
+            section.group #canaries {
+                h3 { "Canaries" span.reason { "get an edit first · " (count(namespaces.len(), "namespace")) } }
+                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row(view, namespace)) } }
+            }
+        }
+    }
+}
+
+fn items(view: &View<'_>, class: &Class) -> Markup {
+    html! {
+        section #items {
+            h2 { "Items" }
+            ul.rows {
+                @for [kind, name] in &class.items { li.row { strong { (name) } span.kind { (kind) } } }
+                @for name in &class.includes {
+                    li { a.row href=(view.class(name)) { strong { (name) } span.kind { "included class" } } }
+                }
             }
         }
     }

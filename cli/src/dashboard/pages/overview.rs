@@ -127,7 +127,7 @@ pub(super) fn about(view: &View<'_>, name: &str, class: &Class) -> String {
     let above = classes.filter(|(_, class)| class.includes.iter().any(|it| it == name)).map(|(above, _)| above);
     let all = [("includes", first_few(&class.includes, ", ")), ("included by", first_few(above, ", "))];
     let all = all.iter().filter(|(_, names)| !names.is_empty()).map(|(word, names)| format!(", {word} {names}"));
-    count(class.items, "item") + &all.collect::<String>()
+    count(class.items.len(), "item") + &all.collect::<String>()
 }
 
 fn first_steps() -> Markup {
