@@ -24,17 +24,16 @@ const FILE_KINDS: [&str; 2] = ["AdmissionConfiguration", "Config"];
 async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -> Result<()> {
     let cp = ControlPlane::start(Options::default()).await?;
     let reader = Reader::at(&cp).await?;
-    reader.follow("install.md", "## In kind or minikube").await?;
+    reader.follow("../README.md", "## Install it").await?;
     let account = cp.service_account(OPERATOR_NAMESPACE, "nsclass-controller").await?;
     // No webhook is running, so the controller must not register one.
     let config = "certificates: { source: External }";
     let _operator = Operator::start_with(cp.kubeconfig("controller", &account)?, config, &[]).await?;
 
-    ensure_namespace(&cp.admin(), "payments").await?;
     reader.follow("first-class.md", "").await?;
+    reader.run("kubectl get quota compute -n checkout").await?;
     reader.run("kubectl wait nscb/payments --for=create --timeout=60s").await?;
     reader.run("kubectl wait nscb/payments --for=condition=Ready --timeout=60s").await?;
-    reader.run("kubectl get quota compute -n payments").await?;
     for (page, heading) in [
         ("troubleshooting.md", ""),
         ("licence.md", ""),
@@ -44,6 +43,12 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
         reader.follow(page, heading).await?;
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn the_commands_for_an_install_without_a_registry_work() -> Result<()> {
+    let cp = ControlPlane::start(Options::default()).await?;
+    Reader::at(&cp).await?.follow("install.md", "## In kind or minikube").await
 }
 
 #[tokio::test]
@@ -103,7 +108,8 @@ impl Reader {
             let name = object["metadata"]["name"].as_str().context("a class without a name")?;
             fs::write(self.dir.path().join(format!("{name}.yaml")), class)?;
         }
-        let commands = blocks(text, "sh").concat().replace("NAMESPACE", "payments");
+        let commands = blocks(text, "sh").concat().replace("NAMESPACE", "payments").replace("REGISTRY", "localhost");
+        let commands = commands.replace("cargo run --bin nsclass --", "nsclass");
         let runs_here = |line: &&str| !FOR_NODES.iter().any(|program| line.starts_with(program));
         let commands = commands.lines().filter(runs_here).collect::<Vec<_>>().join("\n");
         ensure!(!commands.is_empty(), "{page} has no commands");

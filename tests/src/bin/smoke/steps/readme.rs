@@ -7,7 +7,6 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::Api;
 use nsclass_testkit::assets;
-use nsclass_testkit::install::ensure_namespace;
 use tokio::process::Command;
 
 use crate::outside::REGISTRY;
@@ -30,8 +29,7 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
         .and_then(|block| block.strip_prefix("sh\n"))
         .context("the section Install it has no commands")?;
     let commands: Vec<String> = block.lines().map(|line| line.replace("REGISTRY", REGISTRY)).collect();
-    ensure!(commands.len() == 5 && commands[0].starts_with("docker build -f deploy/Dockerfile "), "{commands:#?}");
-    ensure_namespace(&stage.client, "payments").await?;
+    ensure!(commands.len() == 6 && commands[0].starts_with("docker build -f deploy/Dockerfile "), "{commands:#?}");
     for command in &commands[1..] {
         stage.screen.command(command);
         stage.screen.while_waiting("running the command", String::new, run(stage, command)).await?;
