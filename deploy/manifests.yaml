@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -38,10 +38,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -66,10 +66,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -88,10 +88,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -124,10 +124,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -138,10 +138,10 @@ metadata:
   name: nsclass-config
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -200,10 +200,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -364,8 +364,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -630,8 +630,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -886,8 +886,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1245,8 +1245,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1420,8 +1420,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1626,8 +1626,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2183,8 +2183,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2439,10 +2439,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2457,10 +2457,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2479,10 +2479,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2496,10 +2496,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2512,10 +2512,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2528,10 +2528,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2545,10 +2545,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2571,10 +2571,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2588,10 +2588,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2604,10 +2604,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2621,10 +2621,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2638,10 +2638,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2656,10 +2656,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2682,10 +2682,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2708,10 +2708,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2731,10 +2731,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -2784,7 +2784,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.1.0
+        image: nsclass:0.2.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -2829,10 +2829,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2882,7 +2882,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.1.0
+        image: nsclass:0.2.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -2934,10 +2934,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -2964,10 +2964,10 @@ metadata:
   name: nsclass-controller-default
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.1.0
+    helm.sh/chart: nsclass-0.2.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -2979,8 +2979,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3024,8 +3024,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3062,8 +3062,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3130,7 +3130,7 @@ spec:
     reason: Forbidden
   - expression: '!variables.namesItself || !variables.hasTooMany || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').name(variables.ns).check(''manage'').allowed()'
     message: 'metadata: an object of a NamespaceClass has at most 500 labels and 500
-      annotations; remove some'
+      annotations; remove some. Beyond 2,000, ask a cluster admin'
     reason: Forbidden
   - expression: '!variables.namesItself || request.options.?fieldManager.orValue('''')
       != ''nsclass-controller'' || authorizer.group(''nsclass.io'').resource(''namespaceclassbindings'').name(variables.ns).check(''manage'').allowed()'
@@ -3160,18 +3160,21 @@ spec:
     name: oldAnnotations
   - expression: (size(variables.labels) > 500 && size(variables.labels) > size(variables.oldLabels))
       || (size(variables.annotations) > 500 && size(variables.annotations) > size(variables.oldAnnotations))
+      || (size(variables.oldLabels) > 2000 && variables.labels != variables.oldLabels)
+      || (size(variables.oldAnnotations) > 2000 && variables.annotations != variables.oldAnnotations)
     name: hasTooMany
   - expression: '!variables.namesItself ? [] : variables.annotations[?''nsclass.io/object'']
       != variables.oldAnnotations[?''nsclass.io/object''] ? [''metadata.annotations[nsclass.io/object]'']
-      : variables.hasTooMany || (variables.labels == variables.oldLabels && variables.annotations
-      == variables.oldAnnotations) ? [] : variables.labels.filter(k, k.startsWith(''nsclass.io/'')
-      && (!(k in variables.oldLabels) || variables.oldLabels[k] != variables.labels[k])).map(k,
-      ''metadata.labels['' + k + '']'') + variables.oldLabels.filter(k, k.startsWith(''nsclass.io/'')
-      && !(k in variables.labels)).map(k, ''metadata.labels['' + k + '']'') + variables.annotations.filter(k,
-      k.startsWith(''nsclass.io/'') && (!(k in variables.oldAnnotations) || variables.oldAnnotations[k]
-      != variables.annotations[k])).map(k, ''metadata.annotations['' + k + '']'')
-      + variables.oldAnnotations.filter(k, k.startsWith(''nsclass.io/'') && !(k in
-      variables.annotations)).map(k, ''metadata.annotations['' + k + '']'')'
+      : variables.hasTooMany ? [] : (variables.labels == variables.oldLabels ? []
+      : variables.labels.filter(k, k.startsWith(''nsclass.io/'') && (!(k in variables.oldLabels)
+      || variables.oldLabels[k] != variables.labels[k])).map(k, ''metadata.labels[''
+      + k + '']'') + variables.oldLabels.filter(k, k.startsWith(''nsclass.io/'') &&
+      !(k in variables.labels)).map(k, ''metadata.labels['' + k + '']'')) + (variables.annotations
+      == variables.oldAnnotations ? [] : variables.annotations.filter(k, k.startsWith(''nsclass.io/'')
+      && (!(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k])).map(k,
+      ''metadata.annotations['' + k + '']'') + variables.oldAnnotations.filter(k,
+      k.startsWith(''nsclass.io/'') && !(k in variables.annotations)).map(k, ''metadata.annotations[''
+      + k + '']''))'
     name: changed
 
 ---
@@ -3183,8 +3186,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3238,8 +3241,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3404,8 +3407,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3445,8 +3448,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3527,8 +3530,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3544,8 +3547,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3561,8 +3564,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3578,8 +3581,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3595,8 +3598,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3612,8 +3615,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3629,8 +3632,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: nsclass-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: nsclass-0.2.0
   name: nsclass-lock
 spec:
   matchResources:

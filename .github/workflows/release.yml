@@ -8,7 +8,18 @@ permissions:
   contents: read
 
 jobs:
+  tag:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6.0.2
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - run: cargo dist-files -- check-tag "$GITHUB_REF_NAME"
+
   checks:
+    needs: tag
     uses: ./.github/workflows/ci.yml
 
   linux:
@@ -49,9 +60,7 @@ jobs:
       - uses: ./.github/actions/tools
       - run: |
           rustup target add "$ARCH-apple-darwin"
-          cargo build --locked --profile dist --target "$ARCH-apple-darwin" --package nsclass-cli --bin nsclass
-          mkdir dist
-          cp "target/$ARCH-apple-darwin/dist/nsclass" "dist/nsclass-${GITHUB_REF_NAME#v}-macos-$ARCH"
+          cargo dist-files -- tool "$ARCH-apple-darwin"
       - uses: actions/upload-artifact@v4.6.2
         with:
           name: macos-${{ matrix.arch }}
@@ -59,20 +68,30 @@ jobs:
 
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 60
     needs: [linux, macos]
     permissions:
-      # To create the release.
+      # To create the release, to push to the repository's registry, and to sign as this workflow.
       contents: write
+      packages: write
+      id-token: write
     steps:
+      - uses: actions/checkout@v6.0.2
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - uses: sigstore/cosign-installer@v4.0.0
+        with:
+          cosign-release: v3.0.4
+      - run: go install github.com/anchore/syft/cmd/syft@v1.44.0
+      # Both Linux jobs have the chart and checksums, which the last step replaces.
       - uses: actions/download-artifact@v4.3.0
         with:
-          path: parts
-      # Both Linux jobs have the chart, so the parts are copied one by one.
+          path: dist
+          merge-multiple: true
       - run: |
-          mkdir dist
-          for part in parts/*; do cp "$part"/nsclass-* dist/; done
-          (cd dist && sha256sum nsclass-* >SHA256SUMS)
-          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes dist/*
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          cargo dist-files -- publish --tag "$GITHUB_REF_NAME" --repository "ghcr.io/$GITHUB_REPOSITORY" --github "$GITHUB_REPOSITORY" \
+            --downloads "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
         env:
           GH_TOKEN: ${{ github.token }}

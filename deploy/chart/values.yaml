@@ -16,7 +16,7 @@ commonLabels: {}
 # The image with the controller, the webhook, and the tool `nsclass`, which the hooks run.
 image:
   repository: nsclass
-  # By default, the appVersion of the chart.
+  # By default, the appVersion of the chart. A published chart names the image in its own repository by digest.
   tag: ""
   # Such as sha256:…. It takes precedence over the tag.
   digest: ""

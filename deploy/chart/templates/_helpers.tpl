@@ -38,7 +38,11 @@ app.kubernetes.io/component: {{ index . 1 }}
 
 {{- define "nsclass.image" -}}
 {{- with .Values.image -}}
-{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
+{{- /* A published chart names its image by digest. That must not override the repository or the tag of a user. */ -}}
+{{- $published := index ($.Chart.Annotations | default dict) "nsclass.io/image" | default "" -}}
+{{- if .digest }}{{ .repository }}@{{ .digest }}
+{{- else if and (not .tag) (hasPrefix (printf "%s@" .repository) $published) }}{{ $published }}
+{{- else }}{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
 {{- end -}}
 {{- end -}}
 

@@ -20,6 +20,7 @@ impl Cgroup {
     pub(super) fn make() -> Result<Self> {
         let mut made = Self { dirs: Vec::new() };
         for root in hierarchies()? {
+            delegate_controllers(&root);
             let dir = root.join(NAME);
             remove(&dir).with_context(|| {
                 format!("{} is in use: another node seems to run on this machine; wait until it ends", dir.display())
@@ -46,6 +47,14 @@ impl Drop for Cgroup {
                 std::thread::sleep(std::time::Duration::from_millis(20));
             }
         }
+    }
+}
+
+/// In version 2, a group has only the controllers that its parent passes on. The kubelet needs `hugetlb`, which systemd
+/// does not pass on. If the kernel refuses one that matters, the kubelet names it.
+fn delegate_controllers(root: &Path) {
+    for controller in fs::read_to_string(root.join("cgroup.controllers")).unwrap_or_default().split_whitespace() {
+        let _ = fs::write(root.join("cgroup.subtree_control"), format!("+{controller}"));
     }
 }
 
