@@ -114,7 +114,6 @@ async fn main() -> Result<()> {
     guarded::measure(&mut fleet).await?;
     copies::measure(&mut fleet, args.namespaces, concurrency).await?;
     restart::measure(&mut fleet, args.rest_seconds).await?;
-    fleet.memory_figures();
     plan::measure(&fleet).await?;
     Ok(())
 }

@@ -17,9 +17,7 @@ pub(crate) async fn memory(args: &Args) -> Result<()> {
     fleet.open("all", args.namespaces)?;
     fleet.settled(generation).await?;
     fleet.settled(fleet.revise(Revision { all: 1, one: 1 }, Value::Null).await?).await?;
-    measure(&mut fleet, args.rest_seconds).await?;
-    fleet.memory_figures();
-    Ok(())
+    measure(&mut fleet, args.rest_seconds).await
 }
 
 pub(crate) async fn measure(fleet: &mut Fleet, rest_seconds: u64) -> Result<()> {
@@ -42,13 +40,17 @@ pub(crate) async fn measure(fleet: &mut Fleet, rest_seconds: u64) -> Result<()> 
     let lists = requests.verb("list").filter(|r| r.namespace != OPERATOR_NAMESPACE);
     // Lists are paginated; only the first page counts. Single objects are listed by their name, and installations by their label.
     let others = ["continue=", "fieldSelector=metadata.name", "installation."];
-    let of_kinds = lists.filter(|r| !others.iter().any(|part| r.uri.contains(part)));
+    // A list of one object only asks for the time of the cluster.
+    let is_probe = |uri: &str| uri.split(['?', '&']).any(|pair| pair == "limit=1");
+    let of_kinds = lists.filter(|r| !others.iter().any(|part| r.uri.contains(part)) && !is_probe(&r.uri));
     let kinds = of_kinds.count_by(|r| r.resource.clone());
     eprintln!(
         "over a restart: ready after {:.1} s, all passes took {cpu:.1} s of processor time; {} writes, lists by kind: {kinds:?}",
         ready.as_secs_f64(),
         writes.len()
     );
+    fleet.note_memory()?;
+    fleet.memory_figures();
     eprintln!("processor time in {rest_seconds} s without changes: {cpu_at_rest:.2} s");
     ensure!(writes.is_empty(), "a restart writes: {:?}", writes.count_by(|r| format!("{} {}", r.verb, r.resource)));
     ensure!(kinds.values().all(|lists| *lists == 1), "a kind is listed more than once: {kinds:?}");
@@ -59,5 +61,5 @@ pub(crate) async fn measure(fleet: &mut Fleet, rest_seconds: u64) -> Result<()> 
         format!("{:.1}", cpu_at_rest * 100.0 / f64::from(u32::try_from(rest_seconds.max(1))?)),
         "percent",
     );
-    fleet.note_memory()
+    Ok(())
 }

@@ -84,8 +84,18 @@ async fn install(repository: &str) -> Result<String> {
 /// Pulls the image, and runs its programs.
 fn verify_image(image: &str, repository: &str, dir: &Path) -> Result<()> {
     ensure!(image.starts_with(&format!("{repository}@sha256:")), "the chart names {image}");
-    let index: Value =
-        serde_json::from_str(&output(buildah(dir).args(["manifest", "inspect", "--tls-verify=false", image]))?)?;
+    let url = format!("http://{}", image.replacen('/', "/v2/", 1).replace('@', "/manifests/"));
+    let mut curl = offline(&assets::find_debian(&assets::CURL)?.join("curl"));
+    curl.args([
+        "--fail",
+        "--silent",
+        "--noproxy",
+        "*",
+        "--header",
+        "Accept: application/vnd.oci.image.index.v1+json",
+        &url,
+    ]);
+    let index: Value = serde_json::from_str(&output(&mut curl)?)?;
     ensure!(index["manifests"][0]["platform"]["os"] == "linux", "{image} is no index: {index}");
     let container = output(buildah(dir).args(["from", "--quiet", "--tls-verify=false", image]))?;
     for program in ["/nsclass-controller", "/nsclass-webhook"] {
