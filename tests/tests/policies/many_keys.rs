@@ -18,9 +18,9 @@ fn finalizers(count: usize) -> Value {
 }
 
 fn change(path: &str, map: &str, keys: Value) -> Ask {
-    let mut patch = json!({});
-    patch["metadata"][map] = keys;
-    Ask::merge(path, patch).dry()
+    let mut body = json!({});
+    body["metadata"][map] = keys;
+    Ask::merge(path, body).dry()
 }
 
 #[tokio::test]

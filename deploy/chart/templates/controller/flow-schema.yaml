@@ -1,4 +1,5 @@
-{{- if (.Values.lease).flowSchema -}}
+{{- /* The value is missing after `helm upgrade --reuse-values`. */ -}}
+{{- if ne (toString (.Values.lease).flowSchema) "false" -}}
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
