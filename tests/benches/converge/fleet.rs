@@ -81,7 +81,9 @@ impl Fleet {
         Api::<ConfigMap>::namespaced(cp.admin(), RELEASE[1]).delete_collection(&DeleteParams::default(), &ours).await?;
         let kubeconfig = cp.kubeconfig("controller", &cp.service_account(RELEASE[1], "nsclass-controller").await?)?;
         let workers = args.workers.into_iter().flat_map(|workers| ["--workers".to_owned(), workers.to_string()]);
-        let args = ["--log".to_owned(), "info".to_owned()].into_iter().chain(workers).collect();
+        // With 10,000 namespaces, the periodic checks would never let the control plane rest.
+        let period = args.memory_only.then_some("--periodic-pass-seconds=86400");
+        let args = ["--log", "info"].into_iter().chain(period).map(str::to_owned).chain(workers).collect();
         let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, args, config: String::new() });
         Ok(Self { cp, world, operator: None, start, closed: BTreeSet::new(), bound: 0, base: None, peak: 0.0 })
     }
