@@ -81,7 +81,7 @@ impl Fleet {
         Api::<ConfigMap>::namespaced(cp.admin(), RELEASE[1]).delete_collection(&DeleteParams::default(), &ours).await?;
         let kubeconfig = cp.kubeconfig("controller", &cp.service_account(RELEASE[1], "nsclass-controller").await?)?;
         let workers = args.workers.into_iter().flat_map(|workers| ["--workers".to_owned(), workers.to_string()]);
-        // With 10,000 namespaces, the periodic checks would never let the control plane rest.
+        // With 10,000 namespaces, the periodic checks would keep the control plane from resting.
         let period = args.memory_only.then_some("--periodic-pass-seconds=86400");
         let args = ["--log", "info"].into_iter().chain(period).map(str::to_owned).chain(workers).collect();
         let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, args, config: String::new() });
