@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Event;
-use nsclass_shared::plan::Failure;
+use nsclass_shared::plan::{Failure, without_failures};
 
 use crate::cluster::block_on;
 use crate::connection::connect;
@@ -78,9 +78,9 @@ pub(crate) fn run(command: &Explain, out: &mut Output) -> Result<ExitCode> {
 async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
     let mut reader = Reader::new(connect().await?);
     let (namespace, object) = command.subject(reader.client.default_namespace())?;
-    let (seen, classes) = look(&reader, &namespace).await?;
-    let environment = reader.environment(&command.operator, classes.values()).await?;
-    let (mut stored, classes) = (classes.clone(), Classes::new(&classes, &environment));
+    let (seen, stored) = look(&reader, &namespace).await?;
+    let environment = reader.environment(&command.operator, stored.values()).await?;
+    let classes = Classes::new(&stored, &environment);
     if let Some(object) = object {
         let found = objects::called(&reader, &seen.objects, object).await;
         let found = found.with_context(|| {
@@ -93,8 +93,9 @@ async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
     let is_complete = seen.missing.is_empty();
     let mut explanation = seen.explain(&classes);
     if let Some(class) = explanation.class_name.as_ref().filter(|_| explanation.has_wrong_item()) {
-        stored.retain(|name, _| classes.has_part(class, &[name.clone()].into()));
-        items::check(&reader.client, &*environment.kinds, &stored, &stored, &mut explanation.notes).await;
+        let parts = stored.iter().filter(|(name, _)| classes.has_part(class, &[(*name).clone()].into()));
+        let parts = parts.map(|(name, class)| (name.clone(), class.clone())).collect();
+        items::check(&reader.client, &*environment.kinds, &parts, &parts, &mut explanation.notes).await;
     }
     explanation.notes.append(&mut reader.notes);
     print(&explanation, out)?;
@@ -115,10 +116,9 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     }
     if let Some(ready) = ready {
         let style = if ready.status == "True" { Style::Good } else { Style::Bad };
-        // The failures below say the same, each with its remedy.
-        let is_repeated =
-            failures.iter().any(|it| it.reason.as_str() == ready.reason && ready.message.contains(&it.message));
-        let message = if is_repeated { String::new() } else { format!(": {}", one_line(&ready.message)) };
+        // The failures have their own lines below, each with its remedy.
+        let rest = without_failures(&ready.message, failures);
+        let message = rest.map(|rest| format!(": {}", one_line(&rest))).unwrap_or_default();
         out.line(format!("Ready: {} ({}){message}", out.paint(style, &ready.status), ready.reason))?;
     }
     if let Some(at) = removal {
@@ -150,8 +150,13 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     for line in explanation.claims.lines.iter().cloned().chain(claimed) {
         out.line(format!("  {}", one_line(&line)))?;
     }
-    let is_cause = |event: &&Event| ready.as_ref().is_some_and(|ready| event.reason.as_ref() == Some(&ready.reason));
-    let events: Vec<&Event> = events.iter().filter(|event| !is_cause(event)).collect();
+    let is_repeated = |event: &&Event| {
+        let Some((cause, _)) = event.message.as_deref().and_then(|it| it.rsplit_once(". Remedy: ")) else {
+            return false;
+        };
+        without_failures(cause, failures).is_none() || ready.as_ref().is_some_and(|it| it.message.contains(cause))
+    };
+    let events: Vec<&Event> = events.iter().filter(|event| !is_repeated(event)).collect();
     if !events.is_empty() {
         out.line(format!("\n{}", out.paint(Style::Strong, "Last events")))?;
     }

@@ -62,6 +62,6 @@ pub use pass::Pass;
 pub use pull_secrets::{has_pull_secrets, with_pull_secrets};
 pub use rebuild::{Search, damage};
 pub use rendering::{protection, rendering, short_hash};
-pub use report::{Failure, Repair, Report, Requeue, UNREACHABLE};
+pub use report::{Failure, Repair, Report, Requeue, UNREACHABLE, without_failures};
 pub use situation::Situation;
 pub use step::{Inspected, ObjectRef, Outcome, Precondition, Refusal, Step};

@@ -63,9 +63,11 @@ pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rend
         };
         all.waiting.push(waits(kind, Some(name), reason, message));
     }
-    for item in withheld {
+    for mut item in withheld {
         let denial = item.last.as_ref().and_then(|last| last.denial(policy));
         let reason = denial.as_ref().or(item.findings.first()).map_or(Reason::RenderFailed, |finding| finding.reason);
+        // The condition and `explain` add the remedy of the reason.
+        item.findings.iter_mut().filter(|it| it.remedy == reason.remedy()).for_each(|it| it.remedy.clear());
         let waiting = waits(item.gvk.group_kind(), item.name, reason, sentences(&item.findings));
         let last = item.last.and_then(|last| marked(last, owner));
         all.waiting.push(Waiting { withdrawn: item.withdrawn, last, ..waiting });
@@ -80,9 +82,6 @@ pub fn protection(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
 }
 
 fn waits(kind: crate::identity::GroupKind, name: Option<String>, reason: Reason, message: String) -> Waiting {
-    // Whoever shows the message adds the remedy of its reason.
-    let remedy = format!("; {}", reason.remedy());
-    let message = if message.contains(&remedy) { message.replace(&remedy, "") } else { message };
     Waiting { kind, name, reason, message, withdrawn: false, last: None }
 }
 

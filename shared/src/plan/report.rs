@@ -113,3 +113,37 @@ pub(super) fn ready(failures: &[Failure], kept: &[ObjectIdentity], objects: usiz
     }
     Assessment { status: if is_known(&first) { Some(false) } else { None }, reason: first.reason.to_string(), message }
 }
+
+/// The message of `Ready` or of an event, without what `known` and their remedies say. Nothing if that is all of it.
+pub fn without_failures(message: &str, known: &[Failure]) -> Option<String> {
+    let (causes, remedy) = message.split_at(message.rfind(". Remedy: ").unwrap_or(message.len()));
+    let mut rest = format!("; {causes}; ");
+    let phrases = || known.iter().map(Failure::phrase);
+    for phrase in [first_few(phrases(), "; ")].into_iter().chain(phrases()) {
+        rest = rest.replacen(&format!("; {phrase}; "), "; ", 1);
+    }
+    let rest = rest.strip_prefix("; ")?.strip_suffix("; ")?;
+    let has_remedy = known.iter().any(|failure| remedy.contains(failure.reason.remedy()));
+    Some(format!("{rest}{}", if has_remedy { "" } else { remedy }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c81_a_message_loses_only_the_failures_that_are_known() {
+        let failure = |reason, message: &str| Failure { object: None, reason, message: message.to_owned() };
+        let message = |failures: &[Failure]| ready(failures, &[], 0, "std").message;
+        let [copy, longer] = ["no source", "no source; or no key"].map(|text| failure(Reason::SourceNotFound, text));
+        let (forbidden, known) = (failure(Reason::Forbidden, "no right"), [copy.clone()]);
+        let many = vec![copy.clone(); 5];
+        assert_eq!(without_failures(&message(&known), &known), None);
+        assert_eq!(without_failures(&message(&many), &many), None);
+        assert_eq!(without_failures(&message(&known), &[]), Some(message(&known)));
+        assert_eq!(without_failures(&message(&known), &[longer]).as_deref(), Some("no source"));
+        let [first, last] = [[forbidden.clone(), copy.clone()], [copy, forbidden.clone()]].map(|all| message(&all));
+        assert_eq!(without_failures(&first, &known), Some(message(&[forbidden])));
+        assert_eq!(without_failures(&last, &known).as_deref(), Some("no right"));
+    }
+}

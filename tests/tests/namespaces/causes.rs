@@ -29,6 +29,22 @@ async fn c81_a_cause_and_its_remedy_are_said_once() -> Result<()> {
 }
 
 #[tokio::test]
+async fn c81_a_cause_that_only_the_binding_knows_is_said_beside_another() -> Result<()> {
+    let world = Stage::open("c81-two").await?;
+    let mut copy = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "copy" } });
+    copy["metadata"]["annotations"] = json!({ "nsclass.io/from": "default/nowhere" });
+    world.class("std", items(&[copy, config_map("refused", &json!({ "no key": "a" }))])).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    eventually("each cause is said once", async || {
+        let said = explained(world.cp, &[&world.name("pay")], 1).await?;
+        let times = ["default/nowhere does not exist", "a valid config key"].map(|words| said.matches(words).count());
+        ensure!(times == [1, 1], "{said}");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
 async fn c81_a_mistyped_class_label_key_or_kind_gets_the_nearest_word() -> Result<()> {
     let world = Stage::open("c81-typos").await?;
     let (class, team) = (world.name("std"), json!({ "team": "{{ .Namespace.Labels.example.com/team }}" }));
