@@ -122,8 +122,12 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
         let mut verdict = judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?;
         let places: BTreeSet<_> =
             verdict.requirements.iter().map(|it| it.right.namespace.clone()).chain([None]).collect();
+        let name = role::name(command, &class.name);
         for place in places {
-            let rules = holder.role(&role::name(command, &class.name), place.as_deref()).await?;
+            if let Some(namespace) = &place {
+                holder.check_binding(&name, namespace).await?;
+            }
+            let rules = holder.role(&name, place.as_deref()).await?;
             verdict.existing.insert(place, rules);
         }
         verdicts.push(verdict);

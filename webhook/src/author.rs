@@ -15,7 +15,7 @@ use nsclass_shared::{
     class::{
         finding::{Finding, Reason, Severity},
         path::FieldPath,
-        rights::{Missing, Needed, Object, missing},
+        rights::{Missing, Needed, Object, account_review, missing},
     },
     identity::Gvk,
     names::GROUP,
@@ -71,21 +71,15 @@ impl Authors {
         [namespace, name]: [&str; 2],
         needed: Vec<Needed>,
     ) -> Option<Finding> {
-        let groups = ["system:serviceaccounts", &format!("system:serviceaccounts:{namespace}"), "system:authenticated"];
-        let (user, groups) = (format!("system:serviceaccount:{namespace}:{name}"), groups.map(str::to_owned).to_vec());
-        let account = UserInfo { username: Some(user.clone()), groups: Some(groups.clone()), ..UserInfo::default() };
+        let review = account_review(namespace, name);
+        let account = UserInfo { username: review.user.clone(), groups: review.groups.clone(), ..UserInfo::default() };
         let manage = ResourceAttributes {
             group: Some(GROUP.to_owned()),
             resource: Some("namespaceclassbindings".to_owned()),
             verb: Some("manage".to_owned()),
             ..ResourceAttributes::default()
         };
-        let spec = SubjectAccessReviewSpec {
-            user: Some(user),
-            groups: Some(groups),
-            resource_attributes: Some(manage),
-            ..SubjectAccessReviewSpec::default()
-        };
+        let spec = SubjectAccessReviewSpec { resource_attributes: Some(manage), ..review };
         let lacking = async {
             self.is_allowed(spec).await.ok().filter(|is_controller| *is_controller)?;
             // A kind that is not served has a warning of its own.

@@ -2,11 +2,13 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec};
-use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule, Role};
+use k8s_openapi::api::core::v1::ServiceAccount;
+use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule, Role, RoleBinding};
 use kube::api::PostParams;
 use kube::{Api, Client};
+use nsclass_shared::class::rights::account_review;
 use nsclass_shared::class::rights::grant::{Spelled, is_given};
 
 use crate::input;
@@ -66,6 +68,26 @@ impl Holder {
         }
     }
 
+    /// Fails if the printed `RoleBinding` would replace the subject of an existing one by an account that does not exist.
+    pub(super) async fn check_binding(&self, name: &str, namespace: &str) -> Result<()> {
+        let Self::Account(client, [home, account]) = self else { return Ok(()) };
+        // A user who may not read the binding cannot apply it either.
+        let binding = Api::<RoleBinding>::namespaced(client.clone(), namespace).get(name).await.ok();
+        let mut subjects = binding.and_then(|it| it.subjects).into_iter().flatten();
+        let Some(other) = subjects.find(|it| it.name != *account || it.namespace.as_ref() != Some(home)) else {
+            return Ok(());
+        };
+        let found = Api::<ServiceAccount>::namespaced(client.clone(), home).get_opt(account).await;
+        ensure!(
+            !matches!(found, Ok(None)),
+            "there is no ServiceAccount {home}/{account}, and the RoleBinding {name} in namespace {namespace} is for \
+             {}/{}; name the controller's account with --service-account",
+            other.namespace.unwrap_or_default(),
+            other.name
+        );
+        Ok(())
+    }
+
     /// Whether it has the permission.
     pub(super) async fn has(&self, right: &Spelled) -> Result<bool> {
         let (client, account) = match self {
@@ -96,14 +118,7 @@ pub(crate) async fn account_may(
     [namespace, name]: &[String; 2],
     asked: ResourceAttributes,
 ) -> Result<bool> {
-    let of_namespace = format!("system:serviceaccounts:{namespace}");
-    let groups = ["system:serviceaccounts", of_namespace.as_str(), "system:authenticated"];
-    let spec = SubjectAccessReviewSpec {
-        user: Some(format!("system:serviceaccount:{namespace}:{name}")),
-        groups: Some(groups.map(str::to_owned).to_vec()),
-        resource_attributes: Some(asked),
-        ..SubjectAccessReviewSpec::default()
-    };
+    let spec = SubjectAccessReviewSpec { resource_attributes: Some(asked), ..account_review(namespace, name) };
     let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
     let answer = Api::all(client.clone()).create(&PostParams::default(), &review).await;
     let status = answer.context("cannot create a SubjectAccessReview")?.status;

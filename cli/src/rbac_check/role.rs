@@ -47,7 +47,7 @@ pub(super) fn print(command: &RbacCheck, verdicts: &[Verdict], out: &mut Output)
             existing.extend(rules(&new));
         }
         out.line("---")?;
-        if places.values().any(|rules| has_verb(rules, &["escalate", "bind"])) {
+        if places.values().any(|rules| may_grant(rules)) {
             out.line(format!("# {ADMIN}"))?;
         }
         let roles = places.iter().flat_map(|(namespace, rules)| match namespace {
@@ -64,8 +64,8 @@ pub(super) fn print(command: &RbacCheck, verdicts: &[Verdict], out: &mut Output)
     out.objects(&all)
 }
 
-fn has_verb(rules: &[PolicyRule], verbs: &[&str]) -> bool {
-    rules.iter().flat_map(|rule| &rule.verbs).any(|verb| verb == "*" || verbs.contains(&verb.as_str()))
+fn may_grant(rules: &[PolicyRule]) -> bool {
+    rules.iter().flat_map(|rule| &rule.verbs).any(|verb| matches!(verb.as_str(), "*" | "escalate" | "bind"))
 }
 
 /// Says what a role grants where a pipe does not hide it.
@@ -85,7 +85,7 @@ fn tell(role: &str, namespace: Option<&str>, rules: &[PolicyRule], out: &Output)
             &format!("With {role}, the controller can read every Secret in {place}."),
         );
     }
-    if has_verb(rules, &["escalate", "bind"]) {
+    if may_grant(rules) {
         out.complain(Style::Warning, "warning", ADMIN);
     }
 }

@@ -5,6 +5,7 @@
 //! a known namespace. RBAC items always require `escalate` and `bind`, because a class keeps its grants even after its
 //! author loses a permission.
 
+mod account;
 mod change;
 pub mod grant;
 mod missing;
@@ -13,6 +14,7 @@ mod refer;
 
 use std::collections::BTreeMap;
 
+pub use account::{account_review, implied_groups};
 pub use change::{MAX_RIGHTS, State, all_of, needed, to_suspend};
 pub use missing::{Missing, missing};
 

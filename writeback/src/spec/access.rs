@@ -7,6 +7,7 @@ use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessRevie
 
 use super::fault::{Fault, Reason};
 use nsclass_shared::api::Author;
+use nsclass_shared::class::rights::implied_groups;
 use nsclass_shared::identity::GroupResource;
 
 /// The verbs that are needed to watch a kind.
@@ -71,17 +72,7 @@ impl Question {
 /// The groups of an author: those that the rule names, and those that the API server adds to every user or service
 /// account.
 fn groups(author: &Author) -> BTreeSet<String> {
-    let mut groups: BTreeSet<String> = author.groups.iter().cloned().collect();
-    if author.user != "system:anonymous" {
-        groups.insert("system:authenticated".to_owned());
-    }
-    if let Some((namespace, _)) =
-        author.user.strip_prefix("system:serviceaccount:").and_then(|rest| rest.split_once(':'))
-    {
-        groups.insert("system:serviceaccounts".to_owned());
-        groups.insert(format!("system:serviceaccounts:{namespace}"));
-    }
-    groups
+    author.groups.iter().cloned().chain(implied_groups(&author.user)).collect()
 }
 
 /// Checks that the author in a rule is the user who writes the rule, and belongs to the groups in it. A

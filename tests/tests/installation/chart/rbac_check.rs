@@ -19,9 +19,9 @@ async fn check(kubeconfig: &Path, arguments: &[&str]) -> Result<(i32, String)> {
     let code = status.code().context("killed")?;
     ensure!(code != 2, "{}", program.stderr()?);
     // What a pipe hides is on standard error too.
-    let (roles, told) = (program.stdout()?, program.stderr()?);
-    ensure!(roles.contains("- bind") == told.contains("can become cluster admin"), "{told}");
-    ensure!(roles.contains("- secrets") == told.contains("can read every Secret in all namespaces"), "{told}");
+    let (roles, stderr) = (program.stdout()?, program.stderr()?);
+    ensure!(roles.contains("- bind") == stderr.contains("can become cluster admin"), "{stderr}");
+    ensure!(roles.contains("- secrets") == stderr.contains("can read every Secret in all namespaces"), "{stderr}");
     Ok((code, program.stdout()?))
 }
 
@@ -115,6 +115,12 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
     // Another account has no permissions.
     let (code, said) = check(&admin, &["-f", file, "--service-account", "default/default"]).await?;
     ensure!(code == 1 && said.contains("delete configmaps"), "{code}: {said}");
+    // A mistyped account must not take the controller's place in the binding for the source of the copy.
+    let mistyped = ["rbac-check", "-f", file, "--service-account", "nsclass-sytem/nsclass-controller"];
+    let program = Program::named("nsclass").args(mistyped).env("KUBECONFIG", &admin).start().await?;
+    let (code, said) = (program.wait(GENEROUS).await?.code(), program.stderr()?);
+    ensure!(code == Some(2) && said.contains("is for nsclass-system/nsclass-controller"), "{code:?}: {said}");
+    ensure!(program.stdout()?.is_empty());
     Ok(())
 }
 
