@@ -7,9 +7,7 @@ use http::header::{ACCEPT, HeaderValue};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{
     Api, ResourceExt,
-    api::{
-        ApiResource, DeleteParams, Patch, PatchParams, Preconditions, PropagationPolicy, Request, ValidationDirective,
-    },
+    api::{ApiResource, DeleteParams, Patch, PatchParams, Preconditions, PropagationPolicy, ValidationDirective},
 };
 use nsclass_shared::{
     api::Host,
@@ -22,7 +20,7 @@ use nsclass_shared::{
 };
 use serde_json::{Value, json};
 
-use crate::{api::api_errors, api::requests, namespace::workers::Worker, state::context::Context};
+use crate::{api::api_errors, api::escapes, api::requests, namespace::workers::Worker, state::context::Context};
 
 /// Executes one step for the namespace `name`, and logs and counts it.
 pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
@@ -174,7 +172,7 @@ fn apply_request(
     params: &PatchParams,
     body: &Value,
 ) -> Result<http::Request<Vec<u8>>, kube::core::request::Error> {
-    let mut request = Request::new(url).patch(name, params, &Patch::Apply(body))?;
+    let mut request = escapes::apply(url, name, params, body)?;
     request.headers_mut().insert(ACCEPT, METADATA_FIRST);
     Ok(request)
 }

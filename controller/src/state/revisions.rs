@@ -25,6 +25,8 @@ use nsclass_shared::{
 };
 use serde_json::{Map, Value, json};
 
+use crate::api::escapes::escaped;
+
 /// How many revisions of a class are kept besides those that namespaces have.
 const KEPT: usize = 10;
 
@@ -149,13 +151,11 @@ impl Revisions {
     }
 
     /// The API server compares `data` byte by byte after it has encoded it again for a patch. So this escapes what its
-    /// encoder escapes. JSON can have these characters only inside of strings.
+    /// encoder escapes.
     async fn create(&self, place: &str, revision: &ControllerRevision) -> Result<(), kube::Error> {
-        let mut text = serde_json::to_string(revision).map_err(kube::Error::SerdeError)?;
-        for special in ['&', '<', '>', '\u{2028}', '\u{2029}'] {
-            text = text.replace(special, &format!("\\u{:04x}", u32::from(special)));
-        }
-        let request = Request::new(self.api(place).resource_url()).create(&PostParams::default(), text.into_bytes());
+        let text = serde_json::to_string(revision).map_err(kube::Error::SerdeError)?;
+        let body = escaped(&text, |letter| matches!(letter, '&' | '<' | '>' | '\u{2028}' | '\u{2029}'));
+        let request = Request::new(self.api(place).resource_url()).create(&PostParams::default(), body);
         self.client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
     }
 

@@ -28,7 +28,7 @@ use nsclass_shared::{
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
+use crate::{api::api_errors, api::escapes, api::requests, api::seen::Seen, state::context::Context};
 
 /// Reads the object and compares it with its manifest.
 pub(super) async fn inspect(
@@ -148,8 +148,11 @@ impl Found {
             field_validation: Some(ValidationDirective::Ignore),
         };
         let body = correction(&self.content, &self.seen.live.uid, manifest, exact);
-        let patch = if exact { Patch::Merge(body) } else { Patch::Apply(body) };
-        Request::new(&self.url).patch(&object.identity.name, &params, &patch)
+        if exact {
+            Request::new(&self.url).patch(&object.identity.name, &params, &Patch::Merge(body))
+        } else {
+            escapes::apply(&self.url, &object.identity.name, &params, &body)
+        }
     }
 }
 

@@ -36,6 +36,21 @@ async fn c12_items_with_missing_variables_are_reported_and_the_others_applied() 
 }
 
 #[tokio::test]
+async fn c12_characters_that_only_yaml_minds_arrive_unchanged() -> Result<()> {
+    let world = Stage::open("c12-yaml").await?;
+    let text = "a \u{2028} b \u{2029} c \u{85} d \u{7f} \\\u{9f} \u{ffff} \u{1f600}";
+    world.class("std", items(&[config_map("text", &json!({ "a": "{{ .Namespace.Annotations.text }}" }))])).await?;
+    world.namespace("pay").create().await?;
+    let annotation = Patch::Merge(json!({ "metadata": { "annotations": { "text": text } } }));
+    world.namespaces().patch(&world.name("pay"), &PatchParams::default(), &annotation).await?;
+    world.join("pay", "std").await?;
+    world.ready("pay", "std").await?;
+    let map = maps(&world, "pay").get("text").await?;
+    ensure!(map.data.as_ref().is_some_and(|data| data["a"] == text), "{map:?}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn c12_braces_can_be_escaped_and_templating_can_be_disabled() -> Result<()> {
     let world = Stage::open("c12-braces").await?;
     let braces = config_map("braces", &json!({ "helm": "{{ \"{{\" }} .Values.x }}" }));
