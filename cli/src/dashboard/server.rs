@@ -113,12 +113,19 @@ impl App {
         Err(anyhow!("the watch of {} ended", K::plural(&())))
     }
 
-    /// A page about what is known of the cluster. Nothing if what it is about does not exist.
+    /// Waits for the first list. If it takes too long, the page says that it is not complete.
+    async fn first_list(&self) {
+        let _ = timeout(FIRST_LIST, self.cluster.subscribe().wait_for(Cluster::is_known)).await;
+    }
+
     async fn page(&self, page: impl FnOnce(&View<'_>) -> Option<Page>) -> Response {
-        let mut cluster = self.cluster.subscribe();
-        // After this time, the page says that the list is not complete.
-        let _ = timeout(FIRST_LIST, cluster.wait_for(Cluster::is_known)).await;
-        let cluster = cluster.borrow();
+        self.first_list().await;
+        self.page_now(page)
+    }
+
+    /// A page about what is known of the cluster. Nothing if what it is about does not exist.
+    fn page_now(&self, page: impl FnOnce(&View<'_>) -> Option<Page>) -> Response {
+        let cluster = self.cluster.borrow();
         let view = View { root: &self.root, context: &self.context, cluster: &cluster, now: Timestamp::now() };
         match page(&view) {
             Some(page) => Html(view.render(page).into_string()).into_response(),
@@ -128,9 +135,8 @@ impl App {
 
     /// The namespaces that the selector for the canaries of a class matches. Bindings do not have their labels.
     async fn canaries(&self, class: &str) -> Result<Vec<String>> {
-        let mut cluster = self.cluster.subscribe();
-        let _ = timeout(FIRST_LIST, cluster.wait_for(Cluster::is_known)).await;
-        let canary = cluster.borrow().classes.by_name.get(class).and_then(|it| it.rollout.as_ref()?.canary.clone());
+        let canary =
+            self.cluster.borrow().classes.by_name.get(class).and_then(|it| it.rollout.as_ref()?.canary.clone());
         let Some(canary) = canary else { return Ok(Vec::new()) };
         // The API server does not know patterns.
         let exact = Selector::compile(&canary).map(|it| it.to_string()).unwrap_or_default();
@@ -179,8 +185,9 @@ async fn homes(State(app): State<Arc<App>>) -> Response {
 }
 
 async fn class(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
+    app.first_list().await;
     let canaries = app.canaries(&name).await;
-    app.page(|view| pages::class(view, &name, &canaries)).await
+    app.page_now(|view| pages::class(view, &name, &canaries))
 }
 
 async fn history(State(app): State<Arc<App>>, Path(Named { name }): Path<Named>) -> Response {
