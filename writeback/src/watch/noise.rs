@@ -1,18 +1,12 @@
 //! Objects that the control plane or a platform creates in every namespace. They are not written to Git.
 
 use nsclass_shared::identity::GroupResource;
-
-/// The group, resource and name of each.
-const PUBLISHED: [(&str, &str, &str); 3] = [
-    ("", "configmaps", "kube-root-ca.crt"),
-    ("", "configmaps", "istio-ca-root-cert"),
-    ("", "configmaps", "openshift-service-ca.crt"),
-];
+use nsclass_shared::names::PUBLISHED_CONFIG_MAPS;
 
 /// Whether the control plane creates this object in every namespace. If it has a document in the folder, the document
 /// is kept unchanged.
 pub fn is_published(kind: &GroupResource, name: &str) -> bool {
-    PUBLISHED.contains(&(kind.group.as_str(), kind.resource.as_str(), name))
+    kind.group.is_empty() && kind.resource == "configmaps" && PUBLISHED_CONFIG_MAPS.contains(&name)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use kube::ResourceExt;
 use nsclass_shared::config::Config;
 use nsclass_shared::identity::ObjectIdentity;
-use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL, MANAGED_BY_LABEL, MANAGED_LABEL};
+use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL, MANAGED_BY_LABEL, MANAGED_LABEL, PUBLISHED_CONFIG_MAPS};
 use nsclass_shared::scope::{Selector, WatchedNamespace};
 use nsclass_shared::text::counted;
 use serde_json::{Value, json};
@@ -27,14 +27,8 @@ const OF_CONTROLLERS: [&str; 8] = [
     "cattle.io/creator",
     "addonmanager.kubernetes.io/mode",
 ];
-/// Kind and name of what Kubernetes and its distributions put into every namespace.
-const PUBLISHED: [[&str; 2]; 5] = [
-    ["ServiceAccount", "default"],
-    ["ResourceQuota", "gke-resource-quotas"],
-    ["ConfigMap", "kube-root-ca.crt"],
-    ["ConfigMap", "istio-ca-root-cert"],
-    ["ConfigMap", "openshift-service-ca.crt"],
-];
+/// Kind and name of what Kubernetes and its distributions put into every namespace, apart from `ConfigMap`s.
+const PUBLISHED: [[&str; 2]; 2] = [["ServiceAccount", "default"], ["ResourceQuota", "gke-resource-quotas"]];
 
 pub(super) struct Platform {
     pub(super) places: Vec<Place>,
@@ -154,6 +148,7 @@ fn is_of_controller(object: &Value, place: &Place) -> bool {
         || metadata["labels"][MANAGED_BY_LABEL] == "kyverno"
         || labels.any(|key| OF_CONTROLLERS.iter().any(|start| key.starts_with(start)))
         || PUBLISHED.contains(&[kind, name])
+        || (kind == "ConfigMap" && PUBLISHED_CONFIG_MAPS.contains(&name))
         || name.starts_with("system:")
         || (is_openshift && kind == "ServiceAccount" && ["builder", "deployer"].contains(&name))
 }
