@@ -149,7 +149,7 @@ impl Events {
         let taken = lock(&self.waiting).take();
         let mut waiting = taken.ok_or_else(|| anyhow::anyhow!("another task writes events already"))?;
         let reporter = Reporter { controller: names::REPORTING_CONTROLLER.to_owned(), instance: Some(instance) };
-        let (recorder, mut told) = (Recorder::new(client, reporter), Told::default());
+        let (recorder, mut last) = (Recorder::new(client, reporter), LastEvents::default());
         loop {
             let pending = tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),
@@ -157,7 +157,7 @@ impl Events {
             };
             let Some(Pending { about, class, summary }) = pending else { return Ok(()) };
             self.publish(&recorder, &summary, &about, class.as_ref()).await;
-            if let Some(class) = class.as_ref().filter(|class| told.is_due(class, &summary.reason, Instant::now())) {
+            if let Some(class) = class.as_ref().filter(|class| last.is_due(class, &summary.reason, Instant::now())) {
                 // The recorder combines these into one event per reason for all namespaces of the class.
                 self.publish(&recorder, &for_class(&summary, &about), class, None).await;
             }
@@ -209,9 +209,9 @@ impl Events {
 
 /// When each class, by name and UID, last got an event with each reason.
 #[derive(Default)]
-struct Told(HashMap<[Option<String>; 3], Instant>);
+struct LastEvents(HashMap<[Option<String>; 3], Instant>);
 
-impl Told {
+impl LastEvents {
     /// Whether the class gets this event. It is assumed to get it then.
     fn is_due(&mut self, class: &ObjectReference, reason: &str, now: Instant) -> bool {
         self.0.retain(|_, at| now < *at + CLASS_PAUSE);

@@ -49,9 +49,9 @@ pub(super) fn namespaces(class: &RawValue) -> Result<Option<usize>, Failure> {
 /// Describes what will happen and how to prevent it.
 pub(super) fn warning(namespaces: usize, class: &State<'_>) -> Finding {
     let spec = class.class.as_ref().map(|class| &class.spec);
-    let done = match spec.map(|spec| spec.on_delete).unwrap_or_default() {
-        OnDelete::Delete => "deleted",
-        OnDelete::Orphan => "orphaned",
+    let (done, keep) = match spec.map(|spec| spec.on_delete).unwrap_or_default() {
+        OnDelete::Delete => ("deleted", "keep"),
+        OnDelete::Orphan => ("orphaned", "manage"),
     };
     let delay = spec.map(|spec| spec.opt_out_delay).unwrap_or_default();
     let plural = if namespaces == 1 { "" } else { "s" };
@@ -61,7 +61,7 @@ pub(super) fn warning(namespaces: usize, class: &State<'_>) -> Finding {
         item: None,
         path: "spec.onDelete".to_owned(),
         message: format!(
-            "its objects in {namespaces} namespace{plural} will be {done} after {delay}; to keep them, create the \
+            "its objects in {namespaces} namespace{plural} will be {done} after {delay}; to {keep} them, create the \
              class again before that"
         ),
         remedy: String::new(),

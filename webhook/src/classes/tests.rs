@@ -171,7 +171,7 @@ fn c47_deleting_a_class_in_use_is_allowed_with_a_warning() {
     used["status"]["namespaces"]["total"] = json!(10_000);
     used["spec"]["onDelete"] = json!("Orphan");
     used["spec"]["optOutDelay"] = json!("1h30m");
-    insta::assert_snapshot!(delete(&used), @"spec.onDelete: its objects in 10000 namespaces will be orphaned after 1h30m; to keep them, create the class again befor…");
+    insta::assert_snapshot!(delete(&used), @"spec.onDelete: its objects in 10000 namespaces will be orphaned after 1h30m; to manage them, create the class again bef…");
     used["spec"] = json!({ "no": "longer valid" });
     insta::assert_snapshot!(delete(&used), @"spec.onDelete: its objects in 10000 namespaces will be deleted after 1m; to keep them, create the class again before th…");
     used["metadata"]["deletionTimestamp"] = json!("2026-11-30T00:00:00Z");

@@ -96,10 +96,10 @@ fn c38_only_the_mere_creation_in_one_of_many_namespaces_gets_no_event() {
 
 #[test]
 fn c38_a_class_gets_each_reason_once_a_minute() {
-    let (mut told, start) = (Told::default(), Instant::now());
+    let (mut last, start) = (LastEvents::default(), Instant::now());
     let mut is_due = |uid: &str, reason, seconds| {
         let class = reference("v1", "NamespaceClass", "std", Some(uid.to_owned()));
-        told.is_due(&class, reason, start + Duration::from_secs(seconds))
+        last.is_due(&class, reason, start + Duration::from_secs(seconds))
     };
     assert!(is_due("u", "Created", 0) && is_due("u", "Forbidden", 1) && is_due("made again", "Created", 2));
     assert!(!is_due("u", "Created", 59) && is_due("u", "Created", 60) && !is_due("u", "Created", 61));
