@@ -260,7 +260,7 @@ pub(crate) fn count_exceptions(context: &Context) {
     });
     context.metrics.exceptions.reset();
     for ((class, state), count) in counts {
-        context.metrics.exceptions.with_label_values(&[&class, state]).set(count);
+        context.metrics.exceptions.with_label_values(&[class.as_str(), state]).set(count);
     }
 }
 
