@@ -33,6 +33,8 @@ pub(super) struct HostFields {
     to_set: BTreeSet<FieldId>,
     /// The hosts that were read and are not written yet.
     hosts: BTreeMap<Host, LiveObject>,
+    /// The Pod Security level and its namespace, while its removal waits for that of grants.
+    postponed: Option<(FieldId, LiveObject)>,
 }
 
 impl HostFields {
@@ -128,7 +130,28 @@ impl HostFields {
         self.leaving.iter().any(|(id, rule)| *rule == OnDelete::Delete && !self.entries.iter().any(|it| it.id == *id))
     }
 
-    /// The next write. Each host gets at most one.
+    /// Keeps the Pod Security level until [`Self::resume`].
+    pub(super) fn postpone_guardrail(&mut self) {
+        let Some(id) = self.removed().map(|entry| &entry.id).find(|id| id.is_guardrail()).cloned() else { return };
+        self.leaving.remove(&id);
+        self.postponed = self.hosts.get(&Host::Namespace).map(|live| (id, live.clone()));
+    }
+
+    /// Keeps it for the whole pass.
+    pub(super) fn keep_guardrail(&mut self) {
+        self.postponed = None;
+    }
+
+    /// Whether there is another write, which removes it.
+    pub(super) fn resume(&mut self) -> bool {
+        let Some((id, live)) = self.postponed.take() else { return false };
+        self.to_set.clear();
+        self.leaving.insert(id, OnDelete::Delete);
+        self.hosts.insert(Host::Namespace, live);
+        true
+    }
+
+    /// The next write. Each host gets at most one, apart from that after [`Self::resume`].
     pub(super) fn step(&mut self, namespace: &str) -> Option<Step> {
         loop {
             let (&host, live) = self.hosts.first_key_value()?;
@@ -162,6 +185,13 @@ impl HostFields {
     /// again and again. The outcome can have the object as it was stored.
     pub(super) fn record(&mut self, outcome: Outcome) {
         let Some((host, _)) = self.hosts.pop_first() else { return };
+        if let Some((id, live)) = self.postponed.take_if(|_| host == Host::Namespace) {
+            self.postponed = match &outcome {
+                Outcome::Read(Some(stored)) => Some((id, LiveObject::clone(stored))),
+                Outcome::Done | Outcome::Applied { .. } => Some((id, live)),
+                _ => None,
+            };
+        }
         let stored = match outcome {
             Outcome::Read(Some(stored)) => Some(stored.whole),
             Outcome::Done | Outcome::Applied { .. } => None,

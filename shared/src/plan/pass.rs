@@ -338,7 +338,12 @@ impl Pass {
                 self.tasks.set_going(true);
                 Stage::Announce
             }
-            Stage::Announce => Stage::Fields,
+            Stage::Announce => {
+                if self.tasks.prunes.iter().any(|task| task.rank() == Rank::Grant && task.deletes()) {
+                    self.tasks.fields.postpone_guardrail();
+                }
+                Stage::Fields
+            }
             Stage::Fields => {
                 self.lacks_guardrails |= self.tasks.fields.lacks_metadata;
                 self.has_deleted |= self.tasks.fields.has_removed();
@@ -354,6 +359,11 @@ impl Pass {
             Stage::Prune => {
                 if let Some(task) = self.tasks.prunes.pop_front() {
                     self.end_prune(&task);
+                    return;
+                }
+                if self.tasks.fields.resume() {
+                    // The stages in between have nothing left to do.
+                    self.stage = Stage::Fields;
                     return;
                 }
                 if !self.has_deleted && !self.continues {

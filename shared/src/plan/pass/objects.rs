@@ -109,6 +109,7 @@ impl Pass {
         self.has_deleted |= task.deleted();
         if task.still_grants() {
             self.tasks.prunes.retain(|later| later.rank() != Rank::Restriction || !later.deletes());
+            self.tasks.fields.keep_guardrail();
         }
         match task.ended() {
             Some(Pruned::Gone) => {
