@@ -66,7 +66,9 @@ pub(super) fn typos(namespace: &WatchedNamespace, classes: &Classes<'_>, failure
             let same_name = keys().filter(|key| *key != wanted && key.rsplit('/').next() == Some(name));
             nearest(wanted, same_name).map(str::to_owned)
         });
-        typos.extend(written.map(|written| format!("it has the key {written}; did you mean {wanted}?")));
+        typos.extend(written.map(|written| {
+            format!("an item needs the key {wanted}, and it has {written}; did you mean the same key?")
+        }));
     }
     typos.dedup();
     typos

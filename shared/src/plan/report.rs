@@ -1,11 +1,16 @@
 //! The report of a pass: the condition `Ready`, and when to reconcile again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
 use super::Refused;
-use crate::{api::Assessment, identity::ObjectIdentity, reason::Reason, text::first_few};
+use crate::{
+    api::Assessment,
+    identity::ObjectIdentity,
+    reason::Reason,
+    text::{few, first_few},
+};
 
 /// A problem with an object or the whole namespace.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,7 +107,7 @@ pub(super) fn ready(failures: &[Failure], kept: &[ObjectIdentity], objects: usiz
             },
         };
     };
-    let mut parts = vec![first_few(failures.iter().map(Failure::phrase), "; ")];
+    let mut parts = vec![causes(failures)];
     if !kept.is_empty() {
         let names = first_few(kept.iter().map(ObjectIdentity::readable), ", ");
         parts.push(format!("old guardrails are kept until the new ones are applied: {names}"));
@@ -114,15 +119,30 @@ pub(super) fn ready(failures: &[Failure], kept: &[ObjectIdentity], objects: usiz
     Assessment { status: if is_known(&first) { Some(false) } else { None }, reason: first.reason.to_string(), message }
 }
 
+/// The first few failures. One of each reason comes first, because many of one reason must not hide another.
+fn causes(failures: &[Failure]) -> String {
+    let mut reasons = BTreeSet::new();
+    let (firsts, others): (Vec<_>, Vec<_>) = failures.iter().partition(|it| reasons.insert(it.reason.as_str()));
+    few(firsts.into_iter().chain(others).map(Failure::phrase), reasons.len().max(3), "; ")
+}
+
 /// The message of `Ready` or of an event, without what `known` and their remedies say. Nothing if that is all of it.
 pub fn without_failures(message: &str, known: &[Failure]) -> Option<String> {
     let (causes, remedy) = message.split_at(message.rfind(". Remedy: ").unwrap_or(message.len()));
-    let mut rest = format!("; {causes}; ");
-    let phrases = || known.iter().map(Failure::phrase);
-    for phrase in [first_few(phrases(), "; ")].into_iter().chain(phrases()) {
-        rest = rest.replacen(&format!("; {phrase}; "), "; ", 1);
+    let counted = causes.strip_suffix(" more").and_then(|it| it.rsplit_once(" and "));
+    let (named, more) =
+        counted.and_then(|(named, more)| Some((named, more.parse().ok()?))).unwrap_or((causes, 0_usize));
+    let (mut rest, mut unnamed) = (format!("; {named}; "), 0);
+    for phrase in known.iter().map(|failure| format!("; {}; ", failure.phrase())) {
+        unnamed += usize::from(!rest.contains(&phrase));
+        rest = rest.replacen(&phrase, "; ", 1);
     }
-    let rest = rest.strip_prefix("; ")?.strip_suffix("; ")?;
+    let rest = rest.strip_prefix("; ")?.strip_suffix("; ");
+    let rest = match (rest, more.saturating_sub(unnamed)) {
+        (rest, 0) => rest?.to_owned(),
+        (Some(rest), more) => format!("{rest} and {more} more"),
+        (None, more) => format!("{more} more than those below"),
+    };
     let has_remedy = known.iter().any(|failure| remedy.contains(failure.reason.remedy()));
     Some(format!("{rest}{}", if has_remedy { "" } else { remedy }))
 }
@@ -140,6 +160,10 @@ mod tests {
         let many = vec![copy.clone(); 5];
         assert_eq!(without_failures(&message(&known), &known), None);
         assert_eq!(without_failures(&message(&many), &many), None);
+        let hidden = message(&[&many[..], std::slice::from_ref(&forbidden)].concat());
+        assert!(hidden.starts_with("no source; no right; no source and 3 more. Remedy"), "{hidden}");
+        assert_eq!(without_failures(&hidden, &many).as_deref(), Some("no right"));
+        assert_eq!(without_failures(&hidden, &many[1..]).as_deref(), Some("no right and 1 more"));
         assert_eq!(without_failures(&message(&known), &[]), Some(message(&known)));
         assert_eq!(without_failures(&message(&known), &[longer]).as_deref(), Some("no source"));
         let [first, last] = [[forbidden.clone(), copy.clone()], [copy, forbidden.clone()]].map(|all| message(&all));

@@ -109,7 +109,7 @@ pub(super) fn without_remedy(message: &str) -> &str {
 
 /// A text that begins with a small letter, as a sentence.
 pub(super) fn sentence(text: &str) -> String {
-    format!("{}{}", capital(text), if text.ends_with('.') { "" } else { "." })
+    format!("{}{}", capital(text), if text.ends_with(['.', '?']) { "" } else { "." })
 }
 
 /// With a capital letter at the beginning.
