@@ -149,17 +149,24 @@ impl Events {
         let taken = lock(&self.waiting).take();
         let mut waiting = taken.ok_or_else(|| anyhow::anyhow!("another task writes events already"))?;
         let reporter = Reporter { controller: names::REPORTING_CONTROLLER.to_owned(), instance: Some(instance) };
-        let (recorder, mut last) = (Recorder::new(client, reporter), LastEvents::default());
+        let new_recorder = || Recorder::new(client.clone(), reporter.clone());
+        let (for_classes, mut last) = (new_recorder(), LastEvents::default());
+        // A recorder ignores the text when it combines events, and keeps that of the first.
+        let mut by_note: HashMap<String, Recorder> = HashMap::new();
         loop {
             let pending = tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),
                 pending = waiting.next() => pending,
             };
             let Some(Pending { about, class, summary }) = pending else { return Ok(()) };
-            self.publish(&recorder, &summary, &about, class.as_ref()).await;
+            if by_note.len() >= WAITING {
+                by_note.clear();
+            }
+            let recorder = by_note.entry(summary.note.clone()).or_insert_with(new_recorder);
+            self.publish(recorder, &summary, &about, class.as_ref()).await;
             if let Some(class) = class.as_ref().filter(|class| last.is_due(class, &summary.reason, Instant::now())) {
                 // The recorder combines these into one event per reason for all namespaces of the class.
-                self.publish(&recorder, &for_class(&summary, &about), class, None).await;
+                self.publish(&for_classes, &for_class(&summary, &about), class, None).await;
             }
             tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),
