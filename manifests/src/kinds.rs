@@ -7,6 +7,11 @@ use std::sync::Arc;
 
 pub use table::{KindTable, TableError};
 
+/// Whether Kubernetes itself defines the kind.
+pub(crate) fn is_builtin(group: &str, kind: &str) -> bool {
+    builtin::BUILTIN.iter().any(|known| (known.0, known.1) == (group, kind))
+}
+
 /// Whether a kind is namespaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Scope {

@@ -93,6 +93,12 @@ fn repository() -> Files {
     ])
 }
 
+fn kinds() -> KindTable {
+    let mut kinds = KindTable::builtin();
+    kinds.insert("example.com", "Release", "releases", nsclass_manifests::kinds::Scope::Namespaced);
+    kinds
+}
+
 /// Evaluates a directory as the operator does where overlays are allowed.
 fn evaluated(files: &Files, directory: &str, program: &str) -> Folder {
     let directory = FolderPath::new(directory).unwrap();
@@ -100,7 +106,7 @@ fn evaluated(files: &Files, directory: &str, program: &str) -> Folder {
         let path = FolderPath::new(path).unwrap();
         Some((path.below(&directory)?.to_owned(), bytes.clone()))
     });
-    let (mut kinds, options) = (KindTable::builtin(), Options::default());
+    let (mut kinds, options) = (kinds(), Options::default());
     let tree = scan(&world::source(&below.collect()), &Limits::default());
     let strict = nsclass_manifests::judge(tree, &kinds, &options);
     let kustomize = Arc::new(Kustomize::new(program, std::env::temp_dir()));

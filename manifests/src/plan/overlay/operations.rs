@@ -14,8 +14,16 @@ pub(super) fn add(operations: &mut Vec<Value>, rendered: &Value, field: &Differe
         at = at.then(step.clone());
         let (Step::Index(_), Some(item)) = (step, at.find(rendered)) else { continue };
         match old {
-            // An item without a name is recognized by the value that changes.
-            Some(old) if merge_key(item).is_none() && !old.is_array() => test(operations, &field.path, old),
+            // An item without a name is recognized by the value that changes, and by its first other field.
+            Some(old) if merge_key(item).is_none() && !old.is_array() => {
+                let fields = item.as_object().into_iter().flatten();
+                let fields = fields.map(|(key, value)| (at.then(Step::Key(key.clone().into())), value));
+                let mut others = fields.filter(|(path, _)| !field.path.steps().starts_with(path.steps()));
+                if let Some((path, value)) = others.next() {
+                    test(operations, &path, value);
+                }
+                test(operations, &field.path, old);
+            }
             _ => test(operations, &at, item),
         }
     }

@@ -2,10 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::difference::Difference;
+use super::difference::{Difference, Edit};
 use super::parts::Parts;
 use super::wanted::Wanted;
 use super::{merge, operations};
+use crate::field_path::{FieldPath, Step};
+use crate::kinds::is_builtin;
 use crate::plan::{Policy, Refusal};
 
 /// The longest part of a file name that is taken from an object, in characters.
@@ -33,8 +35,14 @@ pub(super) fn set(
     form: Form,
 ) -> Result<(), Refusal> {
     let (rendered, path) = (&one.rendered.value, &field.path);
-    let is_json = form == Form::Operations || (form == Form::Append && field.appends(rendered));
     let patches = parts.patches(one);
+    // kustomize replaces the lists of custom resources, so later items of the base would not arrive.
+    let keys: Vec<&Step> = path.steps().iter().take_while(|step| matches!(step, Step::Key(_))).collect();
+    let list = keys.into_iter().fold(FieldPath::default(), |list, step| list.then(step.clone()));
+    let hides_base = (list != *path || matches!(field.edit, Edit::Items(_)))
+        && !is_builtin(one.written.api_version.split_once('/').map_or("", |it| it.0), &one.written.kind)
+        && !patches.iter().any(|at| list.find(&parts.all[*at].value).is_some());
+    let is_json = hides_base || form == Form::Operations || (form == Form::Append && field.appends(rendered));
     // The last patch has the last word.
     let at = match patches.iter().rfind(|at| parts.all[**at].value.is_array() == is_json) {
         Some(at) => *at,

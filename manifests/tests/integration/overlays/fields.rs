@@ -68,6 +68,31 @@ fn f77_a_json_patch_fails_if_the_base_moves_its_item() {
     assert!(prod.build().unwrap_err().contains("args/1"));
 }
 
+#[test]
+fn f77_a_json_patch_does_not_change_another_item_that_has_the_same_value() {
+    let policy = |rules: &str| {
+        format!(
+            "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: in}}\nspec:\n  ingress:\n{rules}"
+        )
+    };
+    let rule = |from: &str| format!("  - {{from: [{from}], ports: [{{port: 80}}]}}\n");
+    let one = rule("{podSelector: {matchLabels: {app: a}}}");
+    let mut prod = Prod::new("", &[("base/settings.yaml", &policy(&one))]);
+    prod.edit("in", |policy| policy["spec"]["ingress"][0]["ports"][0]["port"] = json!(22));
+    prod.0.insert("base/settings.yaml".into(), policy(&(rule("{namespaceSelector: {}}") + &one)).into());
+    assert!(prod.build().unwrap_err().contains("ingress/0/from"), "{}", prod.text());
+}
+
+#[test]
+fn f77_a_list_of_a_custom_resource_still_gets_the_items_of_the_base() {
+    let release =
+        "apiVersion: example.com/v1\nkind: Release\nmetadata: {name: r}\nspec:\n  users:\n  - {name: a, role: read}\n";
+    let mut prod = Prod::new("", &[("base/settings.yaml", release)]);
+    prod.edit("r", |release| release["spec"]["users"][0]["role"] = json!("write"));
+    prod.0.insert("base/settings.yaml".into(), format!("{release}  - {{name: b}}\n").into());
+    assert_eq!(prod.get("r").unwrap()["spec"]["users"], json!([{"name": "a", "role": "write"}, {"name": "b"}]));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 8, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(77), ..ProptestConfig::default()

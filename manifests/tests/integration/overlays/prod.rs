@@ -2,7 +2,7 @@
 
 use nsclass_manifests::plan::NewFiles;
 
-use super::{Change, Files, KindTable, Options, Policy, Value, files, kustomize, overlay, plan, world};
+use super::{Change, Files, Options, Policy, Value, files, kustomize, overlay, plan, world};
 
 pub const WEB: &str = "\
 apiVersion: apps/v1
@@ -60,7 +60,7 @@ impl Prod {
     /// Writes what can be written. Returns the first refusal.
     pub fn write(&mut self, changes: &[Change]) -> Result<(), String> {
         let policy = Policy { new_patches: true, new_files: NewFiles::Contextual, ..Policy::default() };
-        let plan = plan(&overlay(&self.0, "prod"), &KindTable::builtin(), &Options::default(), policy, changes);
+        let plan = plan(&overlay(&self.0, "prod"), &super::kinds(), &Options::default(), policy, changes);
         let plan = plan.map_err(|refusal| refusal.to_string())?;
         for (path, change) in &plan.files {
             let path = format!("prod/{path}");
