@@ -54,6 +54,11 @@ fn of_hidden(id: &LiveId) -> LiveId {
 }
 
 impl Agreed {
+    /// Whether the rules for this object select by labels.
+    pub(crate) fn has_selectors(&self, id: &LiveId) -> bool {
+        self.bases.get(&Streamed::around(id)).is_some_and(|basis| !basis.selectors().is_empty())
+    }
+
     /// The records to store before changes of these objects are pushed on top of `tip`.
     pub(crate) fn before_push<'i>(&self, ids: impl Iterator<Item = &'i LiveId>, tip: &str) -> Records {
         ids.fold(self.records.clone(), |records, id| {

@@ -106,8 +106,10 @@ impl Decider<'_> {
             match what {
                 What::Put(object) => step = self.put(id, object, &mut document, foreign, is_listed).or(step),
                 // An object that is deleted and created again was replaced, and keeps its document.
+                What::Delete if document.is_some() && self.inputs.present.exists(id) => {
+                    self.note(id, &["its existence".into()], "it exists again");
+                }
                 _ if at + 1 < changes.len() && document.is_some() => {}
-                What::Delete if document.is_some() && self.inputs.present.exists(id) => {}
                 What::Delete if !self.delete(id, document.as_ref(), is_listed) => {}
                 What::Delete | What::Refuse(_) => step = Some(what.clone()),
             }

@@ -6,6 +6,7 @@ use nsclass_manifests::live::means_the_same;
 use serde_json::Value;
 
 use super::{
+    hidden::substituted_keys,
     key::{ABSENT, Key, UNKNOWN},
     record::{Field, Record},
     shape::{Children, Shape, Step, display, interleave, is_blank, is_collection, is_replicas},
@@ -172,6 +173,14 @@ impl Merge<'_> {
         let later = (sides.present != sides.live).then(|| shape.children(sides.present));
         let present = later.as_ref().unwrap_or(&live);
         let mut merged = BTreeMap::new();
+        // A key with a variable has another name live. It stays, and the live key is never written (F62).
+        let renamed = sides.git.zip(sides.wanted).map(|(git, wanted)| substituted_keys(git, wanted));
+        for (own, name) in renamed.into_iter().flatten().filter(|(own, _)| live.get(own).is_none()) {
+            merged.insert(own, git.get(own).cloned());
+            if means_the_same(git.get(own), wanted.get(name)) {
+                merged.insert(name, None);
+            }
+        }
         for name in git.names.iter().chain(&wanted.names).chain(&live.names) {
             if merged.contains_key(name) {
                 continue;

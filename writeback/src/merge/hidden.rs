@@ -67,6 +67,18 @@ fn has_hidden(value: &Value) -> bool {
     }
 }
 
+/// Each key with a variable in a mapping, with each key that it can become and that only the other mapping has.
+pub(super) fn substituted_keys<'v>(own: &'v Value, other: &'v Value) -> Vec<(&'v String, &'v String)> {
+    let keys = |map: &'v Value| map.as_object().into_iter().flat_map(serde_json::Map::keys);
+    let values_of = |text: &'v String| {
+        let is_value = move |key: &&String| {
+            own.get(key).is_none() && substitution::values(text, &Value::from(key.as_str())).is_some()
+        };
+        keys(other).filter(is_value).map(move |key| (text, key))
+    };
+    keys(own).filter(|key| substitution::is_substituted(key)).flat_map(values_of).collect()
+}
+
 /// The values of leaves, by their remembered place.
 fn by_place<'v>(leaves: &[Leaf<'v>]) -> BTreeMap<u64, Vec<&'v Value>> {
     let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -142,7 +154,9 @@ impl Hidden {
                 !found.is_empty() && !found.is_subset(&stated)
             };
             !own().any(|own| means_the_same(Some(own), Some(leaf.value)))
-                && (self.places.get(&place).is_some_and(is_open) || has_value())
+                && (self.places.get(&place).is_some_and(is_open)
+                    || own().any(|own| !substituted_keys(own, leaf.value).is_empty())
+                    || has_value())
         };
         let mut paths: Vec<_> = self.leaves(key, new).into_iter().filter(reveals).map(|leaf| leaf.path).collect();
         paths.dedup();

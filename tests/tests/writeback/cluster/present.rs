@@ -2,8 +2,8 @@
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
-use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::{DeleteParams, Patch, PatchParams};
+use k8s_openapi::api::core::v1::{ConfigMap, Event};
+use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use nsclass_shared::api::WatchRule;
 use nsclass_testkit::eventually;
 use nsclass_testkit::git_server::Fault;
@@ -67,6 +67,46 @@ async fn f61_a_refused_push_is_still_owed_after_a_commit_and_a_restart() -> Resu
     push(&stage, "README.md", "Hello.\n")?;
     let _next = stage.operator().await?;
     stage.file_says(FILE, "level: debug").await.map(drop)
+}
+
+#[tokio::test]
+async fn f50_an_object_that_is_back_without_its_label_keeps_its_document_and_an_event_says_so() -> Result<()> {
+    let stage = Stage::open("f50-label").await?;
+    let _operator = stage.operator().await?;
+    stage.provider("pay", json!({})).await?;
+    stage.target("pay", "apps", json!({})).await?;
+    let spec = json!({
+        "targetRef": { "name": "apps" }, "author": { "user": "test-admin", "groups": ["system:masters"] },
+        "rules": [{ "apiGroups": [""], "resources": ["configmaps"], "labelSelector": { "matchLabels": { "tier": "web" } } }],
+    });
+    stage.make::<WatchRule>("pay", "web", spec).await?;
+    stage.ready().await?;
+    let names = ["left", "right"];
+    for name in names {
+        stage.put("pay", name, "first").await?;
+        let label = Patch::Merge(json!({ "metadata": { "labels": { "tier": "web" } } }));
+        stage.maps("pay").patch(name, &PatchParams::default(), &label).await?;
+    }
+    eventually("both have a document", async || {
+        ensure!(stage.origin.files()?.values().filter(|text| text.contains("tier: web")).count() == 2);
+        Ok(())
+    })
+    .await?;
+    let before = stage.origin.tip()?;
+    stage.server.fault(Fault::Broken);
+    for name in names {
+        stage.maps("pay").delete(name, &DeleteParams::default()).await?;
+        stage.put("pay", name, "again").await?;
+    }
+    stage.server.fault(Fault::None);
+    eventually("each object has its own event", async || {
+        let events = json!(stage.of::<Event>("pay").list(&ListParams::default()).await?.items).to_string();
+        ensure!(names.iter().all(|it| events.contains(&format!("{it}: the change of its existence"))), "{events}");
+        Ok(())
+    })
+    .await?;
+    ensure!(stage.origin.tip()? == before);
+    Ok(())
 }
 
 #[tokio::test]

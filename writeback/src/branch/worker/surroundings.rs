@@ -7,14 +7,15 @@ use kube::{
     api::{GetParams, ListParams, Request},
     core::{PartialObjectMeta, Resource},
 };
-use nsclass_manifests::identity::LiveId;
+use nsclass_manifests::{folder::Folder, identity::LiveId};
 use nsclass_shared::runtime::{KeepManagedFields, Scoped, ScopedClient};
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::{Waiting, Worker};
 use crate::{
     branch::target_state::TargetState,
-    change::{TargetKey, What, batch::Work},
+    change::{TargetKey, Unfit, What, batch::Work},
     merge::{
         Origin, Present,
         store::{StoreError, request},
@@ -55,23 +56,36 @@ pub(super) async fn ask(client: &ScopedClient, entry: &TargetState, present: &mu
         let uid = found.map(|it| it.metadata).filter(|it| it.deletion_timestamp.is_none()).and_then(|it| it.uid);
         present.namespaces.insert(name, uid);
     }
+    // The watch says nothing about an object that is back without the labels that its rule selects.
+    for (id, what) in present.objects.iter_mut().filter(|(_, what)| matches!(what, What::Delete)) {
+        let Some(path) = path_of(&judged.folder, id).filter(|_| entry.agreed.has_selectors(id)) else { continue };
+        if get::<IgnoredAny>(client, id.namespace.as_deref(), path, &id.name).await?.is_some() {
+            *what = What::Refuse(Unfit::Unreadable);
+        }
+    }
     for (id, what) in &present.objects {
         let What::Put(object) = what else { continue };
-        let LiveId { group, resource, namespace, name } = id;
+        let LiveId { namespace, name, .. } = id;
         let can_scale = object["spec"]["replicas"].is_number() || Origin::attached(object).was_scaled();
         if let Some(namespace) = namespace.as_ref().filter(|it| can_scale && !present.autoscaled.contains_key(*it)) {
             present.autoscaled.insert(namespace.clone(), autoscaled(client, namespace).await?);
         }
-        let Some(written) = judged.folder.find(id).map(|placed| &*placed.record().api_version) else { continue };
-        if object["apiVersion"] != written && written.chars().all(|c| c.is_ascii_alphanumeric() || "./-".contains(c)) {
-            let root = if group.is_empty() { "api" } else { "apis" };
-            let within = namespace.as_ref().map(|name| format!("namespaces/{name}/")).unwrap_or_default();
-            let path = format!("/{root}/{written}/{within}{resource}");
+        let is_other = judged.folder.find(id).is_some_and(|it| object["apiVersion"] != *it.record().api_version);
+        if let Some(path) = is_other.then(|| path_of(&judged.folder, id)).flatten() {
             let found: Option<Value> = get(client, namespace.as_deref(), path, name).await?;
             present.converted.extend(found.map(|found| (id.clone(), Origin::cleaned(&found).into())));
         }
     }
     Ok(())
+}
+
+/// The path of the object's kind on the API server, in the version of its document.
+fn path_of(folder: &Folder, id: &LiveId) -> Option<String> {
+    let version = &*folder.find(id)?.record().api_version;
+    let root = if id.group.is_empty() { "api" } else { "apis" };
+    let within = id.namespace.as_ref().map(|name| format!("namespaces/{name}/")).unwrap_or_default();
+    let is_plain = version.chars().all(|c| c.is_ascii_alphanumeric() || "./-".contains(c));
+    is_plain.then(|| format!("/{root}/{version}/{within}{}", id.resource))
 }
 
 /// `None` if the object does not exist in this version, or may not be read.

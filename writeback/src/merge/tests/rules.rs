@@ -49,6 +49,7 @@ fn f61_what_a_later_change_has_undone_is_dropped() {
         ["configmaps pay/m: the change of data.a is not written, because an applier has undone it"]
     );
     world.run_before(&change(&version("1", "2", 5), false), &[change(&version("1", "2", 9), true)]);
+    assert!(world.notes.last().is_some_and(|note| note.ends_with("because it exists again")), "{:?}", world.notes);
     let new = map("new", &json!({}));
     world.run_before(&change(&new, true), &[change(&new, false)]);
     assert_eq!((world.git.keys().collect::<Vec<_>>(), &*world.conflicts()), (vec![&"m".to_owned()], ""));
@@ -260,6 +261,22 @@ fn f62_a_hidden_value_is_found_anywhere_in_its_object() {
         world.restart();
         world.put(&map("m", &data));
         assert!(!json!(world.git).to_string().contains("canary") && world.conflicts().contains("data.previous"));
+    }
+}
+
+#[test]
+fn f62_a_key_with_a_variable_is_no_conflict_and_its_live_name_is_never_written() {
+    for conflicts in [Conflicts::KeepGit, Conflicts::KeepLive] {
+        let mut world = World::new(&[map("m", &json!({"${ENV}.conf": "one", "b": "1"}))]);
+        world.options.conflicts = conflicts;
+        for (value, other, is_conflict) in
+            [("one", "1", false), ("one", "2", false), ("two", "2", true), ("one", "2", false)]
+        {
+            world.put(&map("m", &json!({"canary.conf": value, "b": other})));
+            assert_eq!(world.git["m"]["data"], json!({"${ENV}.conf": "one", "b": other}));
+            assert_eq!(!world.conflicts().is_empty(), is_conflict, "{}", world.conflicts());
+            assert!(!world.conflicts().contains("canary"), "{}", world.conflicts());
+        }
     }
 }
 
