@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use nsclass_manifests::edit::new_file;
-use nsclass_shared::names::{FROM_ANNOTATION, NAMESPACE_NAME_LABEL, WHEN_ANNOTATION};
+use nsclass_shared::names::{FROM_ANNOTATION, NAMESPACE_NAME_LABEL, ON_DELETE_ANNOTATION, WHEN_ANNOTATION};
 use nsclass_shared::scope::Selector;
 use serde_json::{Value, json};
 
@@ -40,7 +40,14 @@ impl Imported {
         let has_default = self.title.starts_with("ClusterPolicy ")
             && items()
                 .any(|item| item.to_string().split(r#"| default \""#).skip(1).any(|rest| !rest.starts_with(r#"\""#)));
+        let has_labels = |it: LabelSelector| {
+            Selector::with_patterns(&it).is_ok_and(|it| it.keys().any(|key| key != NAMESPACE_NAME_LABEL))
+        };
         let all = [
+            (
+                self.synchronize && selectors(&self.items).any(has_labels),
+                "until you remove onDelete: Orphan, a namespace that the class no longer selects keeps these objects",
+            ),
             (copies, "new copies lack the labels and annotations of their source; add those that you need to the item"),
             (copies && !self.synchronize, "a copy follows its source, although the rule does not synchronize"),
             (has_default, "a default replaces only a missing label or annotation, and in Kyverno also an empty one"),
@@ -117,7 +124,11 @@ fn class(name: &str, settings: &Value, rules: &[&Imported], is_common: bool) -> 
     let mut text = new_file(&head) + "  resources:\n";
     for rule in rules {
         text.extend(["  ", &crate::escape::comment(&rule.title), "\n"]);
-        for item in written(&rule.items, is_common) {
+        for mut item in written(&rule.items, is_common) {
+            // Kyverno never deletes these. `Orphan` on the class does not cover a `when` that no longer matches.
+            if !rule.synchronize {
+                item["metadata"]["annotations"][ON_DELETE_ANNOTATION] = json!("Orphan");
+            }
             for (index, line) in new_file(&item).lines().enumerate() {
                 text.extend([
                     if index == 0 {

@@ -104,6 +104,8 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
         kind: NetworkPolicy
         metadata:
           name: from-monitoring
+          annotations:
+            nsclass.io/on-delete: Orphan
         spec:
           ingress:
           - from:
@@ -264,6 +266,8 @@ fn c90_guarded_keys_make_more_rules_possible() {
         kind: ServiceAccount
         metadata:
           name: "{{ .Namespace.Labels.example.com/squad }}"
+          annotations:
+            nsclass.io/on-delete: Orphan
           labels:
             owner: "{{ .Namespace.Labels.example.com/squad }}"
       # ClusterPolicy squad-pipeline, rule may-deploy
@@ -271,6 +275,8 @@ fn c90_guarded_keys_make_more_rules_possible() {
         kind: RoleBinding
         metadata:
           name: "{{ .Namespace.Labels.example.com/squad }}-deploys"
+          annotations:
+            nsclass.io/on-delete: Orphan
         roleRef:
           apiGroup: rbac.authorization.k8s.io
           kind: ClusterRole
@@ -313,6 +319,8 @@ fn c90_a_namespace_has_one_class_for_all_policies() {
         kind: ConfigMap
         metadata:
           name: once
+          annotations:
+            nsclass.io/on-delete: Orphan
     ---
     # With onDelete: Orphan, the objects stay when a namespace leaves the class, for example to go back to Kyverno. Remove it
     # when you have moved for good.
@@ -480,6 +488,13 @@ fn c90_what_a_class_does_otherwise_is_said() {
     assert_eq!(said(json!({ "clone": clone, "synchronize": false })), [true, true, false]);
     assert_eq!(said(data("{{ request.object.metadata.labels.a || 'b' }}")), [false, false, true]);
     assert_eq!(said(data("{{ request.object.metadata.labels.a || '' }}")), [false; 3]);
+    let team = json!({ "kinds": ["Namespace"], "selector": { "matchLabels": { "team": "a" } } });
+    for synchronize in [true, false] {
+        let generate = merged(data("b"), &json!({ "synchronize": synchronize }));
+        let import = imported(&[policy(&json!({ "match": { "any": [{ "resources": team }] } }), &generate)], &["team"]);
+        assert_eq!(import.imported[0].differences().any(|it| it.contains("no longer selects")), synchronize);
+        assert_eq!(import.yaml("a").contains("nsclass.io/on-delete: Orphan"), !synchronize);
+    }
 }
 
 #[test]
