@@ -1,6 +1,6 @@
 //! Pushes the images and the chart, signs them, and creates the release.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -43,8 +43,13 @@ impl Publish {
         version::check(&self.tag)?;
         let mut tags = vec![VERSION.to_owned(), files::writeback_tag()];
         tags.retain(|tag| tag == VERSION || architectures.iter().any(|arch| files::image(dist, tag, arch).exists()));
-        for image in tags.iter().flat_map(|tag| architectures.iter().map(|arch| files::image(dist, tag, arch))) {
-            ensure!(image.exists(), "{} is missing; nothing was pushed", image.display());
+        let images = tags.iter().flat_map(|tag| architectures.iter().map(|arch| files::image(dist, tag, arch)));
+        // A rehearsal has only the tool for this machine.
+        let systems = if architectures == ARCHITECTURES { &["linux", "macos"][..] } else { &["linux"] };
+        let platforms =
+            systems.iter().flat_map(|system| architectures.iter().map(move |arch| format!("{system}-{arch}")));
+        for file in images.chain(platforms.map(|platform| tool::archive(dist, &platform))).chain(self.key.clone()) {
+            ensure!(file.exists(), "{} is missing; nothing was pushed", file.display());
         }
         let scratch = ScratchDir::new("nsclass-publish-")?;
         let mut pushed = Vec::new();
@@ -87,6 +92,10 @@ impl Publish {
             let archive = format!("oci-archive:{}", files::image(dist, tag, arch).display());
             output(buildah(dir).args(["manifest", "add", &index, &archive]))?;
         }
+        let listed: Value = serde_json::from_str(&output(buildah(dir).args(["manifest", "inspect", &index]))?)?;
+        let listed = listed["manifests"].as_array().into_iter().flatten();
+        let found: BTreeSet<_> = listed.filter_map(|image| image["platform"]["architecture"].as_str()).collect();
+        ensure!(found.len() == architectures.len(), "the images for {tag} have only the architectures {found:?}");
         let mut push = buildah(dir);
         push.args(["manifest", "push", "--all", "--format=oci", "--digestfile"]).arg(&digest);
         push.args(self.is_on_loopback().then_some("--tls-verify=false"));

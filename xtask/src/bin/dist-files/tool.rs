@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Result;
@@ -51,16 +51,20 @@ pub(crate) fn write(program: &Path, target: &str, dist: &Path) -> Result<()> {
     output(Command::new("tar").arg("-czf").arg(dist.join(name + ".tar.gz")).args(files).current_dir(dir)).map(drop)
 }
 
+pub(crate) fn archive(dist: &Path, platform: &str) -> PathBuf {
+    dist.join(format!("nsclass-{VERSION}-{platform}.tar.gz"))
+}
+
 /// The manifest for krew, with the archives in `dist`, which can be downloaded below this URL.
 pub(crate) fn krew(dist: &Path, downloads: &str) -> Result<Value> {
     let mut platforms = Vec::new();
     for (platform, [os, arch]) in PLATFORMS {
-        let name = format!("nsclass-{VERSION}-{platform}.tar.gz");
-        if dist.join(&name).exists() {
+        let file = archive(dist, platform);
+        if let Some(name) = file.file_name().filter(|_| file.exists()) {
             let files = ["nsclass", "LICENSE", "NOTICES"].map(|file| json!({ "from": file, "to": "." }));
             platforms.push(json!({
                 "selector": { "matchLabels": { "os": os, "arch": arch } }, "bin": "nsclass", "files": files,
-                "uri": format!("{downloads}/{name}"), "sha256": sha256(&dist.join(&name))?,
+                "uri": format!("{downloads}/{}", name.display()), "sha256": sha256(&file)?,
             }));
         }
     }

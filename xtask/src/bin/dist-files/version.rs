@@ -8,7 +8,7 @@ const CHART: &str = include_str!("../../../../deploy/chart/Chart.yaml");
 
 /// Fails unless the tag, the workspace and the chart have the same version.
 pub(crate) fn check(tag: &str) -> Result<()> {
-    ensure!(tag.strip_prefix('v') == Some(VERSION), "the tag is {tag}, but Cargo.toml has the version {VERSION}");
+    ensure!(tag.strip_prefix('v') == Some(VERSION), "the tag is {tag}, but the version in Cargo.toml needs v{VERSION}");
     let chart: Value = serde_saphyr::from_str(CHART)?;
     for field in ["version", "appVersion"] {
         ensure!(chart[field] == VERSION, "Chart.yaml has the {field} {}, but Cargo.toml {VERSION}", chart[field]);
