@@ -35,6 +35,7 @@ The output is YAML: comments with the missing permissions, and for each class a 
 permissions that the class needs. Its label grants them to the controller of the instance. For an
 object that the class copies, there are also a Role and a RoleBinding in the namespace of that object.
 A role that exists keeps its rules, because other classes and removed items can still need them.
+With --roles, only the roles in those files are known.
 Standard error says what the roles grant. Without --roles, the command creates SubjectAccessReviews for
 the controller's ServiceAccount, which requires the permission to do so.
 

@@ -61,6 +61,9 @@ pub(super) fn print(command: &RbacCheck, verdicts: &[Verdict], out: &mut Output)
             tell(&name, place.as_deref(), rules, out);
         }
     }
+    if !command.roles.is_empty() {
+        print_warning("the cluster was not read, so applying these roles can remove rules that they have there");
+    }
     out.objects(&all)
 }
 
