@@ -19,6 +19,7 @@ mod input;
 mod installation;
 mod kuberc;
 mod licence;
+mod managers;
 mod output;
 mod pages;
 mod plan;

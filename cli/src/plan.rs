@@ -40,8 +40,7 @@ use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
 use nsclass_shared::claims::is_home;
-use nsclass_shared::names::EXCEPT_ANNOTATION;
-use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL};
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
 use nsclass_shared::wanted::suspension;
 use serde::Deserialize;
@@ -155,7 +154,10 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     let found = command.fail_on.iter().find_map(|what| match what {
         FailOn::Blocked if !report.blocked_items.is_empty() => Some("blocked items"),
         FailOn::Blocked => any(effect::Effect::is_blocked).then_some("blocked namespaces"),
-        FailOn::Removals => (!report.removals().is_empty() || any(|it| it.paced.is_some())).then_some("removals"),
+        FailOn::Removals => {
+            (report.loses_pod_security || !report.removals().is_empty() || any(|it| it.paced.is_some()))
+                .then_some("removals")
+        }
     });
     let Some(found) = found else { return Ok(ExitCode::SUCCESS) };
     out.flush_now()?;
@@ -182,10 +184,18 @@ async fn plan(command: &Plan) -> Result<Report> {
     reader.notes.extend(notes);
     let environment = reader.environment(&command.operator, classes.values().chain(changed.values())).await?;
     let written = files.namespaces()?;
+    let guarded = &environment.settings.guarded;
+    let mut written = manifests::apply(&reader.client, written, &mut namespaces, guarded).await?;
+    let removed = manifests::removed(&namespaces, &written, guarded);
+    let loses_pod_security = removed.contains_key(POD_SECURITY_LABEL);
+    reader.notes.extend(manifests::warning(&removed));
+    if written.values().any(is_home) {
+        homes::pass_keys_on(&namespaces, &mut written, &Classes::new(&classes, &environment));
+    }
     let edit = Edit {
         changed,
         deleted: command.delete.clone(),
-        namespaces: manifests::apply(&reader.client, written, &mut namespaces, &environment.settings.guarded).await?,
+        namespaces: written,
         labelled: command.namespace.clone().zip(command.class.clone()),
     };
     let cluster = Cluster { classes, namespaces, bindings };
@@ -206,6 +216,7 @@ async fn plan(command: &Plan) -> Result<Report> {
     }
     report.notes.extend(warnings);
     report.skipped = files.skipped.clone();
+    report.loses_pod_security = loses_pod_security;
     if !refusing.is_empty() {
         report.notes.push(format!("to take the objects over, set adoption: Adopt on {}", refusing.join(", ")));
     }

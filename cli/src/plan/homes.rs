@@ -1,6 +1,6 @@
-//! The homes that a change puts over a limit (class.md C113).
+//! What a change does to homes: the keys that they pass on, and their limits (class.md C113).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use kube::ResourceExt;
 use nsclass_shared::claims::{Home, Usage, is_home};
@@ -8,6 +8,22 @@ use nsclass_shared::names::HOME_LABEL;
 use nsclass_shared::scope::WatchedNamespace;
 
 use super::classes::Classes;
+
+/// Adds the claimed namespaces that get other keys from the `changed` homes.
+pub(super) fn pass_keys_on(
+    namespaces: &[WatchedNamespace],
+    changed: &mut HashMap<String, WatchedNamespace>,
+    classes: &Classes<'_>,
+) {
+    let after = |it: &WatchedNamespace| changed.get(&it.name_any()).unwrap_or(it).clone();
+    let after: Vec<WatchedNamespace> = namespaces.iter().map(after).collect();
+    for mut home in homes(&after) {
+        if changed.contains_key(&home.name) {
+            home.pass_keys_on(classes.rules());
+            changed.extend(home.members);
+        }
+    }
+}
 
 /// A sentence for each limit that is exceeded after the change in another way than before.
 pub(super) fn notes(
@@ -18,7 +34,7 @@ pub(super) fn notes(
     exceeded(after.0, after.1).into_iter().filter(|note| !before.contains(note)).collect()
 }
 
-fn exceeded(namespaces: &[WatchedNamespace], classes: &Classes<'_>) -> Vec<String> {
+fn homes(namespaces: &[WatchedNamespace]) -> impl Iterator<Item = Home> {
     let home = |it: &WatchedNamespace| Home { name: it.name_any(), namespace: Some(it.clone()), ..Home::default() };
     let mut homes: BTreeMap<_, _> =
         namespaces.iter().filter(|it| is_home(it)).map(|it| (it.name_any(), home(it))).collect();
@@ -28,6 +44,10 @@ fn exceeded(namespaces: &[WatchedNamespace], classes: &Classes<'_>) -> Vec<Strin
             home.members.insert(namespace.name_any(), namespace.clone());
         }
     }
+    homes.into_values()
+}
+
+fn exceeded(namespaces: &[WatchedNamespace], classes: &Classes<'_>) -> Vec<String> {
     let notes = |mut home: Home| {
         home.pass_keys_on(classes.rules());
         let usage = Usage::of(&home, classes.rules());
@@ -37,5 +57,5 @@ fn exceeded(namespaces: &[WatchedNamespace], classes: &Classes<'_>) -> Vec<Strin
             .map(|what| format!("the home {} would be over its limit: {what}", home.name))
             .collect::<Vec<_>>()
     };
-    homes.into_values().flat_map(notes).collect()
+    homes(namespaces).flat_map(notes).collect()
 }

@@ -2,18 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use anyhow::{Context, Result};
-use k8s_openapi::api::core::v1::Namespace;
-use kube::api::{ObjectList, Request};
+use anyhow::Result;
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
-use kube::{Client, Resource, ResourceExt};
+use kube::{Client, ResourceExt};
 use nsclass_shared::class::guarded::GuardedKeys;
-use nsclass_shared::names::{CLASS_LABEL, EXCEPT_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL, SUSPEND_ANNOTATION};
-use nsclass_shared::runtime::KeepManagedFields;
+use nsclass_shared::names::{
+    CLASS_LABEL, EXCEPT_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL, POD_SECURITY_LABEL, SUSPEND_ANNOTATION,
+};
 use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::text::first_few;
 
 use crate::applier::IMPORT_MANAGER;
-use crate::pages;
+use crate::managers::{self, LAST_APPLIED};
 
 /// The field manager of Flux, which also removes what kubectl has set.
 const FLUX: &str = "kustomize-controller";
@@ -28,13 +28,7 @@ pub(super) async fn apply(
     if manifests.is_empty() {
         return Ok(HashMap::new());
     }
-    let list = async |page| {
-        let request = Request::new(Namespace::url_path(&(), None)).list(&page);
-        let mut request = request.map_err(kube::Error::BuildRequest)?;
-        request.extensions_mut().insert(KeepManagedFields);
-        client.request::<ObjectList<WatchedNamespace>>(request).await
-    };
-    let live = pages::all(list).await.context("cannot list namespaces")?;
+    let live = managers::namespaces(client).await?;
     let mut live: HashMap<_, _> = live.into_iter().map(|namespace| (namespace.name_any(), namespace)).collect();
     let mut changed = HashMap::new();
     for manifest in manifests {
@@ -54,15 +48,37 @@ pub(super) async fn apply(
     Ok(changed)
 }
 
+/// The keys that namespaces lose and that mean nothing to classes, each with these namespaces.
+pub(super) fn removed<'n>(
+    namespaces: &'n [WatchedNamespace],
+    changed: &HashMap<String, WatchedNamespace>,
+    guarded: &GuardedKeys,
+) -> BTreeMap<&'n str, Vec<String>> {
+    let mut removed: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (before, after) in namespaces.iter().filter_map(|it| Some((it, changed.get(&it.name_any())?))) {
+        for (old, new) in [(before.labels(), after.labels()), (before.annotations(), after.annotations())] {
+            let is_other = |key: &str| key != LAST_APPLIED && !key.starts_with("nsclass.io/") && !guarded.contains(key);
+            for key in old.keys().filter(|key| !new.contains_key(*key) && (is_other(key) || *key == POD_SECURITY_LABEL))
+            {
+                removed.entry(key.as_str()).or_default().push(before.name_any());
+            }
+        }
+    }
+    removed
+}
+
+/// The note about them.
+pub(super) fn warning(removed: &BTreeMap<&str, Vec<String>>) -> Option<String> {
+    let keys = first_few(removed.iter().map(|(key, names)| format!("{key} from {}", first_few(names, ", "))), "; ");
+    let remedy = "To keep them, add them to the manifests. For the patches of an import, import from the cluster";
+    (!removed.is_empty())
+        .then(|| format!("applying the Namespace manifests removes labels or annotations: {keys}. {remedy}"))
+}
+
 /// A key that the manifest lacks goes if only the appliers of the manifest own it. They are the managers of the keys that it
 /// has. If there are none, any manager can be its applier, and the keys that decide about access are assumed to go.
 fn applied(live: &WatchedNamespace, manifest: &WatchedNamespace, guarded: &GuardedKeys) -> WatchedNamespace {
-    let owners = |map: &str, key: &str| -> Vec<&str> {
-        let (map, key) = (format!("f:{map}"), format!("f:{key}"));
-        let owns = |fields: &serde_json::Value| !fields["f:metadata"][&map][&key].is_null();
-        let entries = live.managed_fields().iter().filter(|it| it.fields_v1.as_ref().is_some_and(|it| owns(&it.0)));
-        entries.filter_map(|entry| entry.manager.as_deref()).collect()
-    };
+    let owners = |map: &str, key: &str| managers::owners(live, &[map, key]);
     let labels =
         manifest.labels().keys().filter(|key| *key != NAMESPACE_NAME_LABEL).flat_map(|key| owners("labels", key));
     let mut appliers: BTreeSet<&str> =
@@ -72,9 +88,12 @@ fn applied(live: &WatchedNamespace, manifest: &WatchedNamespace, guarded: &Guard
         owner == FIELD_MANAGER || (owner == IMPORT_MANAGER && !manifest.labels().contains_key(CLASS_LABEL))
     };
     appliers.retain(|applier| !is_other(applier));
+    let is_moving_in = manifest.labels().contains_key(CLASS_LABEL) && !live.labels().contains_key(CLASS_LABEL);
+    let replaced = if is_moving_in { managers::replaced_by_import(live) } else { Vec::new() };
     let goes = |map: &str, key: &str| {
         let decides = guarded.contains(key) || [CLASS_LABEL, EXCEPT_ANNOTATION, SUSPEND_ANNOTATION].contains(&key);
         let is_applier = |owner: &&str| match appliers.len() {
+            _ if replaced.contains(owner) => true,
             0 => decides && !is_other(owner),
             _ => appliers.contains(owner) || (appliers.contains(FLUX) && owner.starts_with("kubectl")),
         };

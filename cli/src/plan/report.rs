@@ -41,6 +41,9 @@ pub(crate) struct Report {
     /// What `--check` has asked the API server about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) check: Option<Asked>,
+    /// Whether a Namespace manifest removes the Pod Security level. A note says where.
+    #[serde(skip)]
+    pub(crate) loses_pod_security: bool,
     /// What else to know.
     pub(crate) notes: Vec<String>,
 }

@@ -59,7 +59,7 @@ impl FieldId {
 
     /// Whether it is the label that enforces a Pod Security level.
     pub fn is_guardrail(&self) -> bool {
-        self.kind == Host::Namespace && self.field == "labels" && self.key == "pod-security.kubernetes.io/enforce"
+        self.kind == Host::Namespace && self.field == "labels" && self.key == crate::names::POD_SECURITY_LABEL
     }
 }
 

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 use kube::api::{Patch, PatchParams};
 use nsclass_testkit::hand_kept::{self, LABEL, TEAMS};
-use nsclass_testkit::{Identity, ScratchDir, World, eventually};
+use nsclass_testkit::{Identity, ScratchDir, World, assets, eventually};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, says};
@@ -66,6 +66,58 @@ async fn c93_c94_the_cluster_and_its_files_give_a_class_that_changes_nothing() -
 }
 
 #[tokio::test]
+async fn c93_kubectl_removes_no_key_with_a_patch_unless_the_plan_says_so() -> Result<()> {
+    let (world, dir) = (Stage::open("c93-keys").await?, ScratchDir::new("nsclass-move-in-")?);
+    let (kubeconfig, level) =
+        (world.cp.kubeconfig("c93-keys", &Identity::Admin)?, "pod-security.kubernetes.io/enforce");
+    let (path, names) = (dir.path().join("file.yaml"), ["a", "b"].map(|short| world.name(short)));
+    let (file, selector) = (path.to_str().context("a path")?, format!("group={}", names[0]));
+    let kubectl = |arguments: &[&str], text: &str| {
+        std::fs::write(file, text)?;
+        let mut kubectl = std::process::Command::new(assets::find(&assets::NODE)?.join("kubectl"));
+        let done = kubectl.env("KUBECONFIG", &kubeconfig).args(arguments).args(["-f", file]).output()?;
+        ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+        Ok(())
+    };
+    let manifests = |labels: Value| -> String {
+        let of = |name: &String| {
+            let namespace =
+                json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "labels": labels } });
+            let metadata = json!({ "name": "app", "namespace": name });
+            format!("{namespace}\n{}\n", json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata }))
+        };
+        names.iter().map(of).collect()
+    };
+    let run = async |arguments: &[&str]| nsclass(world.cp, &Identity::Admin, arguments).await;
+    let plan = ["plan", "--adopt", "--fail-on", "removals", "-f", file];
+    kubectl(&["apply"], &manifests(json!({ "group": names[0], level: "restricted" })))?;
+
+    // The files are older than the cluster.
+    std::fs::write(file, manifests(json!({ "group": names[0] })))?;
+    let (_, patches) = run(&["import", "namespaces", "--name", &world.name("std"), "-f", file]).await?;
+    std::fs::write(file, patches)?;
+    let (code, said) = run(&plan).await?;
+    ensure!(code == 3 && said.contains(&format!("{level} from {}", names.join(", "))), "{code}: {said}");
+
+    // The second import finds the keys under the manager of the first.
+    for class in ["first", "second"] {
+        let import = ["import", "namespaces", "--name", &world.name(class), "-l", &selector];
+        let patches = run(&import).await?.1;
+        // Without their class, the objects stay free for the next import.
+        let patches = patches.split_once("\n---\n").context("no patches")?.1;
+        kubectl(&["apply", "--server-side", "--field-manager=nsclass-import"], patches)?;
+        let labels = world.namespaces().get(&names[0]).await?.metadata.labels.unwrap_or_default();
+        ensure!(labels.contains_key(level) && labels.contains_key("group"), "{labels:?}");
+        let last = "kubectl.kubernetes.io/last-applied-configuration";
+        let back = json!({ "metadata": { "labels": { "nsclass.io/name": null }, "annotations": { last: null } } });
+        for name in &names {
+            world.namespaces().patch(name, &PatchParams::default(), &Patch::Merge(&back)).await?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn c86_a_plan_says_who_gains_and_loses_a_role_when_the_manifest_of_a_namespace_changes() -> Result<()> {
     let (world, dir) = (Stage::open("c86").await?, ScratchDir::new("nsclass-move-in-")?);
     let (key, name) = ("var.nsclass.io/admins", world.name("pay"));
@@ -84,6 +136,16 @@ async fn c86_a_plan_says_who_gains_and_loses_a_role_when_the_manifest_of_a_names
     world.namespaces().patch(&name, &PatchParams::apply("kustomize-controller"), &applied).await?;
     world.ready("pay", "std").await?;
 
+    let home = |group: &str| {
+        let metadata = json!({ "name": world.name("home"), "labels": { "claims.nsclass.io/any": "1" }, "annotations": { key: group } });
+        json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata })
+    };
+    world.cp.apply_yaml(&home("ops").to_string()).await?;
+    let claimed = world.namespace("claimed").of_class("std").label("nsclass.io/home", world.name("home"));
+    claimed.annotation(key, "ops").create().await?;
+    world.ready("claimed", "std").await?;
+    let claimed = world.name("claimed");
+
     let (file, new) = (dir.path().join("pay.json"), world.name("new"));
     let map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "other" } });
     for (namespace, expected) in [
@@ -91,6 +153,8 @@ async fn c86_a_plan_says_who_gains_and_loses_a_role_when_the_manifest_of_a_names
         (manifest(&name, json!({ key: "web,all" })), vec![("Gains", "all", &name), ("Loses", "api", &name)]),
         (manifest(&name, json!({})), vec![("Loses", "api", &name), ("Loses", "web", &name)]),
         (manifest(&new, json!({ key: "web" })), vec![("Gains", "web", &new)]),
+        (home("ops"), vec![]),
+        (home("dev"), vec![("Gains", "dev", &claimed), ("Loses", "ops", &claimed)]),
     ] {
         std::fs::write(&file, format!("{namespace}{map}"))?;
         let plan = ["plan", "-f", file.to_str().context("a path")?, "-o", "json"];

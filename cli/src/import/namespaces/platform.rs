@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use super::read::Source;
 use super::stored::stored;
 use crate::applier::Applier;
+use crate::managers::{LAST_APPLIED, owners, replaced_by_import};
 
-const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 /// The beginnings of labels by which controllers recognise what they have created.
 const OF_CONTROLLERS: [&str; 8] = [
     MANAGED_LABEL,
@@ -114,25 +114,28 @@ impl Platform {
         Ok(Self { places: places.into_values().collect(), left_out, manifests, homeless, appliers, is_live })
     }
 
-    /// Repeats in a patch what a client-side apply has set. kubectl hands these fields to the manager of the next server-side
-    /// apply, and removes those that it lacks. Files do not say how they are applied, but Flux never does it on the client.
+    /// Repeats in a patch what applying it would remove: what a client-side apply or an earlier import has set. Files do not
+    /// say how they are applied, but Flux never does it on the client.
     pub(super) fn keep_client_side(&self, place: &Place, patch: &mut Value) {
-        let own = json!(place.namespace.metadata);
+        let (own, replaced) = (json!(place.namespace.metadata), replaced_by_import(&place.namespace));
         let applied = match own["annotations"][LAST_APPLIED].as_str() {
             Some(text) => serde_json::from_str::<Value>(text).unwrap_or_default()["metadata"].clone(),
-            None if self.is_live || self.appliers == [Applier::Flux].into() => return,
+            None if self.is_live || self.appliers == [Applier::Flux].into() => Value::Null,
             None => own.clone(),
+        };
+        let goes = |path: &[&str]| {
+            !path.iter().fold(&applied, |below, key| &below[key]).is_null()
+                || owners(&place.namespace, path).iter().any(|owner| replaced.contains(owner))
         };
         for map in ["labels", "annotations"] {
             for (key, value) in own[map].as_object().into_iter().flatten() {
-                if (key == LAST_APPLIED || applied[map].get(key).is_some()) && patch["metadata"][map].get(key).is_none()
-                {
+                if (key == LAST_APPLIED || goes(&[map, key])) && patch["metadata"][map].get(key).is_none() {
                     patch["metadata"][map][key] = value.clone();
                 }
             }
         }
-        if applied["finalizers"].is_array() && own["finalizers"].is_array() {
-            patch["metadata"]["finalizers"] = own["finalizers"].clone();
+        for list in ["finalizers", "ownerReferences"].into_iter().filter(|list| own[list].is_array() && goes(&[list])) {
+            patch["metadata"][list] = own[list].clone();
         }
     }
 }

@@ -4,7 +4,6 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
-use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject};
 use kube::discovery::{ApiGroup, Discovery, Scope};
 use kube::{Api, Client};
@@ -17,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::input::Document;
 use crate::output::progress;
-use crate::{pages, words};
+use crate::{managers, pages, words};
 
 /// Group, kind and resource of what is always read.
 pub(super) const USUAL: [[&str; 3]; 6] = [
@@ -122,9 +121,7 @@ pub(super) async fn cluster(words: &[String], class: &str) -> Result<Source> {
     let classes = Api::<DynamicObject>::all_with(client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
     let exists = classes.get_metadata(class).await.is_ok();
     ensure!(!exists, "NamespaceClass {class} exists, and the import would replace it; choose another --name");
-    let api: Api<Namespace> = Api::all(client.clone());
-    let namespaces =
-        pages::served(async |page| api.list_metadata(&page).await).await.context("cannot list namespaces")?;
+    let namespaces = managers::namespaces(&client).await?;
     let mut source = Source { namespaces, ..Source::default() };
     let names = source.namespaces.iter().filter_map(|namespace| namespace.metadata.name.as_deref());
     source.manifests = names.map(|name| (ObjectIdentity::of_namespace(name), None)).collect();

@@ -184,14 +184,15 @@ fn c93_labels_and_annotations_are_reproduced_like_other_fields() {
     let mut all = Vec::new();
     for name in ["a", "b", "c", "d"] {
         let labels = if name == "d" { json!({ "odd": "yes" }) } else { json!({}) };
-        let metadata = json!({ "labels": labels, "annotations": { "role": format!("arn-{}", name.as_bytes()[0]) } });
+        let metadata =
+            json!({ "labels": labels, "annotations": { "role": format!("arn-{}", name.as_bytes()[0].max(b'b')) } });
         let account = object("v1", "ServiceAccount", name, "app", json!({ "metadata": metadata }));
         all.extend([namespace(name, &json!({})), quota(name, &json!("1")), account]);
     }
     let Imported { patches, .. } = import(&all);
     let values =
         |name: &str| patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect::<Value>();
-    assert_eq!([values("a"), values("d")], [vec!["arn-97"], vec!["ServiceAccount/app"]].map(Value::from));
+    assert_eq!([values("a"), values("d")], [vec!["arn-98"], vec!["ServiceAccount/app"]].map(Value::from));
 }
 
 #[test]

@@ -1,0 +1,39 @@
+//! The field managers of a Namespace.
+
+use anyhow::{Context, Result};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{ObjectList, Request};
+use kube::{Client, Resource, ResourceExt};
+use nsclass_shared::runtime::KeepManagedFields;
+use nsclass_shared::scope::WatchedNamespace;
+
+use crate::applier::IMPORT_MANAGER;
+use crate::pages;
+
+pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+
+/// All namespaces, with their managers.
+pub(crate) async fn namespaces(client: &Client) -> Result<Vec<WatchedNamespace>> {
+    let list = async |page| {
+        let request = Request::new(Namespace::url_path(&(), None)).list(&page);
+        let mut request = request.map_err(kube::Error::BuildRequest)?;
+        request.extensions_mut().insert(KeepManagedFields);
+        client.request::<ObjectList<WatchedNamespace>>(request).await
+    };
+    pages::served(list).await.context("cannot list namespaces")
+}
+
+/// The managers of a field below `metadata`.
+pub(crate) fn owners<'n>(live: &'n WatchedNamespace, path: &[&str]) -> Vec<&'n str> {
+    let owns = |fields: &serde_json::Value| {
+        !path.iter().fold(&fields["f:metadata"], |below, key| &below[format!("f:{key}")]).is_null()
+    };
+    let entries = live.managed_fields().iter().filter(|it| it.fields_v1.as_ref().is_some_and(|it| owns(&it.0)));
+    entries.filter_map(|entry| entry.manager.as_deref()).collect()
+}
+
+/// The managers whose fields go if the patch of an import lacks them. kubectl first hands the fields of client-side
+/// applies to the manager of a server-side one.
+pub(crate) fn replaced_by_import(live: &WatchedNamespace) -> Vec<&str> {
+    [owners(live, &["annotations", LAST_APPLIED]), vec![IMPORT_MANAGER]].concat()
+}
