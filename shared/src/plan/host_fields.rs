@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::look::Found;
 use super::{Failure, Intent, LiveObject, Observed, Outcome, Refusal, Step, admission_changed, host};
 use crate::api::{Drift, FieldEntry, FieldId, Host, OnDelete};
-use crate::names::FIELD_MANAGER;
+use crate::names::{FIELD_MANAGER, POD_SECURITY_LABEL};
 use crate::reason::Reason;
 pub(super) use wanted::must_read;
 use wanted::{WantedField, wanted};
@@ -33,8 +33,13 @@ pub(super) struct HostFields {
     to_set: BTreeSet<FieldId>,
     /// The hosts that were read and are not written yet.
     hosts: BTreeMap<Host, LiveObject>,
-    /// The Pod Security level and its namespace, while its removal waits for that of grants.
-    postponed: Option<(FieldId, LiveObject)>,
+    /// The labels for Pod Security and their namespace, while their removal waits for that of grants.
+    postponed: Option<(Vec<FieldId>, LiveObject)>,
+}
+
+/// Whether a field is the Pod Security level or its version. An old version weakens the level.
+pub(super) fn enforces(id: &FieldId) -> bool {
+    id.kind == Host::Namespace && id.field == "labels" && id.key.starts_with(POD_SECURITY_LABEL)
 }
 
 impl HostFields {
@@ -132,9 +137,9 @@ impl HostFields {
 
     /// Keeps the Pod Security level until [`Self::resume`].
     pub(super) fn postpone_guardrail(&mut self) {
-        let Some(id) = self.removed().map(|entry| &entry.id).find(|id| id.is_guardrail()).cloned() else { return };
-        self.leaving.remove(&id);
-        self.postponed = self.hosts.get(&Host::Namespace).map(|live| (id, live.clone()));
+        let ids: Vec<FieldId> = self.removed().map(|entry| &entry.id).filter(|id| enforces(id)).cloned().collect();
+        self.leaving.retain(|id, _| !ids.contains(id));
+        self.postponed = self.hosts.get(&Host::Namespace).filter(|_| !ids.is_empty()).map(|live| (ids, live.clone()));
     }
 
     /// Keeps it for the whole pass.
@@ -144,9 +149,9 @@ impl HostFields {
 
     /// Whether there is another write, which removes it.
     pub(super) fn resume(&mut self) -> bool {
-        let Some((id, live)) = self.postponed.take() else { return false };
+        let Some((ids, live)) = self.postponed.take() else { return false };
         self.to_set.clear();
-        self.leaving.insert(id, OnDelete::Delete);
+        self.leaving.extend(ids.into_iter().map(|id| (id, OnDelete::Delete)));
         self.hosts.insert(Host::Namespace, live);
         true
     }
@@ -185,10 +190,10 @@ impl HostFields {
     /// again and again. The outcome can have the object as it was stored.
     pub(super) fn record(&mut self, outcome: Outcome) {
         let Some((host, _)) = self.hosts.pop_first() else { return };
-        if let Some((id, live)) = self.postponed.take_if(|_| host == Host::Namespace) {
+        if let Some((ids, live)) = self.postponed.take_if(|_| host == Host::Namespace) {
             self.postponed = match &outcome {
-                Outcome::Read(Some(stored)) => Some((id, LiveObject::clone(stored))),
-                Outcome::Done | Outcome::Applied { .. } => Some((id, live)),
+                Outcome::Read(Some(stored)) => Some((ids, LiveObject::clone(stored))),
+                Outcome::Done | Outcome::Applied { .. } => Some((ids, live)),
                 _ => None,
             };
         }

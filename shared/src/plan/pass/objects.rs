@@ -4,6 +4,7 @@ use super::Pass;
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::apply::{Applied, ApplyTask, Owner};
+use crate::plan::host_fields::enforces;
 use crate::plan::prune::{PruneTask, Pruned};
 use crate::plan::tasks::{Stage, entry_of, forget_uid};
 use crate::plan::{Failure, Intent, Outcome, Refused, Repair};
@@ -30,7 +31,7 @@ impl Pass {
                 prunes.partition(|task| task.rank() == Rank::Restriction && !task.is_exception());
             self.tasks.prunes = others.into();
             self.kept.extend(kept.iter().map(|task| task.entry().identity()));
-            self.tasks.fields.leaving.retain(|field, _| !field.is_guardrail());
+            self.tasks.fields.leaving.retain(|field, _| !enforces(field));
         }
     }
 

@@ -150,9 +150,9 @@ async fn c32_guardrails_stay_while_the_deletion_of_a_grant_is_refused() -> Resul
     let range =
         json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": { "name": "a" }, "spec": { "limits": [] } });
     let (level, resources) = ("pod-security.kubernetes.io/enforce", [role, range, config_map("a", &json!({}))]);
-    let metadata = json!({ "labels": { level: "restricted", "tier": "gold" } });
+    let metadata = json!({ "labels": { level: "restricted", format!("{level}-version"): "latest", "tier": "gold" } });
     world.class("std", json!({ "optOutDelay": "0s", "namespaceMetadata": metadata, "resources": resources })).await?;
-    // The two labels, and the annotation that locks them.
+    // Two of the labels, and the annotation that locks them.
     let keys = async || {
         let metadata = json!(world.namespaces().get(&world.name("pay")).await?.metadata);
         let lock = &metadata["annotations"][nsclass_shared::names::LOCKED_KEYS_ANNOTATION];
@@ -176,7 +176,7 @@ async fn c32_guardrails_stay_while_the_deletion_of_a_grant_is_refused() -> Resul
     ensure_maps(&world, "pay", &[]).await?;
     let ranges = objects(&world, "pay", "v1", "LimitRange", "limitranges");
     ranges.get("a").await?;
-    ensure!(keys().await? == json!(["restricted", null, level]));
+    ensure!(keys().await? == json!(["restricted", null, format!("{level},{level}-version")]));
     bindings.delete(&name, &DeleteParams::default()).await?;
     eventually("the guardrail goes after the grant", async || {
         ensure!(ranges.get_opt("a").await?.is_none() && roles.get_opt("reader").await?.is_none(), "not yet");
