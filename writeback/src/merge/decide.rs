@@ -189,7 +189,9 @@ impl Decider<'_> {
         } else if let Some(Conflict::Fields(paths)) = &outcome.conflict {
             outcome.conflict = Some(Conflict::FieldsNearHidden(paths.iter().map(shown).collect()));
         }
-        outcome.undone = outcome.undone.iter().map(shown).collect();
+        for paths in [&mut outcome.undone, &mut outcome.variables, &mut outcome.nulls] {
+            *paths = paths.iter().map(shown).collect();
+        }
     }
 
     /// Adds where the object and its document are, as the proof for a later deletion (F50).

@@ -175,11 +175,19 @@ impl Merge<'_> {
         let mut merged = BTreeMap::new();
         // A key with a variable has another name live. It stays, and the live key is never written (F62).
         let renamed = sides.git.zip(sides.wanted).map(|(git, wanted)| substituted_keys(git, wanted));
-        for (own, name) in renamed.into_iter().flatten().filter(|(own, _)| live.get(own).is_none()) {
-            merged.insert(own, git.get(own).cloned());
-            if means_the_same(git.get(own), wanted.get(name)) {
+        let mut renamed = renamed.unwrap_or_default();
+        renamed.retain(|(own, _)| live.get(own).is_none());
+        for &(own, name) in &renamed {
+            if !merged.contains_key(own) && means_the_same(git.get(own), wanted.get(name)) {
+                self.path.push(live.step(shape, name));
+                let [wanted, live, present] = [&wanted, &live, present].map(|side| side.get(name));
+                merged.insert(own, self.child(own, Sides { git: git.get(own), live, wanted, present }, before, now));
                 merged.insert(name, None);
+                self.path.pop();
             }
+        }
+        for (own, _) in renamed {
+            merged.entry(own).or_insert_with(|| git.get(own).cloned());
         }
         for name in git.names.iter().chain(&wanted.names).chain(&live.names) {
             if merged.contains_key(name) {

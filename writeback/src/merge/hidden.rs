@@ -79,6 +79,25 @@ pub(super) fn substituted_keys<'v>(own: &'v Value, other: &'v Value) -> Vec<(&'v
     keys(own).filter(|key| substitution::is_substituted(key)).flat_map(values_of).collect()
 }
 
+/// Repeats each live entry under the key with a variable that it comes from. Returns the values of these variables.
+fn repeat_entries(live: &mut Value, own: &[&Value]) -> Vec<String> {
+    let mut values = Vec::new();
+    for own in own {
+        let same =
+            substituted_keys(own, live).into_iter().filter(|(key, name)| means_the_same(own.get(key), live.get(name)));
+        for (key, name) in same.map(|(key, name)| (key.clone(), name.clone())).collect::<Vec<_>>() {
+            values.extend(substitution::values(&key, &name.as_str().into()).into_iter().flatten());
+            live[&key] = live[&name].clone();
+        }
+    }
+    for (name, inner) in live.as_object_mut().into_iter().flatten() {
+        values.extend(repeat_entries(inner, &own.iter().filter_map(|own| own.get(name)).collect::<Vec<_>>()));
+    }
+    let items: Vec<_> = own.iter().filter_map(|own| own.as_array()).flatten().collect();
+    values.extend(live.as_array_mut().into_iter().flatten().flat_map(|item| repeat_entries(item, &items)));
+    values
+}
+
 /// The values of leaves, by their remembered place.
 fn by_place<'v>(leaves: &[Leaf<'v>]) -> BTreeMap<u64, Vec<&'v Value>> {
     let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -95,9 +114,14 @@ impl Hidden {
         if self.places.is_empty() && !has_hidden(document) {
             return;
         }
+        let mut has_keys = false;
         for leaf in self.leaves(key, document).iter().filter(|leaf| is_hidden(leaf.value)) {
             self.places.entry(leaf.place).or_default();
+            has_keys |= leaf.value.is_object();
         }
+        let mut repeated = live.filter(|_| has_keys).cloned();
+        self.remember(key, &repeated.as_mut().map(|live| repeat_entries(live, &[document])).unwrap_or_default());
+        let live = repeated.as_ref().or(live);
         let [own, seen] = [Some(document), live].map(|side| side.map(|it| by_place(&self.leaves(key, it))));
         self.is_substituted &= seen.is_none();
         for (place, own) in own.into_iter().flatten() {
@@ -110,12 +134,7 @@ impl Hidden {
                     parts.filter_map(|text| substitution::values(text.as_str()?, value)).flatten().collect();
                 self.is_substituted |= !parts.is_empty();
                 parts.extend(texts.iter().any(|text| is_encrypted(text)).then(|| text_of(value)));
-                for part in parts.iter().filter(|part| part.len() >= SHORTEST_VALUE) {
-                    let known = (part.len(), key.text(0, part));
-                    if !self.values.contains(&known) {
-                        self.values.push(known);
-                    }
-                }
+                self.remember(key, &parts);
             }
             // A hidden text that was removed is remembered. One that a literal has replaced is not.
             if let Some(counts) = self.places.get_mut(&place).filter(|it| texts.len() >= it.0 || own.len() >= it.1) {
@@ -124,6 +143,15 @@ impl Hidden {
         }
         self.values.drain(..self.values.len().saturating_sub(MOST_VALUES));
         self.places.retain(|_, counts| counts.0 > 0);
+    }
+
+    fn remember(&mut self, key: &Key, values: &[String]) {
+        for value in values.iter().filter(|value| value.len() >= SHORTEST_VALUE) {
+            let known = (value.len(), key.text(0, value));
+            if !self.values.contains(&known) {
+                self.values.push(known);
+            }
+        }
     }
 
     /// The hashes of the remembered values that a text contains.

@@ -281,6 +281,22 @@ fn f62_a_key_with_a_variable_is_no_conflict_and_its_live_name_is_never_written()
 }
 
 #[test]
+fn f62_the_variables_of_a_key_and_of_its_value_are_hidden_like_others() {
+    let (document, live) = (json!({"${ENV}.conf": "${TOKEN}"}), json!({"canary-env.conf": "canary-token"}));
+    for (key, value) in
+        [("a", "canary-token"), ("a", "canary-env"), ("canary-env.cfg", "a"), ("canary-env.conf", "canary-2")]
+    {
+        let (mut world, mut edited) = (World::new(&[map("m", &document)]), live.clone());
+        world.put(&map("m", &live));
+        edited[key] = json!(value);
+        world.put(&map("m", &edited));
+        let said = world.conflicts() + &world.notes.concat();
+        assert_eq!(world.git["m"]["data"], document);
+        assert!(said.contains("variable") && !said.contains("canary"), "{key}: {said}");
+    }
+}
+
+#[test]
 fn f62_variables_are_escaped_only_where_they_are_replaced() {
     for (region, is_stated, is_escaped) in
         [("north", false, true), ("${REGION}", false, false), ("${REGION}", true, true)]
