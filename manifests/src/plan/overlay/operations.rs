@@ -11,20 +11,26 @@ pub(super) fn add(operations: &mut Vec<Value>, rendered: &Value, field: &Differe
     let old = field.path.find(rendered);
     let mut at = FieldPath::default();
     for step in field.path.steps() {
+        let list = at.find(rendered).and_then(Value::as_array);
         at = at.then(step.clone());
-        let (Step::Index(_), Some(item)) = (step, at.find(rendered)) else { continue };
+        let (Some(list), Some(item)) = (list, at.find(rendered)) else { continue };
+        let is_unique = |path: &FieldPath| list.iter().filter(|it| path.find(it) == path.find(item)).count() == 1;
+        if merge_key(item).is_some_and(|key| is_unique(&FieldPath::default().key(key))) {
+            test(operations, &at, item);
+            continue;
+        }
+        // Any other item is recognized by the value that changes, and by another one that its neighbours lack if it can be.
+        let whole = |path: &FieldPath| path.steps().iter().fold(at.clone(), |at, step| at.then(step.clone()));
+        let mut others = scalars(FieldPath::default(), item);
+        others.retain(|(path, _)| !whole(path).steps().starts_with(field.path.steps()));
+        let other = others.iter().find(|(path, _)| is_unique(path)).or(others.first());
+        if let Some((path, value)) = other {
+            test(operations, &whole(path), value);
+        }
         match old {
-            // An item without a name is recognized by the value that changes, and by its first other field.
-            Some(old) if merge_key(item).is_none() && !old.is_array() => {
-                let fields = item.as_object().into_iter().flatten();
-                let fields = fields.map(|(key, value)| (at.then(Step::Key(key.clone().into())), value));
-                let mut others = fields.filter(|(path, _)| !field.path.steps().starts_with(path.steps()));
-                if let Some((path, value)) = others.next() {
-                    test(operations, &path, value);
-                }
-                test(operations, &field.path, old);
-            }
-            _ => test(operations, &at, item),
+            Some(old) if !old.is_array() => test(operations, &field.path, old),
+            _ if other.is_none() => test(operations, &at, item),
+            _ => {}
         }
     }
     let path = pointer(&field.path);
@@ -35,6 +41,19 @@ pub(super) fn add(operations: &mut Vec<Value>, rendered: &Value, field: &Differe
             operations.push(json!({"op": op, "path": path, "value": new}));
         }
         Edit::Items(items) => set_items(operations, &field.path, field.old_items(rendered), items),
+    }
+}
+
+fn scalars(at: FieldPath, value: &Value) -> Vec<(FieldPath, &Value)> {
+    match value {
+        Value::Object(map) => {
+            map.iter().flat_map(|(key, it)| scalars(at.then(Step::Key(key.clone().into())), it)).collect()
+        }
+        Value::Array(items) => {
+            (0..).zip(items).flat_map(|(index, it)| scalars(at.then(Step::Index(index)), it)).collect()
+        }
+        Value::Null => Vec::new(),
+        _ => vec![(at, value)],
     }
 }
 

@@ -84,6 +84,19 @@ fn f77_a_json_patch_does_not_change_another_item_that_has_the_same_value() {
 }
 
 #[test]
+fn f77_a_json_patch_tests_the_value_that_tells_an_item_from_its_neighbours() {
+    let release = |hosts: &[&str]| {
+        let hosts: Vec<_> = hosts.iter().map(|host| json!({"alive": true, "host": host, "port": 80})).collect();
+        json!({"apiVersion": "example.com/v1", "kind": "Release", "metadata": {"name": "r"}, "spec": {"hosts": hosts}})
+            .to_string()
+    };
+    let mut prod = Prod::new("", &[("base/settings.yaml", &release(&["a", "b"]))]);
+    prod.edit("r", |release| release["spec"]["hosts"][1]["port"] = json!(81));
+    prod.0.insert("base/settings.yaml".into(), release(&["new", "a", "b"]).into());
+    assert!(prod.build().unwrap_err().contains("hosts/1/host"), "{}", prod.text());
+}
+
+#[test]
 fn f77_a_list_of_a_custom_resource_still_gets_the_items_of_the_base() {
     let release =
         "apiVersion: example.com/v1\nkind: Release\nmetadata: {name: r}\nspec:\n  users:\n  - {name: a, role: read}\n";
