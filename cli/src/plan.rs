@@ -154,10 +154,10 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     let found = command.fail_on.iter().find_map(|what| match what {
         FailOn::Blocked if !report.blocked_items.is_empty() => Some("blocked items"),
         FailOn::Blocked => any(effect::Effect::is_blocked).then_some("blocked namespaces"),
-        FailOn::Removals => {
-            (report.loses_pod_security || !report.removals().is_empty() || any(|it| it.paced.is_some()))
-                .then_some("removals")
-        }
+        FailOn::Removals => (report.removed_keys.contains_key(POD_SECURITY_LABEL)
+            || !report.removals().is_empty()
+            || any(|it| it.paced.is_some()))
+        .then_some("removals"),
     });
     let Some(found) = found else { return Ok(ExitCode::SUCCESS) };
     out.flush_now()?;
@@ -187,7 +187,6 @@ async fn plan(command: &Plan) -> Result<Report> {
     let guarded = &environment.settings.guarded;
     let mut written = manifests::apply(&reader.client, written, &mut namespaces, guarded).await?;
     let removed = manifests::removed(&namespaces, &written, guarded);
-    let loses_pod_security = removed.contains_key(POD_SECURITY_LABEL);
     reader.notes.extend(manifests::warning(&removed));
     if written.values().any(is_home) {
         homes::pass_keys_on(&namespaces, &mut written, &Classes::new(&classes, &environment));
@@ -216,7 +215,7 @@ async fn plan(command: &Plan) -> Result<Report> {
     }
     report.notes.extend(warnings);
     report.skipped = files.skipped.clone();
-    report.loses_pod_security = loses_pod_security;
+    report.removed_keys = removed;
     if !refusing.is_empty() {
         report.notes.push(format!("to take the objects over, set adoption: Adopt on {}", refusing.join(", ")));
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use kube::ResourceExt;
 use nsclass_shared::claims::{Home, Usage, is_home};
 use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::plan::is_suspended;
 use nsclass_shared::scope::WatchedNamespace;
 
 use super::classes::Classes;
@@ -18,7 +19,7 @@ pub(super) fn pass_keys_on(
     let after = |it: &WatchedNamespace| changed.get(&it.name_any()).unwrap_or(it).clone();
     let after: Vec<WatchedNamespace> = namespaces.iter().map(after).collect();
     for mut home in homes(&after) {
-        if changed.contains_key(&home.name) {
+        if changed.get(&home.name).is_some_and(|it| !is_suspended(it.annotations())) {
             home.pass_keys_on(classes.rules());
             changed.extend(home.members);
         }

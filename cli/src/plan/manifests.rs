@@ -10,7 +10,7 @@ use nsclass_shared::names::{
     CLASS_LABEL, EXCEPT_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL, POD_SECURITY_LABEL, SUSPEND_ANNOTATION,
 };
 use nsclass_shared::scope::WatchedNamespace;
-use nsclass_shared::text::first_few;
+use nsclass_shared::text::{few, first_few};
 
 use crate::applier::IMPORT_MANAGER;
 use crate::managers::{self, LAST_APPLIED};
@@ -49,30 +49,32 @@ pub(super) async fn apply(
 }
 
 /// The keys that namespaces lose and that mean nothing to classes, each with these namespaces.
-pub(super) fn removed<'n>(
-    namespaces: &'n [WatchedNamespace],
+pub(super) fn removed(
+    namespaces: &[WatchedNamespace],
     changed: &HashMap<String, WatchedNamespace>,
     guarded: &GuardedKeys,
-) -> BTreeMap<&'n str, Vec<String>> {
-    let mut removed: BTreeMap<_, Vec<_>> = BTreeMap::new();
+) -> BTreeMap<String, BTreeSet<String>> {
+    let mut removed: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for (before, after) in namespaces.iter().filter_map(|it| Some((it, changed.get(&it.name_any())?))) {
         for (old, new) in [(before.labels(), after.labels()), (before.annotations(), after.annotations())] {
             let is_other = |key: &str| key != LAST_APPLIED && !key.starts_with("nsclass.io/") && !guarded.contains(key);
             for key in old.keys().filter(|key| !new.contains_key(*key) && (is_other(key) || *key == POD_SECURITY_LABEL))
             {
-                removed.entry(key.as_str()).or_default().push(before.name_any());
+                removed.entry(key.clone()).or_default().insert(before.name_any());
             }
         }
     }
     removed
 }
 
-/// The note about them.
-pub(super) fn warning(removed: &BTreeMap<&str, Vec<String>>) -> Option<String> {
-    let keys = first_few(removed.iter().map(|(key, names)| format!("{key} from {}", first_few(names, ", "))), "; ");
+/// The note about them. It begins with the Pod Security level.
+pub(super) fn warning(removed: &BTreeMap<String, BTreeSet<String>>) -> Option<String> {
+    let mut keys: Vec<_> = removed.iter().collect();
+    keys.sort_by_key(|(key, _)| *key != POD_SECURITY_LABEL);
+    let keys = few(keys.into_iter().map(|(key, names)| format!("{key} (from {})", first_few(names, ", "))), 20, ", ");
     let remedy = "To keep them, add them to the manifests. For the patches of an import, import from the cluster";
     (!removed.is_empty())
-        .then(|| format!("applying the Namespace manifests removes labels or annotations: {keys}. {remedy}"))
+        .then(|| format!("applying the Namespace manifests can remove labels or annotations: {keys}. {remedy}"))
 }
 
 /// A key that the manifest lacks goes if only the appliers of the manifest own it. They are the managers of the keys that it

@@ -41,9 +41,9 @@ pub(crate) struct Report {
     /// What `--check` has asked the API server about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) check: Option<Asked>,
-    /// Whether a Namespace manifest removes the Pod Security level. A note says where.
-    #[serde(skip)]
-    pub(crate) loses_pod_security: bool,
+    /// The labels and annotations that Namespace manifests can remove, each with its namespaces.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) removed_keys: BTreeMap<String, BTreeSet<String>>,
     /// What else to know.
     pub(crate) notes: Vec<String>,
 }

@@ -97,7 +97,7 @@ async fn c93_kubectl_removes_no_key_with_a_patch_unless_the_plan_says_so() -> Re
     let (_, patches) = run(&["import", "namespaces", "--name", &world.name("std"), "-f", file]).await?;
     std::fs::write(file, patches)?;
     let (code, said) = run(&plan).await?;
-    ensure!(code == 3 && said.contains(&format!("{level} from {}", names.join(", "))), "{code}: {said}");
+    ensure!(code == 3 && said.contains(&format!("{level} (from {})", names.join(", "))), "{code}: {said}");
 
     // The second import finds the keys under the manager of the first.
     for class in ["first", "second"] {
@@ -144,7 +144,8 @@ async fn c86_a_plan_says_who_gains_and_loses_a_role_when_the_manifest_of_a_names
     let claimed = world.namespace("claimed").of_class("std").label("nsclass.io/home", world.name("home"));
     claimed.annotation(key, "ops").create().await?;
     world.ready("claimed", "std").await?;
-    let claimed = world.name("claimed");
+    let (claimed, mut suspended) = (world.name("claimed"), home("dev"));
+    suspended["metadata"]["annotations"]["nsclass.io/suspend"] = json!("true");
 
     let (file, new) = (dir.path().join("pay.json"), world.name("new"));
     let map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "other" } });
@@ -154,6 +155,7 @@ async fn c86_a_plan_says_who_gains_and_loses_a_role_when_the_manifest_of_a_names
         (manifest(&name, json!({})), vec![("Loses", "api", &name), ("Loses", "web", &name)]),
         (manifest(&new, json!({ key: "web" })), vec![("Gains", "web", &new)]),
         (home("ops"), vec![]),
+        (suspended, vec![]),
         (home("dev"), vec![("Gains", "dev", &claimed), ("Loses", "ops", &claimed)]),
     ] {
         std::fs::write(&file, format!("{namespace}{map}"))?;
