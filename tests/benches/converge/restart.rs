@@ -53,7 +53,9 @@ pub(crate) async fn measure(fleet: &mut Fleet, rest_seconds: u64) -> Result<()> 
     fleet.memory_figures();
     eprintln!("processor time in {rest_seconds} s without changes: {cpu_at_rest:.2} s");
     ensure!(writes.is_empty(), "a restart writes: {:?}", writes.count_by(|r| format!("{} {}", r.verb, r.resource)));
-    ensure!(kinds.values().all(|lists| *lists == 1), "a kind is listed more than once: {kinds:?}");
+    // A new leader also lists the metadata of classes, to notice a restore of etcd.
+    let expected = |kind: &str| 1 + usize::from(kind.starts_with("namespaceclasses."));
+    ensure!(kinds.iter().all(|(kind, lists)| *lists == expected(kind)), "a kind is listed too often: {kinds:?}");
     figure("restart_writes", writes.len(), "writes");
     figure("restart_ready_s", format!("{:.1}", ready.as_secs_f64()), "s");
     figure(
