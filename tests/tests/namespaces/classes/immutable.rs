@@ -48,9 +48,10 @@ const CASES: [Case; 3] = [
         api_version: "v1",
         kind: "Service",
         plural: "services",
-        item: |version| {
-            let address = format!("10.0.0.{}", 250 + version);
-            json!({ "spec": { "ports": [{ "port": 80 }], "clusterIP": address } })
+        // No fixed address: the server can have given it to the Service of another test.
+        item: |version| match version {
+            1 => json!({ "spec": { "ports": [{ "port": 80 }] } }),
+            _ => json!({ "spec": { "ports": [{ "port": 80 }], "clusterIP": "None" } }),
         },
         path: "spec.clusterIP",
     },
