@@ -56,7 +56,12 @@ async fn c81_a_mistyped_class_label_key_or_kind_gets_the_nearest_word() -> Resul
     for (short, code, words) in [
         ("class", 1, format!("did you mean {class}?")),
         ("label", 0, "it has the label nsclass.io/nmae; did you mean nsclass.io/name?".to_owned()),
-        ("key", 1, "needs the key example.com/team, and it has example.com/taem; did you mean".to_owned()),
+        (
+            "key",
+            1,
+            "an item needs the key example.com/team, and it has example.com/taem; did you mean the same key?"
+                .to_owned(),
+        ),
         ("key", 1, "did you mean ConfigMap?".to_owned()),
     ] {
         says(&explained(world.cp, &[&world.name(short)], code).await?, &[&words])?;

@@ -181,18 +181,25 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
 
 #[test]
 fn c93_labels_and_annotations_are_reproduced_like_other_fields() {
-    let mut all = Vec::new();
-    for name in ["a", "b", "c", "d"] {
-        let labels = if name == "d" { json!({ "odd": "yes" }) } else { json!({}) };
-        let metadata =
-            json!({ "labels": labels, "annotations": { "role": format!("arn-{}", name.as_bytes()[0].max(b'b')) } });
-        let account = object("v1", "ServiceAccount", name, "app", json!({ "metadata": metadata }));
-        all.extend([namespace(name, &json!({})), quota(name, &json!("1")), account]);
+    // No value becomes the default: not one that a single namespace has, and none of a ServiceAccount.
+    for (version, kind, roles) in [
+        ("v1", "ServiceAccount", ["arn-97", "arn-98", "arn-99", "arn-100"]),
+        ("v1", "ServiceAccount", ["arn-97", "arn-97", "arn-99", "arn-100"]),
+        ("rbac.authorization.k8s.io/v1", "Role", ["arn-97", "arn-98", "arn-99", "arn-100"]),
+    ] {
+        let mut all = Vec::new();
+        for (name, role) in ["a", "b", "c", "d"].into_iter().zip(roles) {
+            let labels = if name == "d" { json!({ "odd": "yes" }) } else { json!({}) };
+            let metadata = json!({ "labels": labels, "annotations": { "role": role } });
+            let object = object(version, kind, name, "app", json!({ "metadata": metadata }));
+            all.extend([namespace(name, &json!({})), quota(name, &json!("1")), object]);
+        }
+        let Imported { patches, .. } = import(&all);
+        let values = |name: &str| {
+            patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect::<Value>()
+        };
+        assert_eq!([values("a"), values("d")], [json!(["arn-97"]), json!([format!("{kind}/app")])]);
     }
-    let Imported { patches, .. } = import(&all);
-    let values =
-        |name: &str| patches[name]["metadata"]["annotations"].as_object().unwrap().values().cloned().collect::<Value>();
-    assert_eq!([values("a"), values("d")], [vec!["arn-98"], vec!["ServiceAccount/app"]].map(Value::from));
 }
 
 #[test]
