@@ -179,9 +179,9 @@ fn column(
     }
     let counts = tally(members.iter().map(|member| text(value(member))));
     let (default, count) = counts.into_iter().min_by_key(|(_, count)| std::cmp::Reverse(*count))?;
-    // A value that only one namespace has is that of its team, and no default for new ones.
     // The annotations of a ServiceAccount give it an identity in a cloud.
     let is_identity = is_role || members[0].object["kind"] == "ServiceAccount";
+    // A value that only one namespace has is that of its team, and no default for new ones.
     let default = (!is_identity && (count > 1 || is_quantity)).then_some(default);
     let key = new_key(default.clone());
     for member in members.iter_mut() {

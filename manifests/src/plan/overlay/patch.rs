@@ -37,8 +37,8 @@ pub(super) fn set(
     let (rendered, path) = (&one.rendered.value, &field.path);
     let patches = parts.patches(one);
     // kustomize replaces the lists of custom resources, so later items of the base would not arrive.
-    let keys: Vec<&Step> = path.steps().iter().take_while(|step| matches!(step, Step::Key(_))).collect();
-    let list = keys.into_iter().fold(FieldPath::default(), |list, step| list.then(step.clone()));
+    let keys = path.steps().iter().take_while(|step| matches!(step, Step::Key(_)));
+    let list = keys.fold(FieldPath::default(), |list, step| list.then(step.clone()));
     let hides_base = (list != *path || matches!(field.edit, Edit::Items(_)))
         && !is_builtin(one.written.api_version.split_once('/').map_or("", |it| it.0), &one.written.kind)
         && !patches.iter().any(|at| list.find(&parts.all[*at].value).is_some());

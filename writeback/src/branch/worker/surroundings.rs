@@ -71,7 +71,7 @@ pub(super) async fn ask(client: &ScopedClient, entry: &TargetState, present: &mu
             present.autoscaled.insert(namespace.clone(), autoscaled(client, namespace).await?);
         }
         let is_other = judged.folder.find(id).is_some_and(|it| object["apiVersion"] != *it.record().api_version);
-        if let Some(path) = is_other.then(|| path_of(&judged.folder, id)).flatten() {
+        if is_other && let Some(path) = path_of(&judged.folder, id) {
             let found: Option<Value> = get(client, namespace.as_deref(), path, name).await?;
             present.converted.extend(found.map(|found| (id.clone(), Origin::cleaned(&found).into())));
         }
