@@ -4,6 +4,7 @@
 //! classes that it reads, so it uses owned values (`Json<'static>`). Both use the same validation (admission.md A04).
 
 mod decode;
+mod escapes;
 mod map;
 mod measure;
 mod size;
@@ -13,6 +14,7 @@ use std::borrow::Cow;
 
 use serde_json::{Number, Value};
 
+pub use escapes::{ApplyBody, escaped};
 pub use map::Map;
 pub use size::{Size, Sizing};
 pub use trim::{MOST_LEVELS, Trimmer};

@@ -10,6 +10,7 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::api::Drift;
 use nsclass_shared::api_error::Action;
 use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::{DOMAIN, FIELD_MANAGER};
 use nsclass_shared::plan::content::{content, correction};
 use nsclass_shared::plan::fields::merge_patch;
@@ -147,8 +148,8 @@ async fn compared(
         field_manager: Some(FIELD_MANAGER.into()),
         field_validation: Some(ValidationDirective::Ignore),
     };
-    let patch = if exact { Patch::Merge(body) } else { Patch::Apply(body) };
-    match api.patch(name, &params, &patch).await {
+    let patch = if exact { Patch::Merge } else { Patch::Apply };
+    match api.patch(name, &params, &patch(ApplyBody(&body))).await {
         Ok(after) => {
             let after = visible(&json!(after));
             if let Some(patch) = merge_patch(&before, &after) {

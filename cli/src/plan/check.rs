@@ -10,6 +10,7 @@ use kube::core::{ApiResource, ObjectMeta};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::Host;
 use nsclass_shared::api_error::{Action, ApiError, Asked};
+use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::{FIELD_MANAGER, SOURCE_VERSION_ANNOTATION};
 use nsclass_shared::plan::fields::Tree;
 use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step};
@@ -127,7 +128,7 @@ impl Server {
             field_manager: Some(FIELD_MANAGER.into()),
             field_validation: Some(ValidationDirective::Ignore),
         };
-        Some(match api.patch(&object.identity.name, &params, &Patch::Apply(body)).await {
+        Some(match api.patch(&object.identity.name, &params, &Patch::Apply(ApplyBody(&body))).await {
             Ok(applied) => {
                 Outcome::Applied { uid: applied.uid().unwrap_or_default(), fields: String::new(), extended: false }
             }

@@ -8,6 +8,7 @@ use anyhow::{Context, Error, Result, anyhow, ensure};
 use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Api, Client};
 use nsclass_shared::api::{NamespaceClass, crds};
+use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::GROUP;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
@@ -94,7 +95,7 @@ impl Files {
         {
             let mut class = document.value.clone();
             class["metadata"] = json!({ "name": name });
-            match api.patch(name, &params, &Patch::Apply(class)).await {
+            match api.patch(name, &params, &Patch::Apply(ApplyBody(&class))).await {
                 Err(kube::Error::Api(status)) if matches!(status.code, 403 | 404) => {
                     notes.push(format!(
                         "the API server has not checked NamespaceClass {name} itself: {}",

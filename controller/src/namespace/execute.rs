@@ -7,12 +7,15 @@ use http::header::{ACCEPT, HeaderValue};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{
     Api, ResourceExt,
-    api::{ApiResource, DeleteParams, Patch, PatchParams, Preconditions, PropagationPolicy, ValidationDirective},
+    api::{
+        ApiResource, DeleteParams, Patch, PatchParams, Preconditions, PropagationPolicy, Request, ValidationDirective,
+    },
 };
 use nsclass_shared::{
     api::Host,
     api_error::Action,
     identity::ObjectIdentity,
+    json::ApplyBody,
     names,
     plan::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, has_pull_secrets, with_pull_secrets},
     reason::Reason,
@@ -20,7 +23,7 @@ use nsclass_shared::{
 };
 use serde_json::{Value, json};
 
-use crate::{api::api_errors, api::escapes, api::requests, namespace::workers::Worker, state::context::Context};
+use crate::{api::api_errors, api::requests, namespace::workers::Worker, state::context::Context};
 
 /// Executes one step for the namespace `name`, and logs and counts it.
 pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
@@ -172,7 +175,7 @@ fn apply_request(
     params: &PatchParams,
     body: &Value,
 ) -> Result<http::Request<Vec<u8>>, kube::core::request::Error> {
-    let mut request = escapes::apply(url, name, params, body)?;
+    let mut request = Request::new(url).patch(name, params, &Patch::Apply(ApplyBody(body)))?;
     request.headers_mut().insert(ACCEPT, METADATA_FIRST);
     Ok(request)
 }

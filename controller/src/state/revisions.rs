@@ -17,6 +17,7 @@ use nsclass_shared::{
     api::Revision,
     class::copy::Source,
     class_pass::KeptRevisions,
+    json::escaped,
     mutex::lock,
     names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, FROM_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
     plan::rollout::Checkpoint,
@@ -24,8 +25,6 @@ use nsclass_shared::{
     wanted::{Parts, parse_revision},
 };
 use serde_json::{Map, Value, json};
-
-use crate::api::escapes::escaped;
 
 /// How many revisions of a class are kept besides those that namespaces have.
 const KEPT: usize = 10;
@@ -155,7 +154,7 @@ impl Revisions {
     async fn create(&self, place: &str, revision: &ControllerRevision) -> Result<(), kube::Error> {
         let text = serde_json::to_string(revision).map_err(kube::Error::SerdeError)?;
         let body = escaped(&text, |letter| matches!(letter, '&' | '<' | '>' | '\u{2028}' | '\u{2029}'));
-        let request = Request::new(self.api(place).resource_url()).create(&PostParams::default(), body);
+        let request = Request::new(self.api(place).resource_url()).create(&PostParams::default(), body.into());
         self.client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
     }
 

@@ -15,6 +15,7 @@ use kube::{
 use nsclass_shared::{
     api_error::Action,
     class::rank::Rank,
+    json::ApplyBody,
     names,
     plan::{
         Inspected, ObjectRef, Outcome, Refusal, admission_changed, altered,
@@ -28,7 +29,7 @@ use nsclass_shared::{
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::{api::api_errors, api::escapes, api::requests, api::seen::Seen, state::context::Context};
+use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
 
 /// Reads the object and compares it with its manifest.
 pub(super) async fn inspect(
@@ -148,11 +149,8 @@ impl Found {
             field_validation: Some(ValidationDirective::Ignore),
         };
         let body = correction(&self.content, &self.seen.live.uid, manifest, exact);
-        if exact {
-            Request::new(&self.url).patch(&object.identity.name, &params, &Patch::Merge(body))
-        } else {
-            escapes::apply(&self.url, &object.identity.name, &params, &body)
-        }
+        let patch = if exact { Patch::Merge } else { Patch::Apply };
+        Request::new(&self.url).patch(&object.identity.name, &params, &patch(ApplyBody(&body)))
     }
 }
 

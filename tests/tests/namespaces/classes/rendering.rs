@@ -5,6 +5,7 @@ use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, items, maps, objects, refused, says};
+use crate::namespaces::plan::planned;
 
 #[tokio::test]
 async fn c12_items_with_missing_variables_are_reported_and_the_others_applied() -> Result<()> {
@@ -47,6 +48,10 @@ async fn c12_characters_that_only_yaml_minds_arrive_unchanged() -> Result<()> {
     world.ready("pay", "std").await?;
     let map = maps(&world, "pay").get("text").await?;
     ensure!(map.data.as_ref().is_some_and(|data| data["a"] == text), "{map:?}");
+    // The dry run of a plan sends the same.
+    let edit = items(&[config_map("text", &json!({ "b": "{{ .Namespace.Annotations.text }}" }))]);
+    let (report, _) = planned(&world, "std", &edit, &["--check=all"]).await?;
+    ensure!(report["groups"][0]["problems"] == json!([]), "{report}");
     Ok(())
 }
 
