@@ -8,6 +8,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::NamespaceClaim;
 use nsclass_shared::names::{HOME_USAGE_ANNOTATION, KEPT_ANNOTATION};
+use nsclass_shared::runtime::sentence;
 use serde_json::{Value, json};
 
 use crate::connection::connect;
@@ -40,7 +41,7 @@ pub(super) async fn run(command: &List, out: &mut Output) -> Result<ExitCode> {
         Err(_) => Value::Null,
     };
     if usage.is_null() {
-        let why = own.err().map_or("the operator does not serve it as a home".to_owned(), |error| error.to_string());
+        let why = own.err().map_or("the operator does not serve it as a home".to_owned(), |error| sentence(&error));
         out.complain(Style::Warning, "no limits", &format!("those of {home} are not known: {why}"));
     }
     let mut rows = vec![["NAME", "CLASS", "STATE", "EXPIRES", "MESSAGE"].map(str::to_owned)];
