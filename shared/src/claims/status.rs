@@ -98,9 +98,10 @@ pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -
         status.expires_at.as_ref().filter(|_| is_expired).map(|at| format!("{} {}", at.0, claim.spec.renewal));
     let is_kept = match home.members.get(&claim.name_any()).filter(|it| it.metadata.deletion_timestamp.is_none()) {
         Some(namespace) => life::is_kept(namespace),
+        // A restored claim has the mark until it is served or expires.
         None => {
             claim.annotations().contains_key(KEPT_ANNOTATION)
-                && claim.status.iter().all(|it| it.served_renewal.is_none())
+                && claim.status.iter().chain([status]).all(|it| it.served_renewal.is_none())
         }
     };
     let wanted = [(EXPIRED_ANNOTATION, expired), (KEPT_ANNOTATION, is_kept.then(|| "true".to_owned()))];

@@ -187,6 +187,17 @@ fn c114_waiting_ends_with_the_ttl_and_a_restored_expired_claim_stays_expired() {
 }
 
 #[test]
+fn c117_a_restored_claim_has_the_mark_of_a_kept_namespace_for_as_long_as_it_waits() {
+    let mut home = home("cpu=1", &["blue--a"]);
+    merge(home.claims.get_mut("blue--a").unwrap().annotations_mut(), &json!({ "nsclass.io/kept": "true" }));
+    for (hours, mark) in [(0, "nsclass.io/kept"), (1, "nsclass.io/kept"), (2, "nsclass.io/expired")] {
+        settle(&mut home, &class(), hours);
+        assert_eq!(Vec::from_iter(home.claims["blue--a"].annotations().keys()), [mark]);
+        assert_eq!(decide(&home, &class(), "", hours).marks, BTreeMap::new());
+    }
+}
+
+#[test]
 fn c117_a_renewal_that_cannot_be_written_counts_once() {
     let mut home = home("cpu=9", &["blue--a"]);
     settle(&mut home, &class(), 0);
