@@ -30,7 +30,7 @@ pub(super) fn of_served(
         (home.members.get(&name), |at: Timestamp| Timestamp::from_second(at.as_second()).ok().map(Time));
     let expires_at = member.and_then(|namespace| whole(Life::of(namespace)?.expires?));
     if let Some(namespace) = member.filter(|it| it.metadata.deletion_timestamp.is_none()) {
-        let ready = within_limits(readiness(home, claim, namespace, rules), usage);
+        let ready = within_limits(readiness(home, claim, namespace, usage, rules), usage);
         decision.is_waiting |= home.unenforced.contains_key(&name);
         // A renewal that could not be written is recorded here. One that is held starts when the hold ends.
         let expires_at = match member::held(home, namespace, rules) {
@@ -131,14 +131,25 @@ fn with(claim: &NamespaceClaim, mut status: ClaimStatus, ready: &Assessment, rul
     status
 }
 
-fn readiness(home: &Home, claim: &NamespaceClaim, namespace: &WatchedNamespace, rules: Rules<'_>) -> Assessment {
+fn readiness(
+    home: &Home,
+    claim: &NamespaceClaim,
+    namespace: &WatchedNamespace,
+    usage: &Usage,
+    rules: Rules<'_>,
+) -> Assessment {
     let (name, class, ttl) = (claim.name_any(), class_of(namespace), Life::of(namespace).map(|life| life.ttl));
     if class != Some(&claim.spec.class_name) || !life::fits(namespace, claim) {
+        let remedy = if class.is_some_and(|class| usage.limits.contains_key(class)) {
+            "create the claim again with these, or with another name"
+        } else {
+            "the home cannot claim that, so ask an admin to give it the class and ttl of the claim, or claim another name"
+        };
         let (class, ttl) = (
             class.map_or("no class".into(), |it| format!("class {it}")),
             ttl.map_or("no ttl".into(), |it| format!("ttl {it}")),
         );
-        return Mismatch.because(format!("the namespace has {class} and {ttl}, and keeps them; create the claim again with these, or with another name"));
+        return Mismatch.because(format!("the namespace has {class} and {ttl}, and keeps them; {remedy}"));
     }
     if let Some(why) =
         member::held(home, namespace, rules).or_else(|| home.failed.get(&name).map(|why| WriteFailed.because(why)))

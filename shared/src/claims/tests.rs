@@ -171,6 +171,23 @@ fn c113_a_namespace_counts_after_an_admin_gave_it_another_class() {
 }
 
 #[test]
+fn c115_only_an_admin_mends_a_namespace_with_a_class_that_the_home_cannot_claim() {
+    let mut home = home("cpu=9", &["blue--a"]);
+    merge(home.namespace.as_mut().unwrap().labels_mut(), &json!({ "claims.nsclass.io/second": "1" }));
+    settle(&mut home, &class(), 0);
+    for (label, words) in [
+        (Some("second"), "create the claim again"),
+        (Some("other"), "ask an admin to give it the class"),
+        (None, "ask an admin to give it the class"),
+        (Some("std"), "the objects of its class are being created"),
+    ] {
+        merge(home.members.get_mut("blue--a").unwrap().labels_mut(), &json!({ "nsclass.io/name": label }));
+        let said = said(&settle(&mut home, &class(), 0));
+        assert!(said.contains(words), "{label:?}: {said}");
+    }
+}
+
+#[test]
 fn c114_waiting_ends_with_the_ttl_and_a_restored_expired_claim_stays_expired() {
     let mut home = home("cpu=1500m", &["blue--a", "blue--b"]);
     for hours in [0, 1, 2, 3] {
