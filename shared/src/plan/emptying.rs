@@ -37,8 +37,11 @@ pub(super) fn emptied_class(observed: &Observed, tasks: &Tasks) -> Option<String
             && !desired.iter().any(|it| kind.is(&it.identity.group, &it.identity.kind))
     };
     let opens = goes.iter().any(is_last) || tasks.fields.removed().any(|field| field.id.is_guardrail());
-    // What already waits keeps waiting, even if something else was created in the meantime.
-    let waits = removed().any(|it| !it.class.is_empty()) || tasks.fields.removed().any(|it| !it.class.is_empty());
+    // What already waits keeps waiting, even if something else was created in the meantime. An entry without a UID counts
+    // too, because a pass can have created its object and then broken off.
+    let is_waiting =
+        |task: &PruneTask| task.may_delete() && !task.entry().class.is_empty() && !tasks.intent.withdraws(task.entry());
+    let waits = tasks.prunes.iter().any(is_waiting) || tasks.fields.removed().any(|it| !it.class.is_empty());
 
     let lost: usize = goes.iter().map(|(kind, goes)| goes.saturating_sub(of(&comes, kind))).sum();
     let had: usize = had.values().sum();

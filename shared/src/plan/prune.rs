@@ -83,9 +83,14 @@ impl PruneTask {
         self.deleting
     }
 
+    /// Whether it deletes the object, if that exists.
+    pub(super) fn may_delete(&self) -> bool {
+        self.departing == OnDelete::Delete
+    }
+
     /// Whether it deletes an object that was created.
     pub(super) fn deletes(&self) -> bool {
-        self.departing == OnDelete::Delete && self.entry.was_created()
+        self.may_delete() && self.entry.was_created()
     }
 
     /// Whether the API server has refused to remove a grant, which is therefore still in effect.

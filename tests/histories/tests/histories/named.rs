@@ -192,6 +192,16 @@ fn c47_a_removal_of_a_second_class_does_not_bring_the_turn_forward() {
 }
 
 #[test]
+fn c47_an_object_whose_creation_was_not_recorded_keeps_its_time() {
+    let mut world = World::new([spec(&[Data]), spec(&[Item::Login, Account, Item::Crew]), spec(&[Level, Item::Crew])]);
+    let switch = Event::Label(vec!["n4"], CLASS, Some("two"));
+    play(&mut world, [Event::Write("one", spec(&[Level, Account, UserA])), Event::Rewind(0), switch]);
+    assert_eq!(having(&world, UserA), ["n3", "n4"]);
+    play(&mut world, [Event::Later(15)]);
+    assert_eq!(having(&world, UserA), [""; 0]);
+}
+
+#[test]
 fn c53_a_field_is_not_released_for_an_edit_that_a_restore_has_undone() {
     let (base, one) = (Spec { orphans: true, ..spec(&[Account]) }, Spec { includes: true, ..spec(&[Grant]) });
     let mut world = World::new([base, one, spec(&[Early])]);
