@@ -3290,9 +3290,7 @@ spec:
   - expression: oldObject == null || 'nsclass.io/ttl' in variables.oldAnnotations
       || !('nsclass.io/ttl' in variables.annotations) || !('nsclass.io/expires-at'
       in variables.oldAnnotations) || variables.annotations[?'nsclass.io/expires-at']
-      != variables.oldAnnotations[?'nsclass.io/expires-at'] || ('nsclass.io/known-ttls'
-      in variables.annotations && !variables.annotations['nsclass.io/known-ttls'].endsWith(','
-      + variables.annotations['nsclass.io/ttl']))
+      != variables.oldAnnotations[?'nsclass.io/expires-at']
     message: 'metadata.annotations[nsclass.io/ttl]: the namespace still has the expiry
       of its last ttl; remove nsclass.io/expires-at in the same command, so that the
       new ttl starts now'

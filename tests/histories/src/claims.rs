@@ -177,11 +177,8 @@ impl Team {
         let had = namespace.annotations().get(TTL_KEY).cloned();
         let mut change = json!({ key: value });
         if key == TTL_KEY && had.is_none() && value.is_some() {
-            // A policy refuses the same ttl beside the old expiry.
-            let known = namespace.annotations().get("nsclass.io/known-ttls");
-            if known.zip(value).is_none_or(|(known, value)| known.ends_with(&format!(",{value}"))) {
-                change[EXPIRES] = Value::Null;
-            }
+            // A policy refuses a new ttl beside the old expiry.
+            change[EXPIRES] = Value::Null;
             self.starts.insert(name.to_owned(), self.now);
         } else if value.is_none() {
             self.starts.remove(name);

@@ -80,11 +80,14 @@ subjects: [{ kind: ServiceAccount, name: ci, namespace: pink }]",
         let typo = annotated(&format!("nsclass.io/{key}"), typo);
         refused(team.namespaces.patch("pink--b", &dry, &typo).await, "such as")?;
     }
-    team.set("pink--b", json!({ "annotations": { "nsclass.io/expires-at": "2020-01-01T00:00:00Z" } })).await?;
-    refused(
-        team.namespaces.patch("pink--b", &dry, &annotated("nsclass.io/ttl", "1h")).await,
-        "expiry of its last ttl",
-    )?;
+    let old = json!({ "nsclass.io/expires-at": "2020-01-01T00:00:00Z", "nsclass.io/known-ttls": "1h,1h" });
+    team.set("pink--b", json!({ "annotations": old })).await?;
+    for ttl in ["1h", "60m", "168h"] {
+        let again = annotated("nsclass.io/ttl", ttl);
+        refused(team.namespaces.patch("pink--b", &dry, &again).await, "expiry of its last ttl")?;
+    }
+    let remedy = json!({ "metadata": { "annotations": { "nsclass.io/ttl": "1h", "nsclass.io/expires-at": null } } });
+    team.namespaces.patch("pink--b", &dry, &Patch::Merge(remedy)).await?;
     Ok(())
 }
 

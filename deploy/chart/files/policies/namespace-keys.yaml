@@ -159,13 +159,12 @@ spec:
       variables.annotations[?'nsclass.io/expires-at'] == variables.oldAnnotations[?'nsclass.io/expires-at'] ||
       !format.datetime().validate(variables.annotations['nsclass.io/expires-at']).hasValue()
     message: "metadata.annotations[nsclass.io/expires-at]: write a date and a time with its zone, such as 2027-02-01T00:00:00Z"
-  # The operator could not tell that the ttl was away, and would delete the namespace at the old time.
+  # If the operator has not seen that the ttl was away, it can delete the namespace at the old time. Another ttl is refused too,
+  # because it can be changed to the old one before the operator looks.
   - expression: >-
       oldObject == null || 'nsclass.io/ttl' in variables.oldAnnotations || !('nsclass.io/ttl' in variables.annotations) ||
       !('nsclass.io/expires-at' in variables.oldAnnotations) ||
-      variables.annotations[?'nsclass.io/expires-at'] != variables.oldAnnotations[?'nsclass.io/expires-at'] ||
-      ('nsclass.io/known-ttls' in variables.annotations &&
-      !variables.annotations['nsclass.io/known-ttls'].endsWith(',' + variables.annotations['nsclass.io/ttl']))
+      variables.annotations[?'nsclass.io/expires-at'] != variables.oldAnnotations[?'nsclass.io/expires-at']
     message: >-
       metadata.annotations[nsclass.io/ttl]: the namespace still has the expiry of its last ttl; remove nsclass.io/expires-at in the
       same command, so that the new ttl starts now
