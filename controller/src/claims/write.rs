@@ -10,7 +10,7 @@ use kube::core::PartialObjectMetaExt;
 use kube::{Api, Resource, ResourceExt};
 use nsclass_shared::api::NamespaceClaim;
 use nsclass_shared::claims::{Decision, Home, Life, Write};
-use nsclass_shared::names::{FIELD_MANAGER, HOME_USAGE_ANNOTATION, STATUS_MANAGER};
+use nsclass_shared::names::{FIELD_MANAGER, HOME_USAGE_ANNOTATION, KEPT_ANNOTATION, STATUS_MANAGER};
 use nsclass_shared::runtime::{Unscoped, sentence};
 use serde_json::json;
 use tokio::time::Instant;
@@ -106,9 +106,10 @@ pub(super) async fn statuses(context: &Context, home: &Home, decision: &Decision
             // A mark that is out of date must not outlive the status that says so.
             if let Some(marks) = decision.marks.get(name) {
                 let patch = json!({ "metadata": { "resourceVersion": version, "annotations": marks } });
+                let loses_kept = status.namespace.is_none() && marks.get(KEPT_ANNOTATION).is_some();
                 match api.patch(name, &own, &Patch::Merge(patch)).await {
                     Ok(marked) => version = marked.resource_version(),
-                    Err(error) if status.served_renewal.is_none() => return Err(error),
+                    Err(error) if status.served_renewal.is_none() || loses_kept => return Err(error),
                     Err(error) => tracing::warn!(claim = name, %error, "could not mark a claim"),
                 }
             }

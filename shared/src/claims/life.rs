@@ -109,9 +109,15 @@ fn renew(namespace: &mut WatchedNamespace, ttl: Ttl, at: Timestamp, renewal: &st
     note_ttl(namespace, None, Some(ttl));
 }
 
-/// Gives a new namespace its expiry. The mark of a claim counts only after a restore, before it has had a namespace.
+/// Whether a restore has brought the claim of a kept namespace, and not that namespace. The mark of any other claim ends with its
+/// namespace.
+pub(super) fn awaits_kept(claim: &NamespaceClaim) -> bool {
+    claim.annotations().contains_key(KEPT_ANNOTATION) && claim.status.iter().all(|it| it.namespace.is_none())
+}
+
+/// Gives a new namespace its expiry.
 pub(super) fn begin(namespace: &mut WatchedNamespace, claim: &NamespaceClaim, rules: Rules<'_>) {
-    if claim.annotations().contains_key(KEPT_ANNOTATION) && claim.status.iter().all(|it| it.served_renewal.is_none()) {
+    if awaits_kept(claim) {
         keep(namespace, Some(claim));
     } else if let Some(ttl) = claim.spec.ttl {
         namespace.annotations_mut().insert(TTL_ANNOTATION.to_owned(), ttl.to_string());

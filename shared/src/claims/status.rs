@@ -96,14 +96,8 @@ pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -
     let is_expired = get_condition(&status.conditions, "Ready").is_some_and(|it| it.reason == Expired.word());
     let expired =
         status.expires_at.as_ref().filter(|_| is_expired).map(|at| format!("{} {}", at.0, claim.spec.renewal));
-    let is_kept = match home.members.get(&claim.name_any()).filter(|it| it.metadata.deletion_timestamp.is_none()) {
-        Some(namespace) => life::is_kept(namespace),
-        // A restored claim has the mark until it is served or expires.
-        None => {
-            claim.annotations().contains_key(KEPT_ANNOTATION)
-                && claim.status.iter().chain([status]).all(|it| it.served_renewal.is_none())
-        }
-    };
+    let member = home.members.get(&claim.name_any()).filter(|it| it.metadata.deletion_timestamp.is_none());
+    let is_kept = member.map_or_else(|| life::awaits_kept(claim), life::is_kept);
     let wanted = [(EXPIRED_ANNOTATION, expired), (KEPT_ANNOTATION, is_kept.then(|| "true".to_owned()))];
     let changed = wanted.into_iter().filter(|(key, value)| claim.annotations().get(*key) != value.as_ref());
     Some(changed.collect::<Value>()).filter(|changed| *changed != json!({}))

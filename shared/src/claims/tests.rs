@@ -204,14 +204,31 @@ fn c114_waiting_ends_with_the_ttl_and_a_restored_expired_claim_stays_expired() {
 }
 
 #[test]
-fn c117_a_restored_claim_has_the_mark_of_a_kept_namespace_for_as_long_as_it_waits() {
+fn c117_a_restored_claim_has_the_mark_kept_until_its_namespace_has_come_and_gone() {
     let mut home = home("cpu=1", &["blue--a"]);
     merge(home.claims.get_mut("blue--a").unwrap().annotations_mut(), &json!({ "nsclass.io/kept": "true" }));
-    for (hours, mark) in [(0, "nsclass.io/kept"), (1, "nsclass.io/kept"), (2, "nsclass.io/expired")] {
-        settle(&mut home, &class(), hours);
-        assert_eq!(Vec::from_iter(home.claims["blue--a"].annotations().keys()), [mark]);
+    for (hours, words) in [(0, "it needs 1500m"), (2, "the ttl ended")] {
+        assert!(said(&settle(&mut home, &class(), hours)).contains(words));
         assert_eq!(decide(&home, &class(), "", hours).marks, BTreeMap::new());
     }
+    merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ "nsclass.io/budget": "cpu=9" }));
+    for (renewal, expected) in [("first", true), ("second", false)] {
+        home.claims.get_mut("blue--a").unwrap().spec.renewal = renewal.into();
+        settle(&mut home, &class(), 3);
+        assert_eq!(is_kept(&home.members.remove("blue--a").unwrap()), expected);
+        assert!(said(&settle(&mut home, &class(), 3)).contains("the namespace was deleted"));
+    }
+}
+
+#[test]
+fn c117_an_admin_can_mark_a_namespace_without_a_ttl_as_kept() {
+    let mut home = home("cpu=9", &["blue--a"]);
+    home.claims.get_mut("blue--a").unwrap().spec.ttl = None;
+    settle(&mut home, &class(), 0);
+    assert!(!is_kept(&home.members["blue--a"]));
+    merge(home.members.get_mut("blue--a").unwrap().annotations_mut(), &json!({ "nsclass.io/kept": "true" }));
+    settle(&mut home, &class(), 0);
+    assert!(is_kept(&home.members["blue--a"]) && home.claims["blue--a"].annotations().contains_key("nsclass.io/kept"));
 }
 
 #[test]
