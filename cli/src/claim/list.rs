@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
@@ -32,17 +32,21 @@ pub(crate) struct List {
 pub(super) async fn run(command: &List, out: &mut Output) -> Result<ExitCode> {
     let client = connect().await?;
     let home = command.namespace.as_deref().unwrap_or(client.default_namespace()).to_owned();
+    ensure!(!home.is_empty(), "the name after -n is empty; pass the home of your team");
     let api = Api::<NamespaceClaim>::namespaced(client.clone(), &home);
     let claims = pages::all(async |page| api.list(&page).await).await;
     let claims = claims.with_context(|| format!("cannot list the claims of {home}"))?;
     let own = Api::<Namespace>::all(client).get_metadata(&home).await;
     let usage: Value = match &own {
         Ok(own) => own.annotations().get(HOME_USAGE_ANNOTATION).and_then(|it| it.parse().ok()).unwrap_or_default(),
+        Err(kube::Error::Api(status)) if status.code == 404 => {
+            bail!("namespace {home} does not exist; pass the home of your team with -n")
+        }
         Err(_) => Value::Null,
     };
     if usage.is_null() {
         let why = own.err().map_or("the operator does not serve it as a home".to_owned(), |error| sentence(&error));
-        out.complain(Style::Warning, "no limits", &format!("those of {home} are not known: {why}"));
+        out.complain(Style::Warning, "warning", &format!("the limits of {home} are not known: {why}"));
     }
     let mut rows = vec![["NAME", "CLASS", "STATE", "EXPIRES", "MESSAGE"].map(str::to_owned)];
     rows.extend(claims.iter().map(row));

@@ -43,6 +43,10 @@ async fn c110_c112_a_pipeline_claims_uses_renews_and_deletes_a_namespace() -> Re
         )
     })
     .await?;
+    for (typo, words) in [("blu", "namespace blu does not exist"), ("", "is empty")] {
+        let list = Program::named("nsclass").args(["claim", "list", "-n", typo]);
+        says(&list.env("KUBECONFIG", cp.kubeconfig("list", &Identity::Admin)?).exits_with(2).await?, &[words])?;
+    }
     eventually("the pipeline may delete it", async || team.nsclass("claim delete b --yes", 0).await).await?;
     eventually("it is gone", async || says(&team.nsclass("claim list", 0).await?, &["1 of 2 left"])).await?;
 
