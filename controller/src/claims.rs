@@ -88,8 +88,9 @@ async fn reconcile(context: &Context, mut home: Home, memory: &mut Memory) -> Re
         let mut decision = home.decide(rules);
         if decision.writes.is_empty() {
             for (name, at) in decision.expiring.difference(&memory.announced) {
-                let note =
-                    format!("namespace {name} will be deleted at {at}; to keep it, change spec.renewal of its claim");
+                let note = format!(
+                    "namespace {name} will be deleted at {at}; to keep it, claim it again, or change spec.renewal of its claim"
+                );
                 write::announce(context, &home, name, "Expiring", &note);
             }
             memory.announced = std::mem::take(&mut decision.expiring);

@@ -60,7 +60,7 @@ fn check_class(claim: &NamespaceClaim, Rules { catalog, .. }: Rules<'_>) -> Resu
         Option::<ClaimRules>::deserialize(&class.data["spec"]["claims"]).ok().filter(|_| catalog.is_accepted(&class));
     match own.ok_or_else(|| unusable("is not accepted"))?.and_then(|it| it.max_ttl) {
         Some(most) if claim.spec.ttl.is_none_or(|ttl| ttl > most) => Err(NotAllowed.because(format!(
-            "NamespaceClass {name} needs a ttl of at most {most}; delete the claim, and create it with one"
+            "NamespaceClass {name} needs a ttl of at most {most}; delete the claim, and create it with such a ttl"
         ))),
         _ => Ok(()),
     }
