@@ -90,6 +90,10 @@ async fn applied(replica: &Replica) -> f64 {
     replica.metric("nsclass_requests_total{outcome=\"done\",step=\"apply\"}").await.unwrap_or_default()
 }
 
+async fn held_back(replica: &Replica) -> f64 {
+    replica.metric("nsclass_requests_total{outcome=\"KindUnreachable\",step=\"apply\"}").await.unwrap_or_default()
+}
+
 /// Every object was written as often as without a fault, or once more: the leader may have applied it and not recorded that.
 fn ensure_repeated_at_most_once(calm: &BTreeMap<Subject, usize>, disturbed: &BTreeMap<Subject, usize>) -> Result<()> {
     let more: Vec<_> = disturbed.iter().filter(|(s, n)| **n > calm.get(*s).copied().unwrap_or_default()).collect();
@@ -110,11 +114,20 @@ async fn c31_fault03_a_takeover_during_a_class_change_loses_no_write_and_repeats
     crowd.settle("0", generation).await?;
 
     // Without a fault.
-    let mark = cp.audit().mark().await?;
+    let (mark, before) = (cp.audit().mark().await?, held_back(&a).await);
     let generation = crowd.edit("1").await?;
     crowd.settle("1", generation).await?;
-    let calm = crowd.writes(mark, [&a, &b]).await?;
-    ensure!(calm.len() == 2 * NAMESPACES && calm.values().all(|count| *count == 1), "{} written", calm.len());
+    let mut calm = crowd.writes(mark, [&a, &b]).await?;
+    ensure!(calm.len() == 2 * NAMESPACES, "{} written", calm.len());
+    // If the API server stalls, requests are held back, and their bindings say so in one more write (C36).
+    let (again, held) = (Vec::from_iter(calm.iter().filter(|(_, count)| **count > 1)), held_back(&a).await - before);
+    let is_report =
+        |(it, count): &(&Subject, &usize)| it.resource.starts_with("namespaceclassbindings") && **count == 2;
+    ensure!(
+        again.iter().all(is_report) && f64::from(u16::try_from(again.len())?) <= held,
+        "{held} requests were held back, and these were written again: {again:?}"
+    );
+    calm.values_mut().for_each(|count| *count = 1);
 
     // SIGTERM.
     let (mark, before) = (cp.audit().mark().await?, applied(&a).await);
