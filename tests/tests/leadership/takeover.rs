@@ -117,17 +117,18 @@ async fn c31_fault03_a_takeover_during_a_class_change_loses_no_write_and_repeats
     let (mark, before) = (cp.audit().mark().await?, held_back(&a).await);
     let generation = crowd.edit("1").await?;
     crowd.settle("1", generation).await?;
-    let mut calm = crowd.writes(mark, [&a, &b]).await?;
+    let calm = crowd.writes(mark, [&a, &b]).await?;
     ensure!(calm.len() == 2 * NAMESPACES, "{} written", calm.len());
     // If the API server stalls, requests are held back, and their bindings say so in one more write (C36).
-    let (again, held) = (Vec::from_iter(calm.iter().filter(|(_, count)| **count > 1)), held_back(&a).await - before);
+    let again: Vec<_> = calm.iter().filter(|(_, count)| **count > 1).collect();
+    let held = held_back(&a).await - before;
     let is_report =
         |(it, count): &(&Subject, &usize)| it.resource.starts_with("namespaceclassbindings") && **count == 2;
     ensure!(
         again.iter().all(is_report) && f64::from(u16::try_from(again.len())?) <= held,
         "{held} requests were held back, and these were written again: {again:?}"
     );
-    calm.values_mut().for_each(|count| *count = 1);
+    let calm = calm.into_keys().map(|subject| (subject, 1)).collect();
 
     // SIGTERM.
     let (mark, before) = (cp.audit().mark().await?, applied(&a).await);
