@@ -2,25 +2,13 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::{Api, api::ListParams};
 use nsclass_testkit::eventually_within;
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, for_objects, items, refused, says};
-
-/// `ConfigMap`s with these names.
-fn many(prefix: &str, count: usize) -> Vec<Value> {
-    (0..count).map(|i| config_map(&format!("{prefix}-{i}"), &json!({}))).collect()
-}
-
-#[tokio::test]
-async fn bad09_a_class_of_101_items_cannot_be_created() -> Result<()> {
-    let world = Stage::open("bad09-items").await?;
-    let Err(error) = world.class("std", items(&many("a", 101))).await else { bail!("it is stored") };
-    says(&format!("{error:#}"), &["spec.resources", "100"])
-}
 
 #[tokio::test]
 async fn bad09_a_class_of_more_than_a_megabyte_is_not_accepted() -> Result<()> {

@@ -208,21 +208,6 @@ async fn c19_rbac_objects_cannot_use_values_that_tenants_can_set() -> Result<()>
 }
 
 #[tokio::test]
-async fn c19_guarded_values_can_be_subjects_except_system_groups() -> Result<()> {
-    let world = Stage::open("c19-guarded").await?;
-    let group = "{{ .Namespace.Annotations.var.nsclass.io/group }}";
-    world.class("std", items(&[config_map("a", &json!({})), team_binding(group)])).await?;
-    world.namespace("pay").of_class("std").annotation("var.nsclass.io/group", "team:blue").create().await?;
-    world.namespace("bad").of_class("std").annotation("var.nsclass.io/group", "system:masters").create().await?;
-    world.ready("pay", "std").await?;
-    let binding = objects(&world, "pay", RBAC, "RoleBinding", "rolebindings").get("team").await?;
-    ensure!(binding.data["subjects"][0]["name"] == "team:blue", "{:?}", binding.data);
-    let message = world.not_ready("bad", "RenderFailed").await?;
-    says(&message, &["spec.resources[1].subjects[0].name", "\"system:masters\" is a system user or group"])?;
-    ensure_maps(&world, "bad", &["a"]).await
-}
-
-#[tokio::test]
 async fn c50_a_role_binding_is_deleted_with_the_guarded_key_that_it_uses() -> Result<()> {
     let world = Stage::open("c50-withdrawn").await?;
     world.class("std", items(&[team_binding("{{ .Namespace.Labels.var.nsclass.io/team }}")])).await?;

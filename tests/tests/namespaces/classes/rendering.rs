@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 
-use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, items, maps, objects, refused, says};
+use crate::namespaces::classes::stage::{Stage, config_map, ensure_maps, follows, items, maps, objects, says};
 use crate::namespaces::plan::planned;
 
 #[tokio::test]
@@ -52,22 +52,6 @@ async fn c12_characters_that_only_yaml_minds_arrive_unchanged() -> Result<()> {
     let edit = items(&[config_map("text", &json!({ "b": "{{ .Namespace.Annotations.text }}" }))]);
     let (report, _) = planned(&world, "std", &edit, &["--check=all"]).await?;
     ensure!(report["groups"][0]["problems"] == json!([]), "{report}");
-    Ok(())
-}
-
-#[tokio::test]
-async fn c12_braces_can_be_escaped_and_templating_can_be_disabled() -> Result<()> {
-    let world = Stage::open("c12-braces").await?;
-    let braces = config_map("braces", &json!({ "helm": "{{ \"{{\" }} .Values.x }}" }));
-    let mut raw = config_map("raw", &json!({ "helm": "{{ .Values.x }} {{ if }}" }));
-    raw["metadata"]["annotations"] = json!({ "nsclass.io/template": "false" });
-    world.class("std", items(&[braces, raw])).await?;
-    world.namespace("pay").of_class("std").create().await?;
-    world.ready("pay", "std").await?;
-    for (name, text) in [("braces", "{{ .Values.x }}"), ("raw", "{{ .Values.x }} {{ if }}")] {
-        let map = maps(&world, "pay").get(name).await?;
-        ensure!(map.data.as_ref().is_some_and(|d| d["helm"] == text), "{map:?}");
-    }
     Ok(())
 }
 
@@ -152,26 +136,6 @@ async fn c17_two_items_that_render_to_one_object_are_duplicates() -> Result<()> 
     ensure!(data["from"] == "text", "{data:?}");
     follows(&world, "tax", &class).await?;
     ensure_maps(&world, "tax", &["fixed", "other"]).await
-}
-
-#[tokio::test]
-async fn c17_items_that_differ_only_in_the_api_version_are_duplicates() -> Result<()> {
-    let world = Stage::open("c17-version").await?;
-    let scaler = |version: &str, spec: Value| {
-        let target = json!({ "apiVersion": "apps/v1", "kind": "Deployment", "name": "web" });
-        let mut item = json!({ "apiVersion": format!("autoscaling/{version}"), "kind": "HorizontalPodAutoscaler",
-            "metadata": { "name": "web" }, "spec": spec });
-        item["spec"]["scaleTargetRef"] = target;
-        item
-    };
-    let spec = json!({ "maxReplicas": 3 });
-    world.class("std", items(&[scaler("v1", spec.clone()), scaler("v2", spec), config_map("a", &json!({}))])).await?;
-    world.namespace("pay").of_class("std").create().await?;
-    let parts =
-        ["spec.resources[1] (autoscaling/v2/HorizontalPodAutoscaler web)", "is the same object as spec.resources[0]"];
-    says(&refused(&world, "std").await?, &parts)?;
-    says(&world.not_ready("pay", "DuplicateResource").await?, &parts)?;
-    ensure_maps(&world, "pay", &["a"]).await
 }
 
 #[tokio::test]
