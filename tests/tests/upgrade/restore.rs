@@ -34,10 +34,15 @@ fn shift(value: &mut Value, age: SignedDuration) {
         Value::Object(fields) => fields.values_mut().for_each(|field| shift(field, age)),
         Value::Array(items) => items.iter_mut().for_each(|item| shift(item, age)),
         Value::String(text) => {
-            if let Ok(time) = text.parse::<Timestamp>() {
-                *text = (time + age).to_string();
-            }
+            *text =
+                times_in(text).fold(text.clone(), |text, (word, time)| text.replace(word, &(time + age).to_string()));
         }
         _ => {}
     }
+}
+
+/// The times in a text, as they are written and parsed. Some are stored in messages and annotations, among other words.
+pub(super) fn times_in(text: &str) -> impl Iterator<Item = (&str, Timestamp)> {
+    let words = text.split([' ', '"']).map(|word| word.trim_end_matches(['.', ',']));
+    words.filter_map(|word| Some((word, word.parse().ok()?)))
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ListParams, Patch, PatchParams};
@@ -17,19 +18,25 @@ use nsclass_testkit::released::{read, releases};
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, ScratchDir, eventually};
 use serde_json::{Value, json};
 
-use super::restore::restore;
+use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 13] = [
+const KEPT: [&str; 19] = [
     "/metadata/uid",
+    "/metadata/annotations/nsclass.io~1expired",
     "/metadata/annotations/nsclass.io~1expires-at",
+    "/metadata/annotations/nsclass.io~1kept",
+    "/metadata/annotations/nsclass.io~1selected",
+    "/metadata/labels/nsclass.io~1name",
     "/metadata/labels/pod-security.kubernetes.io~1enforce",
     "/data",
     "/imagePullSecrets",
     "/rules",
     "/spec",
     "/subjects",
+    "/status/exceptions",
     "/status/fields",
+    "/status/haltedBy",
     "/status/objectsGo/at",
     "/status/revision",
     "/status/rollout/previous",
@@ -83,6 +90,7 @@ async fn upgrade(release: &Path) -> Result<()> {
         for field in KEPT.iter().filter(|field| old.pointer(field).is_some()) {
             ensure!(old.pointer(field) == new.pointer(field), "{field} of {name} has changed:\n{old}\n{new}");
         }
+        ensure!(announced(old) == announced(new), "the removal of {name} has another time:\n{old}\n{new}");
     }
     for (name, object) in after.iter().filter(|(name, _)| !before.contains_key(*name)) {
         ensure!(object["metadata"]["namespace"] == "nsclass-system", "{name} was created");
@@ -97,7 +105,8 @@ fn ensure_as_ready(before: &BTreeMap<String, Value>, after: &BTreeMap<String, Va
         let new = after.get(name).with_context(|| format!("{name} was deleted"))?;
         // Earlier releases report a class as ready in the middle of a rollout.
         let unknown = json!("Unknown");
-        let ready = if old["status"]["rollout"].is_object() { Some(&unknown) } else { condition(old, "Ready") };
+        let is_rolling = old["status"]["rollout"].is_object() && old["status"]["haltedBy"].is_null();
+        let ready = if is_rolling { Some(&unknown) } else { condition(old, "Ready") };
         ensure!(ready == condition(new, "Ready"), "Ready of {name} is wrong:\n{old}\n{new}");
     }
     Ok(())
@@ -182,6 +191,13 @@ async fn snapshot(cp: &ControlPlane) -> Result<BTreeMap<String, Value>> {
         all.insert(format!("{kind} {}/{}", object.namespace().unwrap_or_default(), object.name_any()), json!(object));
     }
     Ok(all)
+}
+
+/// The times at which a binding says that its objects are removed.
+fn announced(object: &Value) -> Vec<Timestamp> {
+    let conditions = object["status"]["conditions"].as_array().filter(|_| object["kind"] == "NamespaceClassBinding");
+    let waiting = conditions.into_iter().flatten().filter(|condition| condition["type"] == "RemovalsWaiting");
+    waiting.filter_map(|condition| condition["message"].as_str()).flat_map(times_in).map(|(_, time)| time).collect()
 }
 
 fn condition<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> {

@@ -15,6 +15,7 @@ use nsclass_testkit::{ControlPlane, Identity, Options, ScratchDir, World, eventu
 use serde_json::{Value, json};
 use tokio::process::Command;
 
+const CLASS: &str = "NamespaceClass";
 const BINDING: &str = "NamespaceClassBinding";
 
 /// The texts of `config.yaml` and `export.json`. `names` tells which features the release has.
@@ -46,6 +47,10 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         config["claims"] = json!({ "enabled": true });
         cp.apply_yaml(include_str!("claims.yaml")).await?;
     }
+    let has_exceptions = names.contains("field v1alpha1/NamespaceClassBinding status.exceptions");
+    if has_exceptions {
+        cp.apply_yaml(include_str!("exceptions.yaml")).await?;
+    }
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
     let (config, _) = run(&controller, ["--config", &file, "--print-config"])?;
@@ -61,10 +66,19 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         until(&cp, BINDING, "retiring", |status| status["objectsGo"].is_object()).await?;
     }
     if names.contains("field v1alpha1/NamespaceClass spec.rollout") {
-        begin_rollout(&cp).await?;
+        begin_rollout(&cp, "staged").await?;
+        until(&cp, CLASS, "staged", |status| status["rollout"]["readySince"].is_string()).await?;
     }
     if has_claims {
         serve_claims(&cp).await?;
+    }
+    if has_exceptions {
+        begin_paced_removal(&cp).await?;
+        until(&cp, CLASS, "halted", is_ready).await?;
+        begin_rollout(&cp, "halted").await?;
+        until(&cp, CLASS, "halted", |status| status["haltedBy"].is_array()).await?;
+        expire_and_keep_claims(&cp).await?;
+        until(&cp, CLASS, "production", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
     }
     let committed = eventually("the ConfigMap is in Git", async || {
         let files = origin.files()?;
@@ -84,16 +98,16 @@ async fn begin_removal(cp: &ControlPlane) -> Result<()> {
         until(cp, BINDING, namespace, is_ready).await?;
     }
     for class in ["team", "retired", "staged"] {
-        until(cp, "NamespaceClass", class, is_ready).await?;
+        until(cp, CLASS, class, is_ready).await?;
     }
     let world = World::new(cp, "record");
     let leave = Patch::Merge(json!({ "metadata": { "labels": { "nsclass.io/name": null } } }));
     world.namespaces().patch("leaving", &PatchParams::default(), &leave).await?;
     until(cp, BINDING, "leaving", |status| status["objectsGo"].is_object()).await?;
-    until(cp, "NamespaceClass", "team", |status| status["namespaces"]["ready"] == 1).await
+    until(cp, CLASS, "team", |status| status["namespaces"]["ready"] == 1).await
 }
 
-async fn begin_rollout(cp: &ControlPlane) -> Result<()> {
+async fn begin_rollout(cp: &ControlPlane, class: &str) -> Result<()> {
     let edit = Patch::Merge(json!({ "spec": {
         "rollout": { "canary": { "matchLabels": { "var.nsclass.io/canary": "true" } }, "pause": "24h" },
         "resources": [
@@ -101,8 +115,37 @@ async fn begin_rollout(cp: &ControlPlane) -> Result<()> {
             { "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": { "edition": "second" } },
         ],
     } }));
-    World::new(cp, "record").classes().patch("staged", &PatchParams::default(), &edit).await?;
-    until(cp, "NamespaceClass", "staged", |status| status["rollout"]["readySince"].is_string()).await
+    World::new(cp, "record").classes().patch(class, &PatchParams::default(), &edit).await?;
+    Ok(())
+}
+
+/// Three namespaces lose their objects at once, and the fourth waits for its turn.
+async fn begin_paced_removal(cp: &ControlPlane) -> Result<()> {
+    until(cp, CLASS, "emptied", |status| is_ready(status) && status["namespaces"]["ready"] == 4).await?;
+    let other = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "news" } });
+    let edit = Patch::Merge(json!({ "spec": { "namespaceMetadata": null, "resources": [other] } }));
+    World::new(cp, "record").classes().patch("emptied", &PatchParams::default(), &edit).await?;
+    until(cp, CLASS, "emptied", |status| is_true(status, "RemovalsWaiting") && !is_true(status, "Reconciling")).await
+}
+
+async fn expire_and_keep_claims(cp: &ControlPlane) -> Result<()> {
+    let changes = [
+        ("green--expired", json!({ "nsclass.io/expires-at": Timestamp::now().strftime("%FT%TZ").to_string() })),
+        ("green--kept", json!({ "nsclass.io/ttl": null })),
+    ];
+    for (name, annotations) in changes {
+        until(cp, "NamespaceClaim", name, is_ready).await?;
+        let edit = Patch::Merge(json!({ "metadata": { "annotations": annotations } }));
+        World::new(cp, "record").namespaces().patch(name, &PatchParams::default(), &edit).await?;
+    }
+    until(cp, "NamespaceClaim", "green--kept", |status| status["expiresAt"].is_null()).await?;
+    until(cp, "NamespaceClaim", "green--expired", |status| status["conditions"][0]["reason"] == "Expired").await?;
+    until(cp, CLASS, "sandbox", |status| is_ready(status) && status["namespaces"]["total"] == 1).await?;
+    eventually("the expired namespace is gone", async || {
+        ensure!(World::new(cp, "record").namespaces().get_opt("green--expired").await?.is_none());
+        Ok(())
+    })
+    .await
 }
 
 async fn serve_claims(cp: &ControlPlane) -> Result<()> {
@@ -110,11 +153,15 @@ async fn serve_claims(cp: &ControlPlane) -> Result<()> {
         until(cp, "NamespaceClaim", claim, is_ready).await?;
     }
     until(cp, "NamespaceClaim", "blue--waiting", |status| status["conditions"].is_array()).await?;
-    until(cp, "NamespaceClass", "preview", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await
+    until(cp, CLASS, "preview", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await
 }
 
 fn is_ready(status: &Value) -> bool {
-    status["conditions"].as_array().into_iter().flatten().any(|it| it["type"] == "Ready" && it["status"] == "True")
+    is_true(status, "Ready")
+}
+
+fn is_true(status: &Value, condition: &str) -> bool {
+    status["conditions"].as_array().into_iter().flatten().any(|it| it["type"] == condition && it["status"] == "True")
 }
 
 /// Waits for the status of an object. It is not decoded, because the release has other types than this version.
