@@ -28,8 +28,8 @@ COPY . .
 ARG SOURCE_DATE_EPOCH=0
 # A profile of Cargo.toml: `dist` for a release, or `smoke`, which is not optimised and compiles much faster.
 ARG PROFILE=dist
-# With `--target` the flags hold for what is put into the image and not for build scripts and macros, which cannot be static. Static
-# means no plug-ins of the C library: names are found in /etc/hosts and by DNS, and nowhere else that nsswitch.conf may name.
+# With `--target` the flags hold for what is put into the image and not for build scripts and macros, which cannot be static. These
+# programs are only for the image: elsewhere, their glibc would load the plug-ins that nsswitch.conf names, and can crash.
 RUN set -eu; \
     host=$(rustc -vV | sed -n 's/^host: //p'); \
     cargo_home=${CARGO_HOME:-$HOME/.cargo}; \

@@ -34,6 +34,11 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/tools
+      # For the command-line tool.
+      - run: |
+          sudo apt-get update
+          sudo apt-get install --yes musl-tools
+          rustup target add "$(uname -m)-unknown-linux-musl"
       # Both use the same compiled programs, so the image that is tested is the one that is released.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run smoke --profile dist --compile-twice
       - run: sudo --preserve-env env "PATH=$PATH" cargo dist-files -- --writeback

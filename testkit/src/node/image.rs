@@ -115,15 +115,6 @@ impl Images {
         self.run("push", &[format!("{OPERATOR}:{tag}"), target], None, "saving the image")
     }
 
-    /// The path of the program `nsclass` from the last build of [`Images::operator`]. It is linked statically.
-    ///
-    /// # Errors
-    /// When `rustc` cannot be run.
-    pub fn command_line_tool(&self) -> Result<PathBuf> {
-        let host = output(Command::new("rustc").args(["--print", "host-tuple"]).current_dir(WORKSPACE))?;
-        Ok(self.target.join(host.trim()).join(&self.profile).join("nsclass"))
-    }
-
     /// Builds the pause image.
     ///
     /// # Errors

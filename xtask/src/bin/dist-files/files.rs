@@ -25,7 +25,8 @@ pub(crate) fn write(dist: &Path, profile: &str, with_writeback: bool) -> Result<
         images.writeback(Base::Debian, &writeback_tag(), scratch.path())?;
         images.save_oci(&writeback_tag(), &image(dist, &writeback_tag(), ARCH))?;
     }
-    tool::write(&images.command_line_tool()?, &linux(ARCH), dist)?;
+    // Not the program of the image: its static glibc can crash when it loads the plug-ins that a laptop has for looking up names.
+    tool::build(&format!("{ARCH}-unknown-linux-musl"), profile, dist)?;
     write_checksums(dist)?;
 
     println!("{} contains:", dist.display());
@@ -39,7 +40,7 @@ pub(crate) fn writeback_tag() -> String {
     format!("{VERSION}-writeback")
 }
 
-/// The target of Rust for an architecture.
+/// The target of Rust for the image of an architecture.
 pub(crate) fn linux(arch: &str) -> String {
     format!("{arch}-unknown-linux-gnu")
 }

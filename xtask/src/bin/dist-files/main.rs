@@ -20,7 +20,8 @@ use shell::ROOT;
 
 /// Writes the files of a release to dist/: the command-line tool, the chart, the image and their checksums
 ///
-/// The image and the tool are for the architecture of this machine. Needs Go 1.26, Rust and buildah.
+/// The image and the tool are for the architecture of this machine. Needs buildah, Rust with its target for musl, and
+/// musl-gcc. The image for write-back needs Go 1.26.
 #[derive(Parser)]
 #[command(name = "dist-files", bin_name = "cargo dist-files --", about, long_about)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -53,7 +54,7 @@ fn main() -> Result<()> {
     match args.step {
         None => files::write(&empty_dist()?, "dist", args.writeback),
         Some(Step::CheckTag { tag }) => version::check(&tag),
-        Some(Step::Tool { target }) => tool::build(&target, &empty_dist()?),
+        Some(Step::Tool { target }) => tool::build(&target, "dist", &empty_dist()?),
         Some(Step::Publish(publish)) => {
             publish.run(&Path::new(ROOT).join("dist"), &publish::ARCHITECTURES, |program| Command::new(program))
         }

@@ -3,6 +3,7 @@
 use std::env::consts::ARCH;
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
@@ -117,8 +118,15 @@ fn verify_files(dist: &Path, dir: &Path) -> Result<()> {
     let platform = &krew["spec"]["platforms"][0];
     let archive = dist.join(platform["uri"].as_str().and_then(|uri| uri.rsplit('/').next()).context("no archive")?);
     ensure!(platform["sha256"] == sha256(&archive)?, "the manifest of krew has another checksum");
-    output(Command::new("tar").arg("-xzf").arg(&archive).current_dir(dir))?;
-    let kubectl = assets::find(&assets::NODE)?.join("kubectl");
+    let listing = output(Command::new("tar").arg("-xvvzf").arg(&archive).current_dir(dir))?;
+    ensure!(
+        listing.lines().all(|entry| entry.starts_with(['-', 'd'])),
+        "krew takes only files and directories: {listing}"
+    );
+    for link in ["kubectl-nsclass", "kubectl_complete-nsclass"] {
+        symlink("nsclass", dir.join(link))?;
+    }
+    let kubectl = assets::find(&assets::KUBECTL)?.join("kubectl");
     for (words, wanted) in
         [(["nsclass", "plan", "--help"], "kubectl nsclass plan"), (["__complete", "nsclass", "ex"], "explain")]
     {

@@ -1,11 +1,10 @@
 //! The files of the command-line tool.
 
 use std::fs;
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use nsclass_testkit::ScratchDir;
 use serde_json::{Value, json};
 
@@ -21,16 +20,21 @@ const PLATFORMS: [(&str, [&str; 2]); 4] = [
     ("macos-aarch64", ["darwin", "arm64"]),
 ];
 
-/// Compiles the tool for a target, and writes its files.
-pub(crate) fn build(target: &str, dist: &Path) -> Result<()> {
+/// The notice for the C library in the tool for Linux. The terms of the MIT licence follow with those of the crates.
+const MUSL: &str = "This program contains musl: MIT, Copyright (c) 2005-2020 Rich Felker, et al.\n\n";
+
+/// Compiles the tool for a target with a profile of Cargo, and writes its files.
+pub(crate) fn build(target: &str, profile: &str, dist: &Path) -> Result<()> {
     let dir = Path::new(ROOT).join("target");
-    let build = ["build", "--locked", "--profile=dist", "--package=nsclass-cli", "--bin=nsclass", "--target", target];
-    output(cargo().args(build).arg("--target-dir").arg(&dir))?;
-    write(&dir.join(target).join("dist/nsclass"), target, dist)
+    let build =
+        ["build", "--locked", "--profile", profile, "--package=nsclass-cli", "--bin=nsclass", "--target", target];
+    output(cargo().args(build).arg("--target-dir").arg(&dir))
+        .with_context(|| format!("the tool needs `rustup target add {target}`, and for musl its C compiler"))?;
+    write(&dir.join(target).join(profile).join("nsclass"), target, dist)
 }
 
-/// Writes the bare program, and an archive with its other names, its completions and the licences.
-pub(crate) fn write(program: &Path, target: &str, dist: &Path) -> Result<()> {
+/// Writes the bare program, and an archive with its completions and the licences. krew refuses an archive with links.
+fn write(program: &Path, target: &str, dist: &Path) -> Result<()> {
     let system = if target.ends_with("-darwin") { "macos" } else { "linux" };
     let name = format!("nsclass-{VERSION}-{system}-{}", target.split('-').next().unwrap_or_default());
     fs::copy(program, dist.join(&name))?;
@@ -39,15 +43,13 @@ pub(crate) fn write(program: &Path, target: &str, dist: &Path) -> Result<()> {
     let dir = scratch.path().join("archive");
     fs::create_dir_all(dir.join("completions"))?;
     fs::copy(program, dir.join("nsclass"))?;
-    for link in ["kubectl-nsclass", "kubectl_complete-nsclass"] {
-        symlink("nsclass", dir.join(link))?;
-    }
     for shell in [clap_complete::Shell::Bash, clap_complete::Shell::Fish, clap_complete::Shell::Zsh] {
         clap_complete::generate_to(shell, &mut nsclass_cli::command("nsclass"), "nsclass", dir.join("completions"))?;
     }
     fs::copy(Path::new(ROOT).join("LICENSE"), dir.join("LICENSE"))?;
-    fs::write(dir.join("NOTICES"), crates::notices(&crates::of(crates::TOOL, target)?)?)?;
-    let files = ["nsclass", "kubectl-nsclass", "kubectl_complete-nsclass", "completions", "LICENSE", "NOTICES"];
+    let c_library = if target.ends_with("-musl") { MUSL } else { "" };
+    fs::write(dir.join("NOTICES"), c_library.to_owned() + &crates::notices(&crates::of(crates::TOOL, target)?)?)?;
+    let files = ["nsclass", "completions", "LICENSE", "NOTICES"];
     output(Command::new("tar").arg("-czf").arg(dist.join(name + ".tar.gz")).args(files).current_dir(dir)).map(drop)
 }
 
