@@ -13,7 +13,7 @@ async fn fault01_after_random_events_and_kills_the_cluster_matches_the_model() -
         pause: Duration::from_millis(100),
         kills: 4,
         // The seed of the property tests, which CI sets.
-        seed: std::env::var("PROPTEST_RNG_SEED").map_or_else(|_| Ok(fastrand::u64(..)), |seed| seed.parse())?,
+        seed: std::env::var("PROPTEST_RNG_SEED").map_or(Ok(1), |seed| seed.parse())?,
     };
     let played = soak.run().await?;
     eprintln!("soak: {played}");

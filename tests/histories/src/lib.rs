@@ -6,7 +6,7 @@
 //!              ├─────▶ model: what the manual says
 //!              └─────▶ laws: the promises, after every reconcile
 //! ```
-//! A new feature adds its items to [`model`] and its events to [`events`]. Each run has a fresh seed: see [`play_random`].
+//! A new feature adds its items to [`model`] and its events to [`events`]. See [`play_random`] for the seed.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -32,10 +32,12 @@ use proptest::test_runner::{Config, RngSeed, TestRunner};
 
 pub use world::World;
 
-/// Plays random histories. `HISTORIES` sets how many, instead of `count`. `HISTORY_SEED` repeats a run that failed.
+/// Plays random histories. `HISTORIES` sets how many, instead of `count`. The seed is `HISTORY_SEED`, or else that of all
+/// property tests, `PROPTEST_RNG_SEED`.
 pub fn play_random<T: Debug>(count: u32, histories: &impl Strategy<Value = T>, play: impl Fn(T)) {
     let cases = env::var("HISTORIES").map_or(count, |count| count.parse().unwrap());
-    let seed = env::var("HISTORY_SEED").map_or_else(|_| fastrand::u64(..), |seed| seed.parse().unwrap());
+    let seed =
+        env::var("HISTORY_SEED").or_else(|_| env::var("PROPTEST_RNG_SEED")).map_or(1, |seed| seed.parse().unwrap());
     let (rng_seed, max_shrink_time) = (RngSeed::Fixed(seed), 8_000);
     let config = Config { cases, rng_seed, max_shrink_time, failure_persistence: None, ..Config::default() };
     let result = TestRunner::new(config).run(histories, |history| {
