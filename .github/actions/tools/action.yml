@@ -12,7 +12,7 @@ runs:
     - uses: actions/cache@v4.3.0
       with:
         path: ~/.cache/nsclass
-        key: programs-${{ runner.os }}-${{ runner.arch }}-${{ github.job }}-${{ hashFiles('testkit/control-plane/*/go.sum') }}
+        key: programs-${{ runner.os }}-${{ runner.arch }}-${{ github.job }}-${{ hashFiles('testkit/control-plane/*/go.sum', 'testkit/control-plane/checksums.txt') }}
     # The test of a full disk mounts one in a user namespace.
     - if: runner.os == 'Linux'
       run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
