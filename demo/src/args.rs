@@ -7,8 +7,8 @@ use clap::Parser;
 
 /// Shows the main features of Namespace Class on a real control plane, step by step, and checks each result.
 ///
-/// Without options it starts etcd, kube-apiserver and kube-controller-manager on free loopback ports (the first time it builds them with
-/// Go, or downloads them), runs two controllers and two webhooks beside them, shows the classes of deploy/examples, and removes everything
+/// Without options it starts etcd, kube-apiserver and kube-controller-manager on free loopback ports (the first time it downloads them,
+/// or builds them with Go), runs two controllers and two webhooks beside them, shows the classes of deploy/examples, and removes everything
 /// at the end. Each line with a tick was checked against the API server or a process. The first check that fails ends the demo with exit
 /// code 1.
 #[allow(clippy::doc_markdown, reason = "--help shows the comments as they are")]
@@ -23,11 +23,11 @@ pub struct Args {
     #[arg(long, conflicts_with_all = ["kubeconfig", "licence"])]
     pub writeback: bool,
 
-    /// Download Kubernetes and etcd instead of building them with Go: about 200 MB, for Linux
+    /// Use only the official releases of Kubernetes and etcd, for Linux; fail instead of using conda-forge or Go
     ///
-    /// These are the official releases, and their checksums are verified. They are kept in ~/.cache/nsclass, where later runs and the tests
-    /// find them. curl downloads them, so https_proxy is respected. To use mirrors, set KUBERNETES_RELEASES (in place of
-    /// <https://dl.k8s.io/release>) and ETCD_RELEASES (in place of <https://github.com/etcd-io/etcd/releases/download>).
+    /// These releases are also the first choice without this flag, and their checksums are pinned. They are kept in ~/.cache/nsclass, where
+    /// later runs and the tests find them. curl downloads them, so https_proxy is respected. To use mirrors, set KUBERNETES_RELEASES (in
+    /// place of <https://dl.k8s.io/release>) and ETCD_RELEASES (in place of <https://github.com/etcd-io/etcd/releases/download>).
     #[arg(long, conflicts_with = "kubeconfig")]
     pub download: bool,
 
@@ -73,7 +73,7 @@ const EXAMPLES: &str = "Examples:
       The whole story in well under a minute, on a control plane of its own.
 
   cargo demo -- --download
-      The same without Go: the first run downloads the control plane.
+      The same, but only on the official releases of Kubernetes and etcd.
 
   cargo demo -- --writeback
       Write-back: live objects and a folder in Git.

@@ -8,7 +8,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use kube::Client;
 use nsclass_shared::runtime::{ClusterChoice, client_of};
-use nsclass_testkit::{ControlPlane, Identity, Options, assets};
+use nsclass_testkit::assets::{self, Source};
+use nsclass_testkit::{ControlPlane, Identity, Options};
 use tempfile::TempDir;
 
 use crate::admission::Admission;
@@ -51,8 +52,14 @@ impl Stage {
             "etcd, kube-apiserver and kube-controller-manager on free ports of this machine; no containers, no nodes.",
         );
         // A build and a download report their own progress.
-        let provide = if args.download { assets::download } else { assets::find };
-        tokio::task::spawn_blocking(move || provide(&assets::CONTROL_PLANE)).await??;
+        let download = |set| {
+            let found = assets::find_in(&[Source::Releases], set);
+            found.context("the control plane cannot be downloaded; try again, or leave out --download")
+        };
+        let provide = if args.download { download } else { assets::find };
+        for set in assets::CONTROL_PLANE {
+            tokio::task::spawn_blocking(move || provide(set)).await??;
+        }
         let start = ControlPlane::start(Options::default());
         let plane = screen.while_waiting("starting the control plane", String::new, start).await?;
         let stage = Self {

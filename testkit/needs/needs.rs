@@ -7,8 +7,7 @@ use std::{env, fs};
 /// Programs of which one is enough, and what to install.
 type Need = (&'static [&'static str], &'static str);
 
-const TOOLS: [Need; 2] =
-    [(&["go"], "Go 1.26 or later, which builds the control plane, Helm, kustomize and sops"), (&["git"], "git")];
+const TOOLS: [Need; 1] = [(&["git"], "git")];
 /// With `apt-get`, the tests unpack these into their cache.
 const PACKAGES: [Need; 6] = [
     (&["curl"], "curl"),

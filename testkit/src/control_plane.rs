@@ -18,6 +18,7 @@ use anyhow::Result;
 use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
 use kube::Api;
 
+pub use api_server::mutating_policy_version;
 pub use clients::Identity;
 pub use etcd::{Revisions, Snapshot};
 pub use node::NodeNetwork;
@@ -47,17 +48,18 @@ pub struct ControlPlane {
 
 impl ControlPlane {
     /// Starts a control plane of its own, for tests that stop it, fill it, or need flags. Ready in seconds, once the programs are
-    /// built.
+    /// in the cache.
     ///
     /// # Errors
-    /// When the programs are neither there nor buildable (see [`assets::find`]), or one of them does not get ready: with the tail
+    /// When the programs are in no source (see [`assets::find`]), or one of them does not get ready: with the tail
     /// of its log.
     pub async fn start(options: Options) -> Result<Self> {
         // Fails if a provider is installed already, which is fine.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let programs = tokio::task::spawn_blocking(|| assets::find(&assets::CONTROL_PLANE)).await??;
+        let kubernetes = tokio::task::spawn_blocking(|| assets::find(&assets::KUBERNETES)).await??;
+        let etcd = tokio::task::spawn_blocking(|| assets::find(&assets::ETCD)).await??;
         let dir = ScratchDir::new("nsclass-control-plane-")?;
-        let components = Components::prepare(programs, dir.path(), options)?;
+        let components = Components::prepare(kubernetes, etcd, dir.path(), options)?;
 
         let etcd = components.start_etcd().await?;
         let api_server = components.start_api_server().await?;

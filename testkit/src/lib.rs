@@ -39,7 +39,7 @@ mod world;
 
 pub use audit::Audit;
 pub use browser::Browser;
-pub use control_plane::{ControlPlane, Identity, Options, Revisions, Snapshot};
+pub use control_plane::{ControlPlane, Identity, Options, Revisions, Snapshot, mutating_policy_version};
 pub use eventually::{GENEROUS, eventually, eventually_within, holds_for, says};
 pub use flux::Flux;
 pub use gitea::Gitea;

@@ -6,7 +6,6 @@ mod cleanup;
 mod clients;
 mod control_plane;
 #[cfg(target_os = "linux")] // Kubernetes releases server binaries only for Linux.
-mod download;
 mod install;
 mod program;
 mod ps;

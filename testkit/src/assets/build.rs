@@ -4,27 +4,25 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 
-use super::Set;
-use super::module::Module;
+use super::{Set, module};
 use crate::process::{Launch, Process, ScratchDir};
 use crate::progress;
 
 /// Builds every program of `set` into the directory `to`.
-pub(super) fn build(set: &Set, go: &Path, module: &Module, versions: &[String], to: &Path) -> Result<()> {
-    let programs = set.tools.iter().zip(versions).map(|(tool, version)| format!("{} {version}", tool.program));
-    let programs = programs.collect::<Vec<_>>().join(", ");
-    ensure_go(set, go, &programs)?;
+pub(super) fn build(set: &Set, go: &Path, version: &str, to: &Path) -> Result<()> {
+    let has_go = Command::new(go).arg("version").output().is_ok_and(|output| output.status.success());
+    ensure!(has_go, "install Go 1.26 or later");
     let scratch = ScratchDir::new("nsclass-go-build-")?;
     let log = scratch.path().join("log");
     let mut args: Vec<_> = ["build", "-ldflags"].map(Into::into).into();
     // Without symbols for a debugger, a program is linked faster.
-    args.push(format!("-s -w {}", (set.ldflags)(&versions[0])).into());
+    args.push(format!("-s -w {}", (set.go.ldflags)(version)).into());
     args.push("-o".into());
     // A trailing slash makes Go take it as a directory.
     args.push(to.join("").into());
-    args.extend(set.tools.iter().map(|tool| tool.package.into()));
+    args.extend(set.programs.iter().map(|(_, package)| package.into()));
     let envs = [
         ("CGO_ENABLED", "0".into()),
         ("GOWORK", "off".into()),
@@ -38,31 +36,18 @@ pub(super) fn build(set: &Set, go: &Path, module: &Module, versions: &[String], 
         program: go.to_owned(),
         args,
         envs: envs.map(|(name, value)| (name.into(), Some(value))).into(),
-        dir: Some(module.dir.clone()),
+        dir: Some(module::dir(&set.go)),
         stdout: log.clone(),
         stderr: log,
     })?;
-    progress::say(&format!("building {programs} with Go, once: this takes {}", set.first_build));
+    progress::say(&format!("building {} {version} with Go, once: about {} min on two cores", set.name, set.go.minutes));
     progress::wait(&go, "building with Go")?;
-    for tool in set.tools {
+    for (program, package) in set.programs {
         // Go names a program after its package's directory, without a version.
-        let built = to.join(go_name(tool.package));
-        fs::rename(&built, to.join(tool.program))
-            .with_context(|| format!("go build did not create {}", built.display()))?;
+        let built = to.join(go_name(package));
+        fs::rename(&built, to.join(program)).with_context(|| format!("go build did not create {}", built.display()))?;
     }
     Ok(())
-}
-
-/// Fails if there is no Go, and names the other ways to get the programs.
-fn ensure_go(set: &Set, go: &Path, programs: &str) -> Result<()> {
-    match Command::new(go).arg("version").output() {
-        Ok(output) if output.status.success() => Ok(()),
-        _ => bail!(
-            "{programs} are not on this machine: install Go 1.26 or later to build them{}, or set KUBEBUILDER_ASSETS to a directory \
-             that holds them",
-            if set.in_assets { ", download them with `cargo demo -- --download`" } else { "" },
-        ),
-    }
 }
 
 fn go_name(package: &str) -> &str {

@@ -1,13 +1,13 @@
-//! Programs that Debian does not have: from conda-forge.
+//! Programs from conda-forge.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
-use super::cache::{cache_dir, make_once, run};
-use crate::process::ScratchDir;
+use super::cache::{cache_dir, make_once};
+use crate::process::{Launch, Process, ScratchDir};
 use crate::progress;
 
 /// A program in a package of conda-forge.
@@ -52,19 +52,43 @@ pub fn find_conda(wanted: &CondaProgram) -> Result<PathBuf> {
         return Ok(file);
     }
     let dir = cache_dir()?.join(format!("conda/{package}-{version}"));
-    make_once(&dir, &format!("{package}.lock"), |dir| dir.join(program).is_file(), |to| fetch(wanted, to))
-        .with_context(|| {
-            format!("{program} is missing: install micromamba, or put the program into {}", dir.display())
-        })?;
+    let fill = |to: &Path| fetch(Path::new("micromamba"), package, version, [*program], to);
+    make_once(&dir, &format!("{package}.lock"), |dir| dir.join(program).is_file(), fill).with_context(|| {
+        format!("{program} is missing: install micromamba, or put the program into {}", dir.display())
+    })?;
     Ok(dir.join(program))
 }
 
-fn fetch(CondaProgram { program, package, version, .. }: &CondaProgram, to: &Path) -> Result<()> {
-    progress::say(&format!("downloading {package} {version} from conda-forge, once"));
+/// Copies programs of a package into the directory `to`.
+pub(super) fn fetch(
+    micromamba: &Path,
+    package: &str,
+    version: &str,
+    programs: impl IntoIterator<Item = &'static str>,
+    to: &Path,
+) -> Result<()> {
+    ensure!(Command::new(micromamba).arg("--version").output().is_ok(), "micromamba is not installed");
     let scratch = ScratchDir::new("nsclass-conda-")?;
-    let prefix = scratch.path().join("env");
+    let (prefix, log) = (scratch.path().join("env"), scratch.path().join("log"));
     let create = ["create", "--yes", "--no-deps", "--override-channels", "--channel", "conda-forge", "--prefix"];
-    run(Command::new("micromamba").args(create).arg(&prefix).arg(format!("{package}={version}")))?;
-    fs::copy(prefix.join("bin").join(program), to.join(program))?;
+    let wanted = [prefix.clone().into(), format!("{package}={version}").into()];
+    let process = Process::start(Launch {
+        name: "micromamba".to_owned(),
+        program: micromamba.to_owned(),
+        args: create.map(Into::into).into_iter().chain(wanted).collect(),
+        // It gives up within seconds, because there can be another source.
+        envs: vec![
+            ("MAMBA_REMOTE_CONNECT_TIMEOUT_SECS".into(), Some("5".into())),
+            ("MAMBA_REMOTE_MAX_RETRIES".into(), Some("0".into())),
+        ],
+        dir: None,
+        stdout: log.clone(),
+        stderr: log,
+    })?;
+    progress::wait(&process, &format!("downloading {package} {version} from conda-forge"))?;
+    for program in programs {
+        fs::copy(prefix.join("bin").join(program), to.join(program))
+            .with_context(|| format!("{package} {version} has no {program}"))?;
+    }
     Ok(())
 }

@@ -1,79 +1,92 @@
-//! Downloads the official releases of Kubernetes and etcd, instead of building them with Go.
+//! Downloads the makers' releases, and verifies them with the checksums in this repository.
 
 use std::env;
 use std::env::consts::{ARCH, OS};
-use std::fs::{Permissions, read, read_to_string, rename, set_permissions};
+use std::fmt::Write;
+use std::fs::{File, Permissions, rename, set_permissions};
+use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
-use ring::digest::{SHA256, digest};
+use ring::digest::{self, SHA256, SHA512};
 
 use super::cache::run;
-use super::{CURL, Set, find_debian};
+use super::sets::{Release, Set};
+use super::{CURL, find_debian};
 use crate::process::{Launch, Process, ScratchDir};
 use crate::progress;
 
-/// Downloads every program of `set` into the directory `to`, and verifies the checksums.
-pub(super) fn download(set: &Set, versions: &[String], to: &Path) -> Result<()> {
+/// Lines of a checksum, and the path of its file on the server.
+pub(super) const CHECKSUMS: &str = include_str!("../../control-plane/checksums.txt");
+
+/// A file is not the one that we expect. That ends the search, because another source would hide it.
+#[derive(Debug, thiserror::Error)]
+#[error("wrong checksum of {address}: expected {expected}, got {found}")]
+pub(super) struct WrongChecksum {
+    address: String,
+    expected: String,
+    found: String,
+}
+
+/// Downloads every program of `set` into the directory `to`.
+pub(super) fn download(set: &Set, release: &Release, version: &str, checksums: &str, to: &Path) -> Result<()> {
     let arch = match (OS, ARCH) {
         ("linux", "x86_64") => "amd64",
         ("linux", "aarch64") => "arm64",
-        _ => bail!("Kubernetes has no release of kube-apiserver for {OS} on {ARCH}"),
+        _ => bail!("no release is pinned for {OS} on {ARCH}"),
     };
+    let path = fill(release.path, version, arch);
+    let expected = checksum_of(&path, checksums).with_context(|| format!("checksums.txt has no line for {path}"))?;
+    let mirror = release.mirror.and_then(|variable| env::var(variable).ok()).filter(|mirror| !mirror.is_empty());
+    let address = format!("{}/{path}", mirror.as_deref().unwrap_or(release.server));
+
     let scratch = ScratchDir::new_in(to, "download-")?;
-    for (tool, version) in set.tools.iter().zip(versions) {
-        let downloaded = if tool.program == "etcd" {
-            let release =
-                format!("{}/{version}", server("ETCD_RELEASES", "https://github.com/etcd-io/etcd/releases/download"));
-            let name = format!("etcd-{version}-linux-{arch}");
-            let archive = fetch(&format!("{release}/{name}.tar.gz"), &format!("{release}/SHA256SUMS"), scratch.path())?;
-            run(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(scratch.path()))?;
-            scratch.path().join(name).join("etcd")
-        } else {
-            let releases = server("KUBERNETES_RELEASES", "https://dl.k8s.io/release");
-            let address = format!("{releases}/{version}/bin/linux/{arch}/{}", tool.program);
-            fetch(&address, &format!("{address}.sha256"), scratch.path())?
-        };
-        set_permissions(&downloaded, Permissions::from_mode(0o755))?;
-        rename(&downloaded, to.join(tool.program))?;
+    let file = scratch.path().join("file");
+    curl(&address, &file)?;
+    let found = checksum_like(expected, &file)?;
+    ensure!(found == expected, WrongChecksum { address, expected: expected.to_owned(), found });
+
+    let mut downloaded = vec![file.clone()];
+    if let Some(dir) = release.archive_dir {
+        let members: Vec<String> = set.names().map(|program| fill(dir, version, arch) + program).collect();
+        run(Command::new("tar").arg("-xzf").arg(&file).arg("-C").arg(scratch.path()).args(&members))?;
+        downloaded = members.iter().map(|member| scratch.path().join(member)).collect();
+    }
+    for (file, program) in downloaded.iter().zip(set.names()) {
+        set_permissions(file, Permissions::from_mode(0o755))?;
+        rename(file, to.join(program))?;
     }
     Ok(())
 }
 
-/// The mirror in this environment variable, or the official server.
-fn server(variable: &str, official: &str) -> String {
-    env::var(variable).ok().filter(|mirror| !mirror.is_empty()).unwrap_or_else(|| official.to_owned())
+fn fill(template: &str, version: &str, arch: &str) -> String {
+    template.replace("{version}", version).replace("{arch}", arch)
 }
 
-/// Downloads a file into `dir`, and verifies it with the file of checksums at `checksums`.
-fn fetch(address: &str, checksums: &str, dir: &Path) -> Result<PathBuf> {
-    let name = address.rsplit('/').next().unwrap_or_default();
-    let (file, sums) = (dir.join(name), dir.join("checksums"));
-    curl(checksums, &sums)?;
-    let sums = read_to_string(sums)?;
-    let expected = checksum_of(name, &sums).with_context(|| format!("{checksums} has no checksum of {name}"))?;
-    curl(address, &file)?;
-    let found = digest(&SHA256, &read(&file)?);
-    let found = found.as_ref().iter().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
-    ensure!(found == expected, "wrong checksum of {address}: expected {expected}, got {found}");
-    Ok(file)
+fn checksum_of<'a>(path: &str, checksums: &'a str) -> Option<&'a str> {
+    checksums.lines().find_map(|line| line.strip_suffix(path)?.strip_suffix("  "))
 }
 
-/// The checksum of the file `name`. Lines are `CHECKSUM  NAME`, or only `CHECKSUM` in the files of Kubernetes, which are for one program.
-fn checksum_of<'a>(name: &str, sums: &'a str) -> Option<&'a str> {
-    sums.lines().find_map(|line| {
-        let mut words = line.split_whitespace();
-        let checksum = words.next()?;
-        words.next().is_none_or(|file| file == name).then_some(checksum)
-    })
+/// The checksum of a file, with the algorithm that `expected` has by its length.
+pub(super) fn checksum_like(expected: &str, file: &Path) -> Result<String> {
+    let mut sum = digest::Context::new(if expected.len() == 2 * SHA512.output_len() { &SHA512 } else { &SHA256 });
+    let mut reader = BufReader::with_capacity(1 << 20, File::open(file)?);
+    while let chunk @ [_, ..] = reader.fill_buf()? {
+        let length = chunk.len();
+        sum.update(chunk);
+        reader.consume(length);
+    }
+    let mut hex = String::new();
+    sum.finish().as_ref().iter().try_for_each(|byte| write!(hex, "{byte:02x}"))?;
+    Ok(hex)
 }
 
-/// Downloads a file with curl, which supports proxies. Fails if no data arrives for a minute.
+/// Downloads a file with curl, which supports proxies. It gives up within seconds, because there are other sources.
 fn curl(address: &str, to: &Path) -> Result<()> {
     let log = to.with_extension("log");
-    let flags = "--fail --location --silent --show-error --connect-timeout 30 --speed-limit 1 --speed-time 60 --output";
+    let flags = "--fail --location --silent --show-error --connect-timeout 5 --speed-limit 1 --speed-time 15 --output";
     let curl = Process::start(Launch {
         name: "curl".to_owned(),
         program: find_debian(&CURL)?.join("curl"),
@@ -89,12 +102,26 @@ fn curl(address: &str, to: &Path) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::assets::{ACTIONLINT, AGE, ETCD, HELM, KUBECTL, KUBERNETES, KUSTOMIZE, NODE, SOPS, module};
 
     #[test]
-    fn a_checksum_is_found_by_file_name_or_without_a_name() {
-        let sums = "aa  etcd-v3.7.3-linux-amd64.tar.gz.asc\nbb  etcd-v3.7.3-linux-amd64.tar.gz\n";
-        assert_eq!(checksum_of("etcd-v3.7.3-linux-amd64.tar.gz", sums), Some("bb"));
-        assert_eq!(checksum_of("etcd-v3.7.3-linux-arm64.tar.gz", sums), None);
-        assert_eq!(checksum_of("kube-apiserver", "cc"), Some("cc"));
+    fn every_release_has_a_checksum_for_its_pinned_version() -> Result<()> {
+        for set in [&KUBERNETES, &ETCD, &KUBECTL, &NODE, &HELM, &KUSTOMIZE, &SOPS, &AGE, &ACTIONLINT] {
+            for arch in ["amd64", "arm64"] {
+                let path = fill(set.release.context("no release")?.path, &module::version(&set.go)?, arch);
+                let checksum = checksum_of(&path, CHECKSUMS).with_context(|| format!("no checksum of {path}"))?;
+                assert!([64, 128].contains(&checksum.len()), "{path}");
+            }
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn the_length_of_a_checksum_selects_its_algorithm() -> Result<()> {
+        let file = tempfile::NamedTempFile::new()?;
+        std::fs::write(&file, "abc")?;
+        assert!(checksum_like(&"0".repeat(64), file.path())?.starts_with("ba7816bf8f01cfea"));
+        assert!(checksum_like(&"0".repeat(128), file.path())?.starts_with("ddaf35a193617aba"));
+        Ok(())
     }
 }

@@ -1,152 +1,111 @@
 //! The search for programs on one machine.
 
 use std::env;
+use std::env::consts::{ARCH, OS};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 
 use super::build::build;
 use super::cache::{cache_dir, make_once};
-use super::download::download;
-use super::module::Module;
-use super::{MODULES, Set};
+use super::download::{CHECKSUMS, WrongChecksum, download};
+use super::{Set, Source, conda, module};
 
-/// Where programs may come from on one machine.
+/// What the search depends on.
 #[derive(Debug)]
 pub(super) struct Machine {
     /// `KUBEBUILDER_ASSETS`.
     assets: Option<PathBuf>,
     cache: PathBuf,
-    source: Source,
+    checksums: String,
+    micromamba: PathBuf,
+    go: PathBuf,
 }
 
-/// Where programs come from that are not in the cache.
+/// The programs of a set.
 #[derive(Debug)]
-pub(super) enum Source {
-    /// Built with this `go`.
-    Go(PathBuf),
-    /// Downloaded from the official releases.
-    Releases,
+pub(super) struct Found {
+    pub(super) dir: PathBuf,
+    /// Their version and source, for people.
+    pub(super) origin: String,
+}
+
+/// A version of a set that one source has.
+struct Offer<'a> {
+    source: &'static str,
+    version: String,
+    /// Puts the programs into a directory.
+    fetch: Box<dyn Fn(&str, &Path) -> Result<()> + 'a>,
 }
 
 impl Machine {
     /// Read from the environment of this process.
-    pub(super) fn this(source: Source) -> Result<Self> {
+    pub(super) fn this() -> Result<Self> {
         let assets = env::var_os("KUBEBUILDER_ASSETS").filter(|dir| !dir.is_empty());
-        // Children run in directories of their own.
-        let assets = assets.map(std::path::absolute).transpose()?;
-        Ok(Self { assets, cache: cache_dir()?.join("control-plane"), source })
+        Ok(Self {
+            // Children run in directories of their own.
+            assets: assets.map(std::path::absolute).transpose()?,
+            cache: cache_dir()?.join("control-plane"),
+            checksums: CHECKSUMS.to_owned(),
+            micromamba: "micromamba".into(),
+            go: "go".into(),
+        })
     }
 
-    pub(super) fn find(&self, set: &Set) -> Result<PathBuf> {
+    pub(super) fn find(&self, sources: &[Source], set: &Set) -> Result<Found> {
         if let Some(dir) = &self.assets {
             let missing = set.missing_in(dir);
             if missing.is_empty() {
-                return Ok(dir.clone());
+                return Ok(Found { dir: dir.clone(), origin: format!("from KUBEBUILDER_ASSETS={}", dir.display()) });
             }
             if set.in_assets {
-                bail!(
-                    "KUBEBUILDER_ASSETS={} lacks {}: put it there, or unset the variable to use the cache or a build with Go",
-                    dir.display(),
-                    missing.join(" and "),
-                );
+                let (dir, missing) = (dir.display(), missing.join(" and "));
+                bail!("KUBEBUILDER_ASSETS={dir} lacks {missing}: put it there, or unset the variable");
             }
         }
-        let module = Module::read(&Path::new(MODULES).join(set.module))?;
-        let versions = set.tools.iter().map(|tool| module.version_of(tool.module)).collect::<Result<Vec<_>>>()?;
-        let mut key = versions.clone();
-        key.dedup();
-        let key = format!("{}-{}-{}-{}", set.module, key.join("-"), env::consts::OS, env::consts::ARCH);
-        let dir = self.cache.join(key);
-        make_once(
-            &dir,
-            &format!("{}.lock", set.module),
-            |dir| set.missing_in(dir).is_empty(),
-            |to| {
-                match &self.source {
-                Source::Go(go) => build(set, go, &module, &versions, to),
-                Source::Releases => download(set, &versions, to).context(
-                    "the control plane cannot be downloaded; try again, or leave out --download to build it with Go 1.26 \
-                     or later",
-                ),
+        let pinned = module::version(&set.go)?;
+        let offers: Vec<Offer> = sources.iter().filter_map(|source| self.offer(*source, set, &pinned)).collect();
+        let dir_of = |version: &str| self.cache.join(format!("{}-{version}-{OS}-{ARCH}", set.name));
+        let found = |version: &str, source| Found { dir: dir_of(version), origin: format!("{version} from {source}") };
+        let is_complete = |dir: &Path| set.missing_in(dir).is_empty();
+        if let Some(cached) = offers.iter().find(|offer| is_complete(&dir_of(&offer.version))) {
+            return Ok(found(&cached.version, "the cache"));
+        }
+        let mut failures = Vec::new();
+        for Offer { source, version, fetch } in offers {
+            match make_once(&dir_of(&version), &format!("{}.lock", set.name), is_complete, |to| fetch(&version, to)) {
+                Ok(()) => return Ok(found(&version, source)),
+                Err(error) if error.is::<WrongChecksum>() => return Err(error),
+                Err(error) => failures.push(format!("- {source}: {}", format!("{error:#}").trim_end())),
             }
-            },
-        )?;
-        Ok(dir)
+        }
+        bail!(
+            "no source has {}:\n{}\nMake one of them work, or set KUBEBUILDER_ASSETS to a directory with the programs.",
+            set.names().collect::<Vec<_>>().join(" and "),
+            failures.join("\n"),
+        )
+    }
+
+    fn offer<'a>(&'a self, source: Source, set: &'a Set, pinned: &str) -> Option<Offer<'a>> {
+        Some(match source {
+            Source::Releases => {
+                let release = set.release?;
+                let fetch = move |version: &str, to: &Path| download(set, &release, version, &self.checksums, to);
+                Offer { source: "the makers' release", version: pinned.to_owned(), fetch: Box::new(fetch) }
+            }
+            Source::Conda => {
+                let (package, version) = set.conda?;
+                let fetch =
+                    move |version: &str, to: &Path| conda::fetch(&self.micromamba, package, version, set.names(), to);
+                Offer { source: "conda-forge", version: version.to_owned(), fetch: Box::new(fetch) }
+            }
+            Source::Go => {
+                let fetch = move |version: &str, to: &Path| build(set, &self.go, version, to);
+                Offer { source: "a build with Go", version: pinned.to_owned(), fetch: Box::new(fetch) }
+            }
+        })
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::fs;
-    use std::os::unix::fs::PermissionsExt;
-    use std::thread;
-
-    use tempfile::TempDir;
-
-    use super::*;
-    use crate::assets::{CONTROL_PLANE, KUSTOMIZE};
-
-    /// A machine with an empty cache and, instead of Go, `script`, which finds the output directory in `$out`.
-    fn machine(dir: &TempDir, script: &str) -> Result<Machine> {
-        let go = dir.path().join("go");
-        let parse = "while [ $# -gt 0 ]; do [ \"$1\" = -o ] && out=$2; shift; done";
-        fs::write(&go, format!("#!/bin/sh\n[ \"$1\" = version ] && exit\n{parse}\n{script}\n"))?;
-        fs::set_permissions(&go, fs::Permissions::from_mode(0o755))?;
-        Ok(Machine { assets: None, cache: dir.path().join("cache"), source: Source::Go(go) })
-    }
-
-    fn message(found: Result<PathBuf>) -> String {
-        found.map_or_else(|error| format!("{error:#}"), |dir| format!("found {}", dir.display()))
-    }
-
-    #[test]
-    fn an_incomplete_assets_directory_is_an_error_with_the_missing_programs() -> Result<()> {
-        let dir = tempfile::tempdir()?;
-        for program in ["etcd", "kube-apiserver"] {
-            fs::write(dir.path().join(program), "")?;
-        }
-        let mut machine = machine(&dir, "exit 1")?;
-        machine.assets = Some(dir.path().to_owned());
-        let message = message(machine.find(&CONTROL_PLANE));
-        assert!(message.contains("lacks kube-controller-manager: "), "{message}");
-        fs::write(dir.path().join("kube-controller-manager"), "")?;
-        assert_eq!(machine.find(&CONTROL_PLANE)?, dir.path());
-        Ok(())
-    }
-
-    #[test]
-    fn without_programs_and_go_the_error_names_three_remedies() -> Result<()> {
-        let dir = tempfile::tempdir()?;
-        let machine = Machine { source: Source::Go(dir.path().join("no-go")), ..machine(&dir, "")? };
-        let message = message(machine.find(&CONTROL_PLANE));
-        for way in ["install Go", "cargo demo -- --download", "KUBEBUILDER_ASSETS"] {
-            assert!(message.contains(way), "{way:?} is not in: {message}");
-        }
-        Ok(())
-    }
-
-    #[test]
-    fn concurrent_searches_build_once() -> Result<()> {
-        let dir = tempfile::tempdir()?;
-        let machine = machine(&dir, "sleep 0.3; echo built >>\"${0%go}builds\"; echo x >\"${out}kustomize\"")?;
-        let found: Vec<_> = thread::scope(|scope| {
-            let seekers: Vec<_> = (0..4).map(|_| scope.spawn(|| machine.find(&KUSTOMIZE))).collect();
-            seekers.into_iter().map(|seeker| seeker.join().unwrap()).collect::<Result<_>>()
-        })?;
-        assert!(found.iter().all(|dir| dir.join("kustomize").is_file()), "{found:?}");
-        assert_eq!(fs::read_to_string(dir.path().join("builds"))?, "built\n");
-        Ok(())
-    }
-
-    #[test]
-    fn a_failed_build_shows_the_output_of_go_and_leaves_no_programs() -> Result<()> {
-        let dir = tempfile::tempdir()?;
-        let failing = machine(&dir, "echo x >\"${out}kustomize\"; echo no space left >&2; exit 1")?;
-        let message = message(failing.find(&KUSTOMIZE));
-        assert!(message.contains("no space left"), "{message}");
-        let whole = machine(&dir, "echo whole >\"${out}kustomize\"")?;
-        assert_eq!(fs::read_to_string(whole.find(&KUSTOMIZE)?.join("kustomize"))?, "whole\n");
-        Ok(())
-    }
-}
+mod tests;

@@ -10,7 +10,7 @@ use tokio::signal::unix::{SignalKind, signal};
 /// Runs a control plane (etcd, kube-apiserver, kube-controller-manager) on loopback until Ctrl-C or SIGTERM, and then removes everything
 #[derive(Parser)]
 struct Args {
-    /// Start nothing: only build or unpack every program that the tests need
+    /// Start nothing: only download or build every program that the tests need
     #[arg(long)]
     prepare: bool,
     /// Panic when it is ready, to test that everything is removed then too

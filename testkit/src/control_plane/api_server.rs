@@ -1,6 +1,8 @@
 //! kube-apiserver: its flags, when it is ready, and outages for tests.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::OnceLock;
 
 use anyhow::{Context, Result, bail};
 use http::Request;
@@ -10,6 +12,7 @@ use nsclass_shared::mutex::lock;
 use super::ControlPlane;
 use super::clients::{self, Identity};
 use super::components::Components;
+use crate::assets;
 use crate::process::Process;
 
 /// Every request, with user and object but without bodies. `RequestReceived` is included: requests that were received and are not complete
@@ -34,6 +37,22 @@ pub(super) fn audit_policy(dir: &Path) -> PathBuf {
 pub(super) fn audit_log(dir: &Path) -> PathBuf {
     dir.join("audit.log")
 }
+
+/// The API version of `MutatingAdmissionPolicy`. It is a beta in Kubernetes 1.34 and 1.35, which the harness switches on.
+pub fn mutating_policy_version() -> &'static str {
+    static IS_BETA: OnceLock<bool> = OnceLock::new();
+    let version = || {
+        anyhow::Ok(Command::new(assets::find(&assets::KUBERNETES)?.join("kube-apiserver")).arg("--version").output()?)
+    };
+    let is_beta = |text: &[u8]| ["v1.34.", "v1.35."].iter().any(|minor| String::from_utf8_lossy(text).contains(minor));
+    if *IS_BETA.get_or_init(|| version().is_ok_and(|output| is_beta(&output.stdout))) {
+        BETA
+    } else {
+        "admissionregistration.k8s.io/v1"
+    }
+}
+
+const BETA: &str = "admissionregistration.k8s.io/v1beta1";
 
 impl Components {
     pub(super) async fn start_api_server(&self) -> Result<Process> {
@@ -76,6 +95,12 @@ impl Components {
             "--max-mutating-requests-inflight=1500".to_owned(),
             "--profiling=false".to_owned(),
         ];
+        if mutating_policy_version() == BETA {
+            flags.extend([
+                "--feature-gates=MutatingAdmissionPolicy=true".to_owned(),
+                format!("--runtime-config={BETA}=true"),
+            ]);
+        }
         flags.extend(self.options.node.iter().flat_map(|node| self.node_flags(node)));
         flags.extend(self.options.api_server_flags.iter().cloned());
         flags

@@ -21,7 +21,9 @@ const WITHOUT_NODES: &str = "*,-attachdetach,-nodelifecycle";
 /// Everything needed to start the programs, and to restart them.
 #[derive(Debug)]
 pub(super) struct Components {
-    programs: PathBuf,
+    /// The directories with the programs.
+    kubernetes: PathBuf,
+    etcd: PathBuf,
     pub(super) dir: PathBuf,
     pub(super) pki: Pki,
     pub(super) options: Options,
@@ -31,7 +33,7 @@ pub(super) struct Components {
 }
 
 impl Components {
-    pub(super) fn prepare(programs: PathBuf, dir: &Path, options: Options) -> Result<Self> {
+    pub(super) fn prepare(kubernetes: PathBuf, etcd: PathBuf, dir: &Path, options: Options) -> Result<Self> {
         let pki = Pki::issue(dir)?;
         let (etcd_port, api_server_port) = (Port::reserve()?, Port::reserve()?);
         let url = format!("https://127.0.0.1:{}", api_server_port.number);
@@ -43,7 +45,7 @@ impl Components {
             "client-key": pki.controller_manager.key,
         });
         kubeconfig::write(&dir.join("controller-manager.yaml"), &url, &pki.ca, &controller_manager)?;
-        Ok(Self { programs, dir: dir.to_owned(), pki, options, etcd_port, api_server_port, url })
+        Ok(Self { kubernetes, etcd, dir: dir.to_owned(), pki, options, etcd_port, api_server_port, url })
     }
 
     pub(super) fn url(&self) -> &str {
@@ -104,7 +106,7 @@ impl Components {
         let garbage = cfg!(debug_assertions).then(|| ("GOGC".into(), Some("250".into())));
         Process::start(Launch {
             name: program.to_owned(),
-            program: self.programs.join(program),
+            program: if program == "etcd" { &self.etcd } else { &self.kubernetes }.join(program),
             args: flags.into_iter().map(OsString::from).collect(),
             envs: garbage.into_iter().collect(),
             dir: Some(self.dir.clone()),

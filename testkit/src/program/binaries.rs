@@ -31,7 +31,7 @@ struct Target {
     name: String,
 }
 
-/// The path of a binary; blocks while it is built. Other binaries are not built, because the demo needs only two of them.
+/// The path of a binary; blocks while it is built. Other binaries are not built, because the demo needs only some of them.
 pub(super) fn path(binary: &str) -> Result<PathBuf> {
     static BINARIES: Mutex<BTreeMap<String, Result<PathBuf, String>>> = Mutex::new(BTreeMap::new());
     let mut binaries = lock(&BINARIES);

@@ -21,7 +21,7 @@ async fn c82_kubectl_completes_commands_flags_and_values() -> Result<()> {
         ("plan -f ", ":0"),
         ("completions b", "bash :4"),
     ] {
-        let mut kubectl = Command::new(assets::find(&assets::NODE)?.join("kubectl"));
+        let mut kubectl = Command::new(assets::find(&assets::KUBECTL)?.join("kubectl"));
         let output =
             kubectl.args(["__complete", "nsclass"]).args(words.split(' ')).env("PATH", dir.path()).output().await?;
         let said = String::from_utf8(output.stdout)?;

@@ -57,7 +57,7 @@ async fn c82_an_expired_oidc_token_is_refreshed_and_kubectl_keeps_the_new_one() 
         terminal.kubeconfig(&json!({}), Some(json!({ "auth-provider": { "name": "oidc", "config": config } })))?;
     // Without kubectl, and with it.
     terminal.nsclass(COMMAND).env("PATH", terminal.dir.path()).env("SSL_CERT_FILE", ca).exits_with(0).await?;
-    terminal.nsclass(COMMAND).env("PATH", assets::find(&assets::NODE)?).exits_with(0).await?;
+    terminal.nsclass(COMMAND).env("PATH", assets::find(&assets::KUBECTL)?).exits_with(0).await?;
     says(&fs::read_to_string(file)?, &["refresh-token: rotated"])
 }
 

@@ -93,7 +93,7 @@ impl Reader {
     async fn at(cp: &ControlPlane) -> Result<Self> {
         let dir = ScratchDir::new("nsclass-reader-")?;
         symlink(fs::canonicalize(ROOT)?.join("deploy"), dir.path().join("deploy"))?;
-        let mut path = vec![assets::find(&assets::HELM)?, assets::find(&assets::NODE)?];
+        let mut path = vec![assets::find(&assets::HELM)?, assets::find(&assets::KUBECTL)?];
         path.extend(program::path("nsclass".to_owned()).await?.parent().map(Into::into));
         path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
         Ok(Self { dir, path: env::join_paths(path)?, kubeconfig: cp.kubeconfig("reader", &Identity::Admin)? })

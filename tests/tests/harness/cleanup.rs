@@ -102,8 +102,10 @@ async fn nothing_is_left_after_a_kill_where_there_is_no_setpriv() -> Result<()> 
         let found = Command::new("/bin/sh").args(["-c", "command -v \"$0\"", tool]).output()?;
         symlink(String::from_utf8(found.stdout)?.trim(), path.path().join(tool))?;
     }
-    // Found or built with the usual PATH, because the runner has no Go.
-    tokio::task::spawn_blocking(|| nsclass_testkit::assets::find(&nsclass_testkit::assets::CONTROL_PLANE)).await??;
+    // Put into the cache with the usual PATH, because the runner can neither download nor build.
+    for set in nsclass_testkit::assets::CONTROL_PLANE {
+        tokio::task::spawn_blocking(|| nsclass_testkit::assets::find(set)).await??;
+    }
     let runner = Runner::start(&[], Some(path.path())).await?;
     let family = runner.family().await?;
     ensure!(family.len() == 4, "{family:?}");

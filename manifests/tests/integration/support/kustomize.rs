@@ -1,60 +1,18 @@
-//! Finds the real kustomize, or builds it from its Go module, once per test process.
+//! Runs the real kustomize.
 
 use std::env;
-use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
 
+use nsclass_testkit::assets::{self, KUSTOMIZE};
 use serde_json::Value;
 
-const MODULE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../testkit/control-plane/kustomize");
-const PACKAGE: &str = "sigs.k8s.io/kustomize/kustomize/v5";
-
-/// The binary. Fails the test if it is not installed and cannot be built.
+/// The program in the variable `KUSTOMIZE`, or else that of the harness. Fails the test if there is none.
 pub fn find() -> &'static Path {
     static FOUND: OnceLock<PathBuf> = OnceLock::new();
-    FOUND.get_or_init(look)
-}
-
-/// Tries the variable `KUSTOMIZE`, then the cache of the test control plane, and then builds it into that cache.
-fn look() -> PathBuf {
-    if let Some(path) = env::var_os("KUSTOMIZE") {
-        let path = PathBuf::from(path);
-        assert!(path.is_file(), "KUSTOMIZE={} is no file", path.display());
-        return path;
-    }
-    let go_mod = fs::read_to_string(Path::new(MODULE).join("go.mod")).unwrap();
-    let version = go_mod.lines().find_map(|line| line.trim().strip_prefix(PACKAGE)?.strip_prefix(' ')).unwrap();
-    let version = version.split_whitespace().next().unwrap();
-    let home = || env::var_os("HOME").map(|home| PathBuf::from(home).join(".cache"));
-    let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from).or_else(home).unwrap().join("nsclass/control-plane");
-    let directory = cache.join(format!("kustomize-{version}-{}-{}", env::consts::OS, env::consts::ARCH));
-    let binary = directory.join("kustomize");
-    if binary.is_file() {
-        return binary;
-    }
-    fs::create_dir_all(&directory).unwrap();
-    let lock = File::create(cache.join("kustomize.lock")).unwrap();
-    lock.lock().unwrap();
-    if !binary.is_file() {
-        build(&binary);
-    }
-    binary
-}
-
-fn build(binary: &Path) {
-    let unfinished = binary.with_extension("unfinished");
-    let go = Command::new("go")
-        .args(["build", "-o"])
-        .arg(&unfinished)
-        .arg(PACKAGE)
-        .env("CGO_ENABLED", "0")
-        .current_dir(MODULE)
-        .output();
-    let output = go.expect("kustomize is missing: install Go, which builds it, or set KUSTOMIZE to its path");
-    assert!(output.status.success(), "kustomize does not build: {}", String::from_utf8_lossy(&output.stderr));
-    fs::rename(unfinished, binary).unwrap();
+    let of_harness = || assets::find(&KUSTOMIZE).unwrap().join("kustomize");
+    FOUND.get_or_init(|| env::var_os("KUSTOMIZE").map_or_else(of_harness, PathBuf::from))
 }
 
 /// Runs `kustomize build` on a directory. Returns its documents or its error.

@@ -41,8 +41,10 @@ pub async fn run(args: &Args) -> Result<ExitCode> {
 
 /// Blocks while programs are downloaded and built.
 fn prepare(dir: &Path, args: &Args) -> Result<Inputs> {
-    assets::find(&assets::CONTROL_PLANE)?;
-    assets::find(&assets::NODE)?;
+    // A kubelet must not be newer than its API server. The process inside finds these in the cache, which prefers them.
+    for set in [&assets::KUBERNETES, &assets::ETCD, &assets::NODE, &assets::KUBECTL] {
+        assets::find_in(assets::PINNED, set)?;
+    }
     assets::find_debian(&assets::PROMETHEUS)?;
     assets::find_debian(&assets::SSHD)?;
     let helm = assets::find(&assets::HELM)?.join("helm");

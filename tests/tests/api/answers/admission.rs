@@ -102,7 +102,7 @@ async fn c37_a_mutating_policy_that_fails_denies() -> Result<()> {
         }],
         "matchConstraints": of_config_maps(&server),
     });
-    let group = "admissionregistration.k8s.io/v1";
+    let group = nsclass_testkit::mutating_policy_version();
     let policies = server.cluster_object(group, "MutatingAdmissionPolicy", "mutatingadmissionpolicies", "c37");
     policies.made(json!({ "spec": spec })).await?;
     let bindings = "mutatingadmissionpolicybindings";

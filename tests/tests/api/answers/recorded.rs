@@ -113,10 +113,11 @@ pub(crate) fn check(case: &str, asked: RowAsked, status: &Status) -> Result<()> 
     }
     let recorded = Row::read(case)?;
     ensure!(recorded.asked == live.asked, "{case} sends another request than the recorded case: {:?}", live.asked);
-    let (was, is) = (recorded.answer(), live.answer());
+    // The built-in role `admin` has another number of rules in each version of Kubernetes.
+    let [was, is] = [&recorded, &live].map(|row| masked(&format!("{:?}", row.answer()), " dd more", " more"));
     if was != is {
         bail!(
-            "the meaning of {case} has changed\n  recorded: {was:?}\n  live:     {is:?}\n  its status: {}",
+            "the meaning of {case} has changed\n  recorded: {was}\n  live:     {is}\n  its status: {}",
             serde_json::to_string_pretty(&live.status)?
         );
     }

@@ -5,7 +5,9 @@ use k8s_openapi::api::rbac::v1::ClusterRoleBinding;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::api::get_condition;
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{
+    ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually, mutating_policy_version,
+};
 use serde_json::{Value, json};
 
 use super::{deny, policies};
@@ -14,7 +16,7 @@ use crate::namespaces::plan::nsclass;
 
 /// Makes admission set a field in every write of a resource in the namespace `pay`.
 async fn mutate(world: &Stage, resource: &str, path: &str, value: &str) -> Result<()> {
-    let (api_version, name) = ("admissionregistration.k8s.io/v1", world.name(resource));
+    let (api_version, name) = (mutating_policy_version(), world.name(resource));
     let rule = json!({ "apiGroups": ["*"], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": [resource] });
     let expression = format!(r#"[JSONPatch{{op: "add", path: "{path}", value: {value}}}]"#);
     let spec = json!({

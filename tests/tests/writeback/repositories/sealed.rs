@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use nsclass_testkit::assets::find_sops;
+use nsclass_testkit::assets::{self, AGE, SOPS};
 use nsclass_testkit::eventually;
 use nsclass_testkit::git_server::Origin;
 use nsclass_writeback::change::Message;
@@ -25,9 +25,10 @@ struct Recipient {
 
 impl Recipient {
     async fn new() -> Result<Self> {
-        let sops = tokio::task::spawn_blocking(find_sops).await??;
+        let sops = tokio::task::spawn_blocking(|| assets::find(&SOPS)).await??.join("sops");
+        let keygen = tokio::task::spawn_blocking(|| assets::find(&AGE)).await??.join("age-keygen");
         let dir = tempfile::tempdir()?;
-        let made = Command::new(sops.with_file_name("age-keygen")).arg("-o").arg(dir.path().join("key")).output()?;
+        let made = Command::new(keygen).arg("-o").arg(dir.path().join("key")).output()?;
         let said = String::from_utf8(made.stderr)?;
         let public = said.split_whitespace().find(|word| word.starts_with("age1")).context("no public key")?.to_owned();
         Ok(Self { sops, dir, public })

@@ -51,7 +51,7 @@ pub async fn remove_role(stage: &Stage<'_>) -> Result<()> {
 /// Runs a command in a new shell at the root of the repository.
 pub async fn run(stage: &Stage<'_>, command: &str) -> Result<()> {
     let helm = stage.inputs.helm.parent().context("helm has no parent directory")?.to_owned();
-    let mut path = vec![helm, assets::find(&assets::NODE)?];
+    let mut path = vec![helm, assets::find(&assets::KUBECTL)?];
     path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
     let mut bash = Command::new("bash");
     bash.args(["-euc", command]).current_dir(ROOT).env_clear();

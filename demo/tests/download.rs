@@ -1,12 +1,12 @@
-//! `cargo demo -- --download` with a server on loopback.
+//! `cargo demo -- --download` with a server on loopback. The unit tests of the harness have the downloads that succeed.
+//!
+//! Because this package has an integration test, `cargo test` compiles the demo before the first test, and not in the middle of the suites.
 
 use std::ffi::OsString;
-use std::fs::{self, File, Permissions};
+use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
-use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
-use std::process::Command;
 use std::time::Instant;
 use std::{env, thread};
 
@@ -14,10 +14,10 @@ use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{GENEROUS, Program, assets, eventually};
 use tempfile::TempDir;
 
-const GO_MOD: &str = include_str!("../../../testkit/control-plane/kubernetes/go.mod");
+const GO_MOD: &str = include_str!("../../testkit/control-plane/kubernetes/go.mod");
 const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
 
-/// A machine with an empty cache, a `go` that always fails, and a server for releases.
+/// A machine with an empty cache and a server for releases.
 struct Machine {
     dir: TempDir,
     server: TcpListener,
@@ -26,26 +26,14 @@ struct Machine {
 impl Machine {
     fn new() -> Result<Self> {
         let dir = tempfile::tempdir()?;
-        fs::write(dir.path().join("go"), "#!/bin/sh\nexit 1\n")?;
-        fs::set_permissions(dir.path().join("go"), Permissions::from_mode(0o755))?;
         Ok(Self { dir, server: TcpListener::bind((Ipv4Addr::LOCALHOST, 0))? })
     }
 
-    /// Puts a file into a directory of the server, and returns its checksum.
-    fn publish(&self, directory: &str, file: &Path) -> Result<String> {
-        let directory = self.dir.path().join(directory);
+    /// Publishes something under the name of the release of Kubernetes. It cannot have the pinned checksum.
+    fn publish(&self, content: &[u8]) -> Result<()> {
+        let directory = self.dir.path().join("kubernetes").join(version_of("k8s.io/kubernetes")?);
         fs::create_dir_all(&directory)?;
-        symlink(file, directory.join(file.file_name().context("no name")?))?;
-        let output = Command::new("sha256sum").arg(file).output()?;
-        Ok(String::from_utf8(output.stdout)?.split(' ').next().context("no checksum")?.to_owned())
-    }
-
-    /// Publishes a program of Kubernetes with `checksum`, or with the correct one.
-    fn publish_kubernetes(&self, program: &Path, checksum: Option<&str>) -> Result<()> {
-        let directory = format!("kubernetes/{}/bin/linux/{ARCH}", version_of("k8s.io/kubernetes")?);
-        let correct = self.publish(&directory, program)?;
-        let name = program.file_name().context("no name")?.display();
-        Ok(fs::write(self.dir.path().join(format!("{directory}/{name}.sha256")), checksum.unwrap_or(&correct))?)
+        Ok(fs::write(directory.join(format!("kubernetes-server-linux-{ARCH}.tar.gz")), content)?)
     }
 
     /// Serves the files, but at most the first `limit` bytes of each.
@@ -58,7 +46,7 @@ impl Machine {
     async fn demo(&self) -> Result<Program> {
         let path = env::var_os("PATH").unwrap_or_default();
         // With its empty cache, the demo would download curl too if that is not installed.
-        let first = [self.dir.path().to_owned(), assets::find_debian(&assets::CURL)?];
+        let first = [assets::find_debian(&assets::CURL)?];
         let path = env::join_paths(first.into_iter().chain(env::split_paths(&path)))?;
         let server = format!("http://{}", self.server.local_addr()?);
         let demo = Program::named("demo").arg("--download").env("PATH", path).env("NO_PROXY", "127.0.0.1");
@@ -114,64 +102,31 @@ fn version_of(module: &str) -> Result<&'static str> {
 }
 
 #[tokio::test]
-async fn the_demo_runs_on_a_downloaded_control_plane_without_go() -> Result<()> {
-    let machine = Machine::new()?;
-    let programs = tokio::task::spawn_blocking(|| assets::find(&assets::CONTROL_PLANE)).await??;
-    machine.publish_kubernetes(&programs.join("kube-apiserver"), None)?;
-    machine.publish_kubernetes(&programs.join("kube-controller-manager"), None)?;
-    let version = version_of("go.etcd.io/etcd/server/v3")?;
-    let name = format!("etcd-{version}-linux-{ARCH}");
-    let archive = machine.dir.path().join(format!("{name}.tar.gz"));
-    let rename = format!("--transform=s,^,{name}/,");
-    let mut tar = Command::new("tar");
-    tar.args(["--use-compress-program=gzip --fast", &rename, "-cf"]).arg(&archive);
-    let packed = tar.arg("-C").arg(programs).arg("etcd").status()?;
-    ensure!(packed.success(), "{packed}");
-    let checksum = machine.publish(&format!("etcd/{version}"), &archive)?;
-    let sums = format!("00  {name}.zip\n{checksum}  {name}.tar.gz\n");
-    fs::write(machine.dir.path().join(format!("etcd/{version}/SHA256SUMS")), sums)?;
-    machine.serve(u64::MAX)?;
-    let demo = machine.demo().await?;
-    demo.eventually("the API server runs", async || {
-        let out = demo.stdout()?;
-        ensure!(out.contains("✓ the API server runs Kubernetes"), "{out}");
-        Ok(())
-    })
-    .await?;
-    demo.terminate().await?;
-    Ok(())
-}
-
-#[tokio::test]
 async fn the_error_for_a_missing_release_has_its_address() -> Result<()> {
     let machine = Machine::new()?;
     machine.serve(u64::MAX)?;
     let error = machine.failure().await?;
-    ensure!(error.contains("/kube-apiserver.sha256") && error.contains("404"), "{error}");
+    ensure!(error.contains("/kubernetes-server-linux-") && error.contains("404"), "{error}");
     Ok(())
 }
 
 #[tokio::test]
 async fn a_wrong_checksum_is_an_error() -> Result<()> {
     let machine = Machine::new()?;
-    let program = machine.dir.path().join("kube-apiserver");
-    fs::write(&program, "something else")?;
-    machine.publish_kubernetes(&program, Some("1234"))?;
+    machine.publish(b"something else")?;
     machine.serve(u64::MAX)?;
     let error = machine.failure().await?;
-    ensure!(error.contains("wrong checksum of ") && error.contains("expected 1234"), "{error}");
+    ensure!(error.contains("wrong checksum of ") && error.contains("/kubernetes-server-linux-"), "{error}");
     Ok(())
 }
 
 #[tokio::test]
 async fn an_incomplete_download_is_an_error_and_leaves_no_files() -> Result<()> {
     let machine = Machine::new()?;
-    let program = machine.dir.path().join("kube-apiserver");
-    fs::write(&program, [0; 2000])?;
-    machine.publish_kubernetes(&program, None)?;
+    machine.publish(&[0; 2000])?;
     machine.serve(1000)?;
     let error = machine.failure().await?;
-    ensure!(error.contains("/kube-apiserver") && error.contains("1000 bytes"), "{error}");
+    ensure!(error.contains("/kubernetes-server-linux-") && error.contains("1000 bytes"), "{error}");
     Ok(())
 }
 
