@@ -139,7 +139,8 @@ pub static KUSTOMIZE: Set = Set {
         path: "kustomize/v{version}/kustomize_v{version}_linux_{arch}.tar.gz",
         archive_dir: Some(""),
     }),
-    conda: Some(("kustomize", "5.8.1")),
+    // The tests compare with what exactly this version prints.
+    conda: None,
     go: Go::new("kustomize", "sigs.k8s.io/kustomize/kustomize/v5", 1),
 };
 

@@ -89,7 +89,9 @@ async fn a_binding_must_have_the_name_of_its_namespace() -> Result<()> {
     ensure_refused(
         answer,
         &[
-            "spec.namespaceName: Invalid value: must equal metadata.name",
+            // Older API servers put the type of the value between these two.
+            "spec.namespaceName: Invalid value: ",
+            ": must equal metadata.name",
             "set the label nsclass.io/name on the namespace",
         ],
     )?;

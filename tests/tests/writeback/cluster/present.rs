@@ -125,6 +125,9 @@ async fn f62_the_value_of_a_variable_stays_out_of_git_when_its_object_is_created
         Ok(())
     })
     .await?;
+    // The state is saved before each push. Without this one, the next leader could report another conflict.
+    stage.put("pay", "two", "later").await?;
+    stage.file_says(FILE, "later").await?;
     operator.program().kill()?;
     stage.put("pay", "one", "canary").await?;
     let next = stage.operator().await?;
