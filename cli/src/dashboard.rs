@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 use crate::cluster::block_on;
 use crate::connection::connect;
 use crate::output::{Output, Style};
-use crate::plan::cluster::{Operator, Reader};
+use crate::preview::reader::{Operator, Reader};
 use access::Access;
 
 #[derive(Debug, ClapArgs)]

@@ -12,15 +12,15 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Event;
-use nsclass_shared::plan::{Failure, without_failures};
+use nsclass_shared::plan::failure_message;
 
 use crate::cluster::block_on;
 use crate::connection::connect;
 use crate::escape::one_line;
 use crate::output::{Output, Style};
-use crate::plan::classes::Classes;
-use crate::plan::cluster::{Operator, Reader};
-use crate::plan::items;
+use crate::preview::classes::Classes;
+use crate::preview::items;
+use crate::preview::reader::{Operator, Reader};
 use crate::words;
 pub(crate) use explanation::{Explained, Explanation};
 pub(crate) use look::look;
@@ -114,28 +114,34 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
             "an earlier one, until the rollout of the class reaches this namespace (see nsclass rollout status)";
         out.line(format!("Revision: {revision}, {}", if *is_earlier { until } else { "the last one" }))?;
     }
+    // If the failures are all that the binding says, they have their own lines below, each with its remedy.
+    let message =
+        ready.as_ref().map(|ready| &*ready.message).filter(|it| failure_message(failures).as_deref() != Some(it));
     if let Some(ready) = ready {
         let style = if ready.status == "True" { Style::Good } else { Style::Bad };
-        // The failures have their own lines below, each with its remedy.
-        let rest = without_failures(&ready.message, failures);
-        let message = rest.map(|rest| format!(": {}", one_line(&rest))).unwrap_or_default();
+        let message = message.map(|message| format!(": {}", one_line(message))).unwrap_or_default();
         out.line(format!("Ready: {} ({}){message}", out.paint(style, &ready.status), ready.reason))?;
     }
     if let Some(at) = removal {
         out.line(format!("The objects are removed at {at:.0}, except those with onDelete: Orphan"))?;
     }
     out.line(format!("\n{}", out.paint(Style::Strong, "Objects")))?;
-    for Explained { identity, faults, others, .. } in objects {
+    for Explained { identity, faults, others, kept_because, .. } in objects {
         let mark = if faults.is_empty() { out.paint(Style::Good, "ok") } else { out.paint(Style::Bad, "!!") };
         out.line(format!("  {mark} {}", identity.readable()))?;
-        for state in faults.iter().chain(others) {
+        let kept = kept_because.map(|reason| format!("it is kept, because {reason}"));
+        for state in faults.iter().chain(&kept).chain(others) {
             out.line(format!("       {}", one_line(state)))?;
         }
     }
-    for Failure { object, reason, message } in failures {
-        let message = one_line(message);
-        let object = object.as_ref().map(|object| format!("{}: ", object.readable())).unwrap_or_default();
-        out.line(format!("  {} {object}{message}\n       Remedy: {}", out.paint(Style::Bad, "!!"), reason.remedy()))?;
+    for failure in failures {
+        let is_said = |text: &str| message.is_some_and(|message| message.contains(text));
+        let (mark, phrase, remedy) = (out.paint(Style::Bad, "!!"), failure.phrase(), failure.reason.remedy());
+        if !is_said(&phrase) {
+            out.line(format!("  {mark} {}\n       Remedy: {remedy}", one_line(&phrase)))?;
+        } else if !is_said(remedy) {
+            out.line(format!("  {mark} {}, as above\n       Remedy: {remedy}", failure.reason))?;
+        }
     }
     if !explanation.exceptions.is_empty() {
         out.line(format!("\n{}", out.paint(Style::Strong, "Exceptions")))?;
@@ -150,12 +156,9 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     for line in explanation.claims.lines.iter().cloned().chain(claimed) {
         out.line(format!("  {}", one_line(&line)))?;
     }
-    let is_repeated = |event: &&Event| {
-        let Some((cause, _)) = event.message.as_deref().and_then(|it| it.rsplit_once(". Remedy: ")) else {
-            return false;
-        };
-        without_failures(cause, failures).is_none() || ready.as_ref().is_some_and(|it| it.message.contains(cause))
-    };
+    let reasons: Vec<&str> =
+        failures.iter().map(|it| it.reason.as_str()).chain(ready.iter().map(|it| &*it.reason)).collect();
+    let is_repeated = |event: &&Event| event.reason.as_deref().is_some_and(|reason| reasons.contains(&reason));
     let events: Vec<&Event> = events.iter().filter(|event| !is_repeated(event)).collect();
     if !events.is_empty() {
         out.line(format!("\n{}", out.paint(Style::Strong, "Last events")))?;

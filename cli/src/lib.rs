@@ -23,6 +23,7 @@ mod managers;
 mod output;
 mod pages;
 mod plan;
+mod preview;
 mod rbac_check;
 mod release;
 mod render;

@@ -9,20 +9,14 @@
 
 mod access;
 mod adopt;
-pub(crate) mod check;
-pub(crate) mod classes;
-pub(crate) mod cluster;
+mod check;
 mod effect;
-pub(crate) mod existing;
 mod files;
-mod grant;
 mod homes;
-pub(crate) mod items;
 mod manifests;
 mod print;
 mod report;
 mod schema;
-pub(crate) mod simulation;
 mod summary;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -49,12 +43,13 @@ use serde_json::Value;
 use crate::cluster::block_on;
 use crate::connection::connect;
 use crate::output::{Color, Output, Style};
+use crate::preview::classes::{Classes, Environment, class_of, with_class};
+use crate::preview::existing::ExistingObjects;
+use crate::preview::items;
+use crate::preview::reader::{Operator, Reader};
 use crate::words;
 use check::Server;
-use classes::{Classes, Environment, class_of, with_class};
-use cluster::{Operator, Reader};
 use effect::Comparison;
-use existing::ExistingObjects;
 use files::{Files, InvalidClasses};
 use report::{Groups, Report};
 

@@ -16,6 +16,7 @@ pub mod licence;
 pub mod metrics;
 mod namespace;
 mod process;
+mod released;
 mod state;
 #[cfg(test)]
 mod testing;

@@ -1,5 +1,6 @@
 //! The reconcile of a namespace: observe, plan, execute.
 
+mod cluster;
 mod confirm;
 pub(crate) mod deferred_bindings;
 pub(crate) mod execute;

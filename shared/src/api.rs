@@ -8,6 +8,7 @@ mod branch;
 mod claim;
 mod class;
 mod condition;
+pub mod conditions;
 mod counts;
 mod crd;
 mod delay;
@@ -24,6 +25,7 @@ mod ttl;
 mod watch_rule;
 mod window;
 
+pub(crate) use binding::Unknown;
 pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, ObjectsGone};
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};

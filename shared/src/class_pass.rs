@@ -5,6 +5,9 @@
 //! ```
 //! The finalizer comes first and needs no discovery, so that a class can be deleted while an API server is away.
 
+pub mod rollout;
+pub mod status;
+mod summary;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,11 +18,11 @@ use kube::core::DynamicObject;
 
 use crate::api::{ClassStatus, NamespaceClassBinding, Revision};
 use crate::class::selection::Selecting;
+use crate::class_pass::rollout::{Checkpoint, RolloutState, Wait};
+use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, class_status};
 use crate::config::Settings;
 use crate::kinds::Kinds;
-use crate::plan::class_status::{ClassNow, FinalizerChange, NamespaceSummary, Protection, class_status};
 use crate::plan::pace::Waits;
-use crate::plan::rollout::{Checkpoint, RolloutState, Wait};
 use crate::reason::{Reason, Remark};
 use crate::scope::Snapshot;
 use crate::wanted::{Catalog, ParsedClass, has_finalizer};
@@ -119,7 +122,7 @@ impl<'a> ClassPass<'a> {
         let Usage { requested, requested_elsewhere, bound, .. } = self.usage;
         let (deleting, protected) = (self.class.metadata.deletion_timestamp.is_some(), has_finalizer(self.class));
         let withdrawn = deleting && definition_is_going;
-        Protection { deleting, withdrawn, protected, requested, requested_elsewhere, bound }.change()
+        FinalizerFacts { deleting, withdrawn, protected, requested, requested_elsewhere, bound }.change()
     }
 
     /// Whether the class has rollouts and no state of them, because it is new or restored.

@@ -1,67 +1,55 @@
-//! The reconcile of a namespace as a pure state machine: it takes observed facts and returns one step at a time.
+//! The reconcile of a namespace. It is deterministic: it has no I/O and no clock of its own, and sends its requests to a
+//! [`Cluster`]. The controller, `nsclass plan` and the histories each implement that trait, and call [`reconcile`].
 //!
-//! ```text
-//! Observed ──begin──▶ Pass ──next_step──▶ Step ──(the controller executes it)──▶ Outcome ──record──▶ Pass … ──▶ Report
-//! ```
+//! Read `pass.rs` first, which has the order of things, and then `record/fate.rs`, which says when something is deleted.
 //!
-//! A [`Pass`] is one reconcile. It does no I/O and does not read a clock. The controller executes each
-//! [`Pass::next_step`] and records its outcome. A test can therefore interrupt a pass before and after any step, and
-//! start a new one from the state of the server.
+//! | folder | its part |
+//! | --- | --- |
+//! | `input` | what was observed, and what the namespace therefore needs: the [`Intent`] |
+//! | `record` | the objects and fields that the binding records, and the [`Fate`] of each |
+//! | `pace` | whether a removal is large, and when it is the turn of a namespace |
+//! | `pass` | the requests, in their order |
+//! | `status` | the binding that is written, and the [`Report`] |
+//! | `live` | reading and comparing the objects of the API server |
 //!
-//! Invariants, each a property test in `tests/histories/tests/histories/crashes.rs`:
-//! - an object is in the stored inventory before it is created (class.md C30);
-//! - a pass never deletes an object that it applied;
-//! - each delete has a UID as precondition, and is only for an object whose marks name the object itself (C40);
-//! - in the desired state there are no steps, and a pass that is interrupted and repeated has the same result as an
-//!   uninterrupted one.
+//! A pass can stop before or after any request, because the process dies. Nothing in memory is needed then: the next pass starts
+//! from the binding. These invariants make that safe, and `tests/histories/tests/histories/crashes.rs` checks them:
+//! - An object is in the stored inventory before it is created, and leaves it only after it is gone or released.
+//! - Before an object is deleted, its entry forgets what was applied. A pass that wants the object again then looks whether it exists.
+//! - Each delete has a UID as precondition, and is only for an object whose marks name the object itself.
+//! - In the desired state there are no requests. A pass that is interrupted and repeated has the result of an uninterrupted one.
 
-mod altered;
-mod apply;
-mod binding_status;
-pub mod class_status;
-pub mod content;
-mod drift;
-mod emptying;
-mod exceptions;
-pub mod fields;
-mod host;
-mod host_fields;
-mod intent;
+mod input;
 mod live;
-mod look;
-pub mod marks;
-mod observed;
+#[doc(hidden)]
+pub mod old;
 pub mod pace;
-mod paces;
 mod pass;
-mod protected;
-mod prune;
-mod pull_secrets;
-mod rebuild;
-mod rendering;
-mod report;
-pub mod rollout;
-mod situation;
-mod step;
-mod summary;
-mod tasks;
+pub(crate) mod record;
+mod released;
+mod status;
 
-pub use altered::{admission_changed, altered, opened};
-pub use binding_status::is_doubtful;
-pub use exceptions::Exceptions;
-pub use host::with_fields;
-pub use intent::{Convergence, Departure, Intent, intent};
-pub use live::{Held, LiveObject, Ownership};
-pub use look::is_read_whole;
-pub use observed::{
+pub use input::exceptions::Exceptions;
+pub use input::intent::{Convergence, Departure, Intent, intent};
+pub use input::observed::{
     AppliedMetadata, ClassFacts, ClassState, Coverage, Desired, NamespaceFacts, NamespaceState, Observed, Refused,
     Rendering, Suspect, Suspended, Waiting, allows_removals, is_suspended,
 };
-pub use paces::Paces;
-pub use pass::Pass;
-pub use pull_secrets::{has_pull_secrets, with_pull_secrets};
-pub use rebuild::{Search, damage};
-pub use rendering::{protection, rendering, short_hash};
-pub use report::{Failure, Repair, Report, Requeue, UNREACHABLE, without_failures};
-pub use situation::Situation;
-pub use step::{Inspected, ObjectRef, Outcome, Precondition, Refusal, Step};
+pub use input::rebuild::{Search, damage};
+pub use input::rendering::{as_last_applied, rendering, short_hash};
+pub use input::situation::Situation;
+pub use live::altered::{admission_changed, altered, opened};
+pub use live::host::with_fields;
+pub use live::object::{Held, LiveObject, Ownership};
+pub use live::pull_secrets::{has_pull_secrets, with_pull_secrets};
+pub use live::{content, fields, marks};
+pub use pace::classes::Paces;
+pub use pass::cluster::{Cluster, Confirmation};
+pub use pass::look::is_read_whole;
+pub use pass::reconcile;
+pub use pass::step::{Inspected, ObjectRef, Outcome, Precondition, Refusal, Step};
+pub use record::fate::{Decision, Fate};
+pub use released::*;
+pub use status::binding::is_doubtful;
+pub use status::progress::Progress;
+pub use status::report::{Failure, Repair, Report, Requeue, UNREACHABLE, failure_message};

@@ -5,9 +5,11 @@ mod excerpt;
 mod few;
 mod hex;
 mod plain;
+mod remedy;
 
 pub(crate) use compare::{order, same};
 pub(crate) use excerpt::excerpt;
 pub use few::{and_more, counted, few, first_few};
 pub use hex::hex;
 pub use plain::without_debug;
+pub use remedy::{before_remedy, with_remedy};

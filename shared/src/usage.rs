@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use crate::api::conditions;
 use crate::{
     api::{NamespaceClassBinding, get_condition},
     reason::Reason,
@@ -71,7 +72,7 @@ impl UsageReport {
         if !is_ours || snapshot.verdict(&binding.spec.namespace_name) != Verdict::InScope {
             return;
         }
-        let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, "Ready"));
+        let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
         let class = self.classes.entry(binding.spec.class_name.clone()).or_default();
         let place = match ready.map(|ready| ready.status.as_str()) {
             Some("True") => &mut class.ready,

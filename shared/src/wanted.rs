@@ -1,7 +1,7 @@
 //! What should this namespace have? The controller and every command get the answer here.
 //!
 //! ```text
-//! classes, revisions, namespace, binding ──Wanted::of──▶ Wanted ──situation──▶ Situation ──▶ plan::Pass
+//! classes, revisions, namespace, binding ──Wanted::of──▶ Wanted ──situation──▶ Situation ──▶ plan::reconcile
 //!                                                          └──▶ the caller looks up kinds and sources ──┘
 //! ```
 //! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A new

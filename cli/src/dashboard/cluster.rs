@@ -6,13 +6,14 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use kube::runtime::watcher::{Error, Event, Result};
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{ClassStatus, Rollout, get_condition};
-use nsclass_shared::plan::class_status::NamespaceSummary;
+use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
 use serde_json::Value;
 
-use crate::plan::cluster::binding;
+use crate::preview::reader::binding;
 
 /// All classes and bindings.
 #[derive(Default)]
@@ -186,7 +187,9 @@ impl Namespace {
             None => State::Waiting,
         };
         Self {
-            message: get_condition(&status.conditions, "Ready").map(|ready| ready.message.clone()).unwrap_or_default(),
+            message: get_condition(&status.conditions, conditions::READY)
+                .map(|ready| ready.message.clone())
+                .unwrap_or_default(),
             class: if is_leaving { binding.spec.class_name } else { status.requested_class },
             removal: status.objects_go.map(|gone| gone.at.0),
             summary,
@@ -205,8 +208,7 @@ pub(super) mod tests {
     /// A namespace as its binding has it. `ready` is the status of its condition.
     pub(in super::super) fn namespace(name: &str, class: &str, ready: &str, reason: &str) -> DynamicObject {
         let time = "2026-12-01T00:00:00Z";
-        let condition =
-            json!({ "type": "Ready", "status": ready, "reason": reason, "message": "", "lastTransitionTime": time });
+        let condition = json!({ "type": conditions::READY, "status": ready, "reason": reason, "message": "", "lastTransitionTime": time });
         let object = json!({
             "metadata": { "name": name }, "spec": { "namespaceName": name, "className": class },
             "status": { "requestedClass": if reason == "OptingOut" { "" } else { class }, "conditions": [condition] },

@@ -38,8 +38,8 @@ use super::cluster::Cluster;
 use super::pages::{self, Filter, Page, View};
 use crate::explain::claims::members;
 use crate::explain::{Explanation, look};
-use crate::plan::classes::Classes;
-use crate::plan::cluster::{Operator, Reader};
+use crate::preview::classes::Classes;
+use crate::preview::reader::{Operator, Reader};
 use crate::rollout::revisions;
 
 /// How long the first page waits for all classes and namespaces. After that, it shows those that are there.

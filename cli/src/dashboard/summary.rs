@@ -3,6 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use nsclass_shared::api::conditions;
+use nsclass_shared::text::before_remedy;
+
 use super::advice::{self, Advice};
 use super::cluster::{Class, Cluster, Namespace, State};
 
@@ -68,11 +71,15 @@ pub(super) struct Notice<'c> {
 /// The conditions of a class that need attention.
 pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Item = Notice<'c>> {
     // These two repeat the reasons of other conditions.
-    let conditions =
-        class.status.conditions.iter().filter(|it| !["Reconciling", "Stalled"].contains(&it.type_.as_str()));
+    let conditions = class
+        .status
+        .conditions
+        .iter()
+        .filter(|it| ![conditions::RECONCILING, conditions::STALLED].contains(&it.type_.as_str()));
     conditions.filter_map(move |condition| {
         let (state, advice) = advice::of_class(&condition.reason, name)?;
-        Some(Notice { state, class: name, reason: None, advice, message: &condition.message, namespaces: Vec::new() })
+        let message = before_remedy(&condition.message, advice.remedy);
+        Some(Notice { state, class: name, reason: None, advice, message, namespaces: Vec::new() })
     })
 }
 

@@ -1,16 +1,16 @@
 //! Why a namespace gets nothing where no binding says so, and what a mistyped name may mean.
 
 use kube::ResourceExt;
-use nsclass_shared::api::{ClassStatus, get_condition};
+use nsclass_shared::api::conditions::NAMESPACES_SELECTED;
+use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, get_condition};
 use nsclass_shared::class::schema::nearest;
 use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL, PROTECTED_LABEL};
-use nsclass_shared::plan::Failure;
-use nsclass_shared::reason::{Reason, Remark};
+use nsclass_shared::reason::Remark;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::Catalog;
 use serde_json::Value;
 
-use crate::plan::classes::{Classes, class_of};
+use crate::preview::classes::{Classes, class_of};
 
 /// Why a namespace without a binding does not get the class that it requests, or that selects it.
 pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Option<String> {
@@ -24,7 +24,7 @@ pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Op
     let labelled = classes.labelled(namespace);
     let class = class_of(&labelled)?;
     let status = classes.catalog.get(class).and_then(|class| ClassStatus::of(&class)).unwrap_or_default();
-    let refused = get_condition(&status.conditions, "Selected")
+    let refused = get_condition(&status.conditions, NAMESPACES_SELECTED)
         .filter(|it| class_of(namespace).is_none() && it.reason == Remark::SelectionRefused.as_str());
     Some(match refused {
         Some(refused) => format!("NamespaceClass {class} selects it, but {}", refused.message),
@@ -35,7 +35,11 @@ pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Op
 }
 
 /// The nearest right words for the name of the class, for its label, and for the keys that items lack.
-pub(super) fn typos(namespace: &WatchedNamespace, classes: &Classes<'_>, failures: &[Failure]) -> Vec<String> {
+pub(super) fn typos(
+    namespace: &WatchedNamespace,
+    binding: Option<&NamespaceClassBinding>,
+    classes: &Classes<'_>,
+) -> Vec<String> {
     let keys = || namespace.labels().keys().chain(namespace.annotations().keys()).map(String::as_str);
     let mut typos = Vec::new();
     match class_of(namespace) {
@@ -57,8 +61,9 @@ pub(super) fn typos(namespace: &WatchedNamespace, classes: &Classes<'_>, failure
             typos.extend(written.map(|written| format!("it has the label {written}; did you mean {CLASS_LABEL}?")));
         }
     }
-    let messages = failures.iter().filter(|it| it.reason == Reason::RenderFailed).map(|it| &it.message);
-    for wanted in messages.flat_map(|message| lacking_keys(message)) {
+    let version = class_of(namespace).map(|class| classes.version(class, namespace, binding));
+    let lacking: Vec<String> = version.iter().flat_map(|version| classes.lacking_keys(version, namespace)).collect();
+    for wanted in lacking.iter().map(String::as_str) {
         // Keys of one domain differ only in their names.
         let (domain, name) = wanted.split_at(wanted.rfind('/').map_or(0, |at| at + 1));
         let written = nearest(name, keys().filter_map(|key| key.strip_prefix(domain)).filter(|other| *other != name));
@@ -72,12 +77,4 @@ pub(super) fn typos(namespace: &WatchedNamespace, classes: &Classes<'_>, failure
     }
     typos.dedup();
     typos
-}
-
-/// The keys in a message about a variable without a value.
-fn lacking_keys(message: &str) -> impl Iterator<Item = &str> {
-    let rests = ["has no .Namespace.Labels.", "has no .Namespace.Annotations."]
-        .into_iter()
-        .flat_map(|words| message.split(words).skip(1));
-    rests.filter_map(|rest| rest.split(';').next())
 }

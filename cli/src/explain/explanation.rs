@@ -4,10 +4,11 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt;
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{Exception, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
-use nsclass_shared::plan::Failure;
+use nsclass_shared::plan::{Decision, Failure};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
@@ -15,8 +16,8 @@ use serde_json::{Value, json};
 use super::causes;
 use super::claims::Claims;
 use super::look::Seen;
-use crate::plan::classes::{Classes, class_of};
-use crate::plan::existing::ExistingObjects;
+use crate::preview::classes::{Classes, class_of};
+use crate::preview::existing::ExistingObjects;
 
 /// Why a namespace has its objects, and what is wrong with them.
 pub(crate) struct Explanation {
@@ -51,13 +52,15 @@ pub(crate) struct Explained {
     pub(crate) faults: Vec<String>,
     /// Other managers that write fields of it.
     pub(crate) others: Vec<String>,
+    /// Why it is kept, if the class as rendered does not have it.
+    pub(crate) kept_because: Option<&'static str>,
     pub(crate) is_leaving: bool,
 }
 
 impl Explanation {
     /// For programs. It is complete if the user may see the namespace, its binding and the classes.
     pub(super) fn data(&self, is_complete: bool) -> Value {
-        let object = |Explained { identity, class, faults, others, is_leaving }: &Explained| {
+        let object = |Explained { identity, class, faults, others, is_leaving, .. }: &Explained| {
             json!({
                 "group": identity.group, "kind": identity.kind, "name": identity.name, "class": class,
                 "problems": faults, "otherManagers": others, "leaving": is_leaving,
@@ -110,8 +113,8 @@ impl Seen {
             .map(|it| classes.simulation(it, binding.as_ref()).run(&ExistingObjects::new()));
         let next = simulation.as_ref().and_then(|simulation| simulation.binding()).or(binding.as_ref());
         let exceptions = next.and_then(|it| it.status.as_ref()).map(|it| it.exceptions.clone()).unwrap_or_default();
-        let (changes, failures) =
-            simulation.map(|simulation| (simulation.changes, simulation.failures)).unwrap_or_default();
+        let (changes, failures, waiting, decisions) =
+            simulation.map(|it| (it.changes, it.failures, it.waiting, it.decisions)).unwrap_or_default();
         let requested = namespace.as_ref().and_then(|it| Some((class_of(it)?, it)));
         let parts = requested
             .map(|(class, namespace)| classes.parts(&classes.version(class, namespace, binding.as_deref()), namespace))
@@ -124,7 +127,7 @@ impl Seen {
         let seen = namespace.as_ref().filter(|_| missing.is_empty());
         let unbound = seen.filter(|_| binding.is_none()).and_then(|it| causes::unbound(it, classes));
         let mut notes: Vec<String> = missing.iter().chain(&unbound).cloned().collect();
-        notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, classes, &failures)));
+        notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, binding.as_deref(), classes)));
         if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace)) {
             let version = classes.version(class, namespace, binding.as_deref());
             for found in found.iter().filter(|found| !changes.contains_key(&found.object.identity)) {
@@ -135,10 +138,17 @@ impl Seen {
         let mut objects: Vec<Explained> = Vec::new();
         for found in &found {
             let identity = found.object.identity.clone();
+            let decision = decisions.get(&identity).copied();
+            let (leaves, stays) = (decision.filter(|it| it.fate().leaves()), decision.filter(|it| !it.fate().leaves()));
             objects.push(Explained {
                 class: from(&identity, found.class()),
-                faults: found.states(&name, &changes).into_iter().chain(found.unserved_version(&failures)).collect(),
+                faults: found
+                    .states(&name, &changes, leaves)
+                    .into_iter()
+                    .chain(found.unserved_version(&waiting))
+                    .collect(),
                 others: found.others(),
+                kept_because: stays.map(Decision::reason),
                 is_leaving: found.is_leaving(&changes),
                 identity,
             });
@@ -146,7 +156,14 @@ impl Seen {
         for identity in changes.into_keys().filter(|object| !found.iter().any(|it| it.object.identity == *object)) {
             let faults = vec!["not applied yet".to_owned()];
             let class = from(&identity, None);
-            objects.push(Explained { identity, class, faults, others: Vec::new(), is_leaving: false });
+            objects.push(Explained {
+                identity,
+                class,
+                faults,
+                others: Vec::new(),
+                kept_because: None,
+                is_leaving: false,
+            });
         }
         let status = binding.as_ref().and_then(|binding| binding.status.as_ref());
         Explanation {
@@ -154,7 +171,7 @@ impl Seen {
             class: namespace.as_ref().map(choice),
             class_name: requested.map(|(class, _)| class.to_owned()),
             revision: status.and_then(|status| status.revision).map(|revision| (revision, is_earlier)),
-            ready: status.and_then(|status| get_condition(&status.conditions, "Ready")).cloned(),
+            ready: status.and_then(|status| get_condition(&status.conditions, conditions::READY)).cloned(),
             removal: status.and_then(|status| status.objects_go.as_ref()).map(|gone| gone.at.0),
             objects,
             exceptions,

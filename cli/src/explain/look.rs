@@ -13,8 +13,8 @@ use nsclass_shared::names::REPORTING_CONTROLLER;
 use nsclass_shared::scope::WatchedNamespace;
 
 use super::objects::{self, Found};
-use crate::plan::classes::class_of;
-use crate::plan::cluster::Reader;
+use crate::preview::classes::class_of;
+use crate::preview::reader::Reader;
 
 /// How many events are shown.
 const MOST_EVENTS: usize = 5;

@@ -13,7 +13,7 @@ use nsclass_shared::class::schema::nearest;
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
-use nsclass_shared::plan::{Failure, Held, LiveObject, ObjectRef, Ownership, altered};
+use nsclass_shared::plan::{Decision, Held, LiveObject, ObjectRef, Ownership, Waiting, altered};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
@@ -22,10 +22,10 @@ use serde_json::{Value, json};
 
 use crate::cluster::with_managers;
 use crate::output::{Output, Style};
-use crate::plan::check::live;
-use crate::plan::classes::Classes;
-use crate::plan::cluster::Reader;
-use crate::plan::simulation::Change;
+use crate::preview::classes::Classes;
+use crate::preview::live::live;
+use crate::preview::reader::Reader;
+use crate::preview::simulation::Change;
 
 /// How many requests are sent at the same time.
 const AT_ONCE: usize = 16;
@@ -125,7 +125,12 @@ pub(super) fn like(objects: &[Found], text: &str) -> Option<String> {
 
 impl Found {
     /// What is not as it should be. `changes` is what the operator would do now.
-    pub(super) fn states(&self, namespace: &str, changes: &BTreeMap<ObjectIdentity, Change>) -> Vec<String> {
+    pub(super) fn states(
+        &self,
+        namespace: &str,
+        changes: &BTreeMap<ObjectIdentity, Change>,
+        decision: Option<Decision>,
+    ) -> Vec<String> {
         let mut states = Vec::new();
         match &self.live {
             Err(why) => states.push(why.clone()),
@@ -139,20 +144,19 @@ impl Found {
                 }
             }
         }
-        let entry = self.entry.as_ref();
-        if let Some(entry) = entry.filter(|entry| !entry.class.is_empty()) {
+        let because = decision.map(|decision| format!(", because {}", decision.reason())).unwrap_or_default();
+        if let Some(class) = self.waits_with() {
             states.push(format!(
-                "it waits to be removed with NamespaceClass {}. To remove it now: nsclass allow-removals --namespace \
-                 {namespace} --for 10m",
-                entry.class
+                "it waits to be removed with NamespaceClass {class}{because}. To remove it now: nsclass allow-removals \
+                 --namespace {namespace} --for 10m"
             ));
         } else if self.live.is_ok() {
             match changes.get(&self.object.identity) {
                 Some(change @ Change::Updated(_)) if !change.is_copy() => {
                     states.push("the current version of the class is not applied yet".to_owned());
                 }
-                Some(Change::Deleted) => states.push("it will be removed".to_owned()),
-                Some(Change::Released) => states.push("it will leave its class, and stay".to_owned()),
+                Some(Change::Deleted) => states.push(format!("it will be removed{because}")),
+                Some(Change::Released) => states.push(format!("it will leave its class, and stay{because}")),
                 _ => {}
             }
         }
@@ -160,25 +164,24 @@ impl Found {
     }
 
     /// The remedy if its kind is served, but not in the version of its item.
-    pub(super) fn unserved_version(&self, failures: &[Failure]) -> Option<String> {
-        // Such an item has no object, so only the message of its failure names it.
-        let named = format!("{}: ", self.object.identity.readable());
-        failures
-            .iter()
-            .find(|failure| failure.reason == Reason::KindNotFound && failure.message.starts_with(&named))?;
+    pub(super) fn unserved_version(&self, waiting: &[Waiting]) -> Option<String> {
+        waiting.iter().find(|item| item.reason == Reason::KindNotFound && item.is_named(&self.object.identity))?;
         Some(format!("its kind is served as {}; change the item's apiVersion", self.resource.as_ref()?.api_version))
     }
 
     /// Whether it waits to be removed, or would be removed now.
     pub(super) fn is_leaving(&self, changes: &BTreeMap<ObjectIdentity, Change>) -> bool {
-        let is_waiting = self.entry.as_ref().is_some_and(|entry| !entry.class.is_empty());
-        is_waiting || matches!(changes.get(&self.object.identity), Some(Change::Deleted | Change::Released))
+        self.waits_with().is_some()
+            || matches!(changes.get(&self.object.identity), Some(Change::Deleted | Change::Released))
+    }
+
+    fn waits_with(&self) -> Option<&str> {
+        self.entry.as_ref()?.waits_with()
     }
 
     /// The class that it was created for.
     pub(super) fn class(&self) -> Option<&str> {
-        let waiting = self.entry.as_ref().map(|entry| entry.class.as_str()).filter(|class| !class.is_empty());
-        waiting.or_else(|| self.live.as_ref().ok()?.labels.get(OBJECT_CLASS_LABEL).map(String::as_str))
+        self.waits_with().or_else(|| self.live.as_ref().ok()?.labels.get(OBJECT_CLASS_LABEL).map(String::as_str))
     }
 
     /// A note if values of its manifest are not stored, although the operator was the last to write them.

@@ -9,9 +9,9 @@ use nsclass_shared::identity::ObjectIdentity;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::existing::ExistingObjects;
-use super::grant::Grant;
-use super::simulation::Change;
+use crate::preview::existing::ExistingObjects;
+use crate::preview::grant::Grant;
+use crate::preview::simulation::Change;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub(crate) enum Direction {

@@ -18,16 +18,17 @@ use nsclass_shared::plan::{ClassState, Desired, ObjectRef, Observed};
 use nsclass_shared::text::{counted, first_few};
 use serde_json::{Value, json};
 
-use super::check::{Server, live, outcome};
-use super::classes::{Classes, Environment, class_of};
+use super::check::{Server, outcome};
 use super::effect::diff;
-use super::existing::{Existing, ExistingObjects};
-use super::grant::Grant;
 use super::{CHECKED_AT_ONCE, Cluster, Edit};
 use crate::applier::Applier;
 use crate::cluster::with_managers;
 use crate::output::progress;
 use crate::pages::ignore_not_found;
+use crate::preview::classes::{Classes, Environment, class_of};
+use crate::preview::existing::{Existing, ExistingObjects};
+use crate::preview::grant::Grant;
+use crate::preview::live::live;
 
 /// Sets `adoption: Adopt` on all classes, and returns the names of those that did not have it.
 pub(super) fn set_adoption(classes: &mut BTreeMap<String, DynamicObject>) -> Vec<String> {

@@ -4,30 +4,29 @@
 use std::collections::{BTreeMap, HashMap};
 
 use futures::{StreamExt, stream};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::api::{DynamicObject, Patch, PatchParams, ValidationDirective};
-use kube::core::{ApiResource, ObjectMeta};
+use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::Host;
 use nsclass_shared::api_error::{Action, ApiError, Asked};
 use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::{FIELD_MANAGER, SOURCE_VERSION_ANNOTATION};
-use nsclass_shared::plan::fields::Tree;
-use nsclass_shared::plan::{Held, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step};
+use nsclass_shared::plan::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
-use super::classes::Classes;
 use super::effect::Effect;
-use super::existing::ExistingObjects;
 use super::report::{self, Group, Report};
-use super::simulation::Simulation;
 use super::{CHECKED_AT_ONCE, Check, Cluster, Edit};
 use crate::cluster::with_managers;
 use crate::output::progress;
+use crate::preview::classes::Classes;
+use crate::preview::existing::ExistingObjects;
+use crate::preview::live::live;
+use crate::preview::simulation::Simulation;
 
 /// The API server that is asked.
 pub(super) struct Server {
@@ -79,20 +78,15 @@ pub(super) async fn ask(
 impl Server {
     /// What the API server refuses in a namespace.
     pub(super) async fn problems(&self, mut simulation: Simulation<'_>) -> Vec<String> {
-        while let Some(step) = simulation.next_step() {
-            let answer = match &step {
-                Step::Apply { object, manifest, precondition, force } => {
-                    self.apply(object, manifest, precondition, *force).await
-                }
-                Step::Read(object) => Some(self.read(object).await),
-                other => match other.as_patch() {
-                    Some((object, patch)) => Some(self.patch(object, patch).await),
-                    None => None,
-                },
-            };
-            let outcome = answer.unwrap_or_else(|| simulation.assume(&step, &ExistingObjects::new()));
-            simulation.record(&step, outcome);
-        }
+        let ask = async |step: &Step| match (step, step.as_patch()) {
+            (Step::Apply { object, manifest, precondition, force }, _) => {
+                self.apply(object, manifest, precondition, *force).await
+            }
+            (Step::Read(object), _) => Some(self.read(object).await),
+            (_, Some((object, patch))) => Some(self.patch(object, patch).await),
+            (_, None) => None,
+        };
+        simulation.run_asking(&ExistingObjects::new(), ask).await;
         simulation.problems()
     }
 
@@ -191,28 +185,4 @@ fn refused(error: &kube::Error) -> Outcome {
         reason: Reason::ApplyFailed,
         message: format!("the request failed: {}", sentence(error)),
     })
-}
-
-/// The metadata of an object, with its managers.
-pub(crate) fn live(metadata: &ObjectMeta) -> LiveObject {
-    let entries = || metadata.managed_fields.iter().flatten().filter(|entry| entry.subresource.is_none());
-    let fields = |entry: &ManagedFieldsEntry| {
-        entry.fields_v1.as_ref().map(|fields| Tree::from(fields.0.clone())).unwrap_or_default()
-    };
-    let name = |entry: &ManagedFieldsEntry| entry.manager.clone().unwrap_or_default();
-    let (own, others): (Vec<_>, Vec<_>) = entries().partition(|entry| name(entry) == FIELD_MANAGER);
-    let owners = metadata.owner_references.iter().flatten().map(|owner| format!("{}/{}", owner.kind, owner.name));
-    LiveObject {
-        uid: metadata.uid.clone().unwrap_or_default(),
-        labels: metadata.labels.clone().unwrap_or_default(),
-        annotations: metadata.annotations.clone().unwrap_or_default(),
-        deleting_since: metadata.deletion_timestamp.as_ref().map(|time| time.0),
-        finalizers: metadata.finalizers.clone().unwrap_or_default(),
-        managers: entries().map(name).collect(),
-        owners: owners.collect(),
-        fields: None,
-        whole: Value::Null,
-        own: own.first().map(|entry| fields(entry)).unwrap_or_default(),
-        others: others.into_iter().map(|entry| Held { manager: name(entry), fields: fields(entry) }).collect(),
-    }
 }

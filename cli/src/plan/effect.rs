@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::RENDERED_ANNOTATION;
@@ -14,10 +15,10 @@ use serde_json::{Value, json};
 use similar::TextDiff;
 
 use super::access::{self, Direction};
-use super::classes::{Classes, General, class_of, with_variables};
-use super::existing::ExistingObjects;
-use super::grant::Grant;
-use super::simulation::{self, Simulation};
+use crate::preview::classes::{Classes, General, class_of, with_variables};
+use crate::preview::existing::ExistingObjects;
+use crate::preview::grant::Grant;
+use crate::preview::simulation::{self, Simulation};
 
 /// The effect of a change on a namespace. Namespaces with the same effect are shown together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -78,6 +79,9 @@ pub(crate) struct Change {
     /// How many fields of an adopted object change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fields: Option<usize>,
+    /// Why an object is deleted or released.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) reason: Option<&'static str>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -146,8 +150,8 @@ impl Comparison<'_> {
             paced = paced.take().or(first.paced.clone()).or(second.paced.clone());
             EarlierRevision {
                 revision,
-                changes: self.describe_all(caused(&first, &anyway), [&old, &earlier], [before, after]),
-                then: self.describe_all(second.changes.iter().collect(), [&earlier, &new], [after, after]),
+                changes: self.describe_all(&first, caused(&first, &anyway), [&old, &earlier], [before, after]),
+                then: self.describe_all(&second, second.changes.iter().collect(), [&earlier, &new], [after, after]),
                 problems: [first.problems(), second.problems()].map(|all| unknown(all, &mut known)).concat(),
             }
         });
@@ -155,7 +159,7 @@ impl Comparison<'_> {
         let effect = Effect {
             class: has.or(had).unwrap_or_default().to_owned(),
             previous_class: had.filter(|had| has.is_some_and(|has| has != *had)).map(str::to_owned),
-            changes: self.describe_all(differing, [&old, &new], [before, after]),
+            changes: self.describe_all(&then, differing, [&old, &new], [before, after]),
             problems,
             paced,
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
@@ -178,12 +182,17 @@ impl Comparison<'_> {
 
     fn describe_all(
         &mut self,
+        simulation: &Simulation<'_>,
         changes: Vec<(&ObjectIdentity, &simulation::Change)>,
         [old, new]: [&Version; 2],
         [before, after]: [&WatchedNamespace; 2],
     ) -> Vec<Change> {
         let (old, new) = (self.now.manifests([old, new], before), self.next.manifests([new, old], after));
-        changes.into_iter().map(|(object, change)| self.describe(object, change, &old, &new)).collect()
+        let describe = |(object, change)| Change {
+            reason: simulation.decisions.get(object).filter(|it| it.fate().leaves()).map(|it| it.reason()),
+            ..self.describe(object, change, &old, &new)
+        };
+        changes.into_iter().map(describe).collect()
     }
 
     fn describe(
@@ -213,7 +222,7 @@ impl Comparison<'_> {
             _ => Arc::default(),
         };
         let object = format!("{} {}", object.kind, with_variables(name.unwrap_or(&object.name)));
-        Change { object, action, diff, fields }
+        Change { object, action, diff, fields, reason: None }
     }
 }
 
@@ -236,7 +245,7 @@ fn unknown(mut problems: Vec<String>, known: &mut Vec<String>) -> Vec<String> {
 /// Why a namespace does not have the current version of its class yet.
 fn reason(binding: Option<&NamespaceClassBinding>) -> String {
     let status = binding.and_then(|binding| binding.status.as_ref());
-    let ready = status.and_then(|status| get_condition(&status.conditions, "Ready"));
+    let ready = status.and_then(|status| get_condition(&status.conditions, conditions::READY));
     ready.filter(|ready| ready.status == "False").map_or_else(|| "Applying".to_owned(), |ready| ready.reason.clone())
 }
 

@@ -13,10 +13,10 @@ use nsclass_shared::names::GROUP;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
-use super::items::BlockedItem;
 use super::schema;
 use crate::input::{self, Document, Recursion};
 use crate::output::print_warning;
+use crate::preview::items::BlockedItem;
 
 /// The classes and namespaces in files, by name.
 pub(super) struct Files {

@@ -11,11 +11,11 @@ use nsclass_histories::{World, operator, play_random};
 use nsclass_shared::api::{Host, NamespaceClass};
 use proptest::sample::select;
 
-use super::classes::Environment;
 use super::effect::{Action, Change, Effect};
-use super::existing::{Existing, ExistingObjects};
 use super::report::Report;
 use super::{Cluster, Edit, compare};
+use crate::preview::classes::Environment;
+use crate::preview::existing::{Existing, ExistingObjects};
 
 /// What `nsclass plan` says about this spec, if it can read the objects that no class manages.
 fn plan(world: &World, name: &str, spec: &Spec) -> Report {

@@ -8,7 +8,7 @@ use nsclass_shared::names::HOME_LABEL;
 use nsclass_shared::plan::is_suspended;
 use nsclass_shared::scope::WatchedNamespace;
 
-use super::classes::Classes;
+use crate::preview::classes::Classes;
 
 /// Adds the claimed namespaces that get other keys from the `changed` homes.
 pub(super) fn pass_keys_on(

@@ -196,5 +196,6 @@ fn circumstances(effect: &Effect, text: fn(&str) -> String) -> String {
 }
 
 fn phrase(change: &Change, text: fn(&str) -> String) -> String {
-    format!("{} {}", text(&change.object), summary::verb(change))
+    let because = change.reason.map(|reason| format!(", because {reason}")).unwrap_or_default();
+    format!("{} {}{because}", text(&change.object), summary::verb(change))
 }

@@ -8,8 +8,8 @@ use serde::Serialize;
 
 use super::access::{Access, Direction};
 use super::effect::{Action, Compared, Effect};
-use super::grant::Grant;
-use super::items::BlockedItem;
+use crate::preview::grant::Grant;
+use crate::preview::items::BlockedItem;
 
 /// The result of a plan.
 #[derive(Debug, Default, Serialize)]

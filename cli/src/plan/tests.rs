@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::output::Color;
+use crate::preview::existing::Existing;
 use effect::Action;
-use existing::Existing;
 use report::Group;
 
 fn environment() -> Environment {

@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::input;
 use crate::output::print_warning;
 use crate::pages;
-use crate::plan::cluster::Reader;
+use crate::preview::reader::Reader;
 
 /// A compiled class.
 pub(super) struct Class {

@@ -1,5 +1,6 @@
 //! Reads from the status of a class whether its last edit has arrived (class.md C75).
 
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_shared::reason::Remark;
 
@@ -14,16 +15,16 @@ pub(super) enum Progress {
 /// The progress, and the sentence that explains it.
 pub(super) fn of(status: &ClassStatus, generation: Option<i64>) -> (Progress, &str) {
     let condition = |kind| get_condition(&status.conditions, kind);
-    let Some(ready) = condition("Ready").filter(|_| status.observed_generation == generation) else {
+    let Some(ready) = condition(conditions::READY).filter(|_| status.observed_generation == generation) else {
         return (Progress::Underway, "the controller has not processed the last edit yet");
     };
-    let step = condition("RolledOut").filter(|_| status.rollout.is_some());
+    let step = condition(conditions::ROLLED_OUT).filter(|_| status.rollout.is_some());
     // A controller of an earlier release writes neither `Stalled` nor `Reconciling`.
     let halted = step.filter(|step| step.reason == Remark::RolloutHalted.as_str());
-    if let Some(stalled) = condition("Stalled").filter(|it| it.status == "True").or(halted) {
+    if let Some(stalled) = condition(conditions::STALLED).filter(|it| it.status == "True").or(halted) {
         return (Progress::Failed, &stalled.message);
     }
-    let is_underway = condition("Reconciling").map_or(step.is_some(), |it| it.status == "True");
+    let is_underway = condition(conditions::RECONCILING).map_or(step.is_some(), |it| it.status == "True");
     match ready.status.as_str() {
         "True" if step.is_none() => (Progress::Complete, "all namespaces have the last revision"),
         "False" if !is_underway => (Progress::Failed, &ready.message),
@@ -33,5 +34,7 @@ pub(super) fn of(status: &ClassStatus, generation: Option<i64>) -> (Progress, &s
 
 /// How many namespaces have the last edit, while it is on its way.
 pub(super) fn counts(status: &ClassStatus) -> Option<&str> {
-    get_condition(&status.conditions, "Reconciling").filter(|it| it.status == "True").map(|it| it.message.as_str())
+    get_condition(&status.conditions, conditions::RECONCILING)
+        .filter(|it| it.status == "True")
+        .map(|it| it.message.as_str())
 }

@@ -5,6 +5,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::Api;
 use kube::api::{DeleteParams, Patch};
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClassBinding, get_condition};
 use nsclass_shared::class::rights::own::{AGGREGATE_LABEL, KIND_VERBS};
 use nsclass_shared::names::CLASS_LABEL;
@@ -136,7 +137,7 @@ impl Trial<'_> {
 
     /// An error if the controller lacks permissions, because waiting would not help.
     fn missing_right(&self, binding: &NamespaceClassBinding) -> Option<anyhow::Error> {
-        let ready = get_condition(&binding.status.as_ref()?.conditions, "Ready")?;
+        let ready = get_condition(&binding.status.as_ref()?.conditions, conditions::READY)?;
         let is_missing = ready.reason == Reason::Forbidden.as_str() && !self.command.grant;
         is_missing.then(|| {
             Failure::error(
@@ -163,7 +164,7 @@ impl Trial<'_> {
                 binding.spec.instance
             );
         }
-        let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, "Ready"));
+        let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
         let reason = ready.and_then(|ready| Reason::ALL.into_iter().find(|one| one.as_str() == ready.reason));
         match reason {
             Some(reason) if ready.is_some_and(|ready| ready.status == "False") => reason.remedy().to_owned(),
@@ -174,13 +175,13 @@ impl Trial<'_> {
 
 /// Whether a binding is ready. If not, returns the reason.
 fn readiness(binding: &NamespaceClassBinding) -> Observed<()> {
-    let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, "Ready"));
+    let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
     if ready.is_some_and(|ready| ready.status == "True") { Ok(()) } else { Err(ready_message(binding)) }
 }
 
 /// The reason and the message of a binding's condition `Ready`.
 fn ready_message(binding: &NamespaceClassBinding) -> String {
-    let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, "Ready"));
+    let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
     ready.map_or_else(
         || "its binding has no status yet".to_owned(),
         |ready| format!("{}: {}", ready.reason, ready.message.trim_end_matches('.')),

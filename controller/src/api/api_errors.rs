@@ -13,10 +13,6 @@ use nsclass_shared::{
     runtime::sentence,
 };
 
-/// The message for a request that waits for its turn. The requests that were sent have the cause, and only they get events
-/// and lines in the log.
-pub(crate) const NOT_SENT: &str = "not sent yet, because the same request for other namespaces is very slow";
-
 /// The outcome of a failed request.
 pub fn outcome(error: &kube::Error, action: Action, object: &ObjectIdentity, resource: &ApiResource) -> Outcome {
     match error {

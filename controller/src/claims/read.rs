@@ -7,6 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Namespace, ResourceQuota};
 use kube::api::{ListParams, ObjectMeta};
 use kube::{Api, ResourceExt};
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClaim, NamespaceClassBinding, get_condition};
 use nsclass_shared::claims::{Home, Unlicensed, is_home};
 use nsclass_shared::names::{EXPIRED_ANNOTATION, HOME_LABEL, KEPT_ANNOTATION};
@@ -103,7 +104,7 @@ async fn claims(context: &Context, home: &str) -> Result<BTreeMap<String, Namesp
 /// Checks the quotas of a binding that is ready, or whose grants wait. The API server takes the limits from their status.
 async fn ensure_enforced(context: &Context, binding: &NamespaceClassBinding) -> Result<()> {
     let ready = binding.status.as_ref().filter(|it| {
-        get_condition(&it.conditions, "Ready")
+        get_condition(&it.conditions, conditions::READY)
             .is_some_and(|it| it.status == "True" || it.reason == Reason::Applying.as_str())
     });
     for entry in ready.map_or(&[][..], |status| &status.inventory) {

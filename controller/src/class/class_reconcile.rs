@@ -11,13 +11,14 @@ use kube::{
     Api, ResourceExt,
     api::{DynamicObject, Patch, PatchParams},
 };
+use nsclass_shared::api::conditions;
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition},
     backoff::random,
     class_pass::{Caches, ClassOutcome, ClassPass, KeptRevisions, Leader},
+    class_pass::{rollout::Checkpoint, status::FinalizerChange},
     mutex::lock,
     names,
-    plan::{class_status::FinalizerChange, rollout::Checkpoint},
     reason::{Reason, Remark},
     runtime::sentence,
     wanted::Basis,
@@ -268,7 +269,7 @@ pub(crate) fn count_exceptions(context: &Context) {
 pub fn count_halted(context: &Context) {
     let is_halted = |class: &DynamicObject| {
         let status = ClassStatus::of(class).filter(|status| status.rollout.is_some());
-        let condition = status.and_then(|status| get_condition(&status.conditions, "RolledOut").cloned());
+        let condition = status.and_then(|status| get_condition(&status.conditions, conditions::ROLLED_OUT).cloned());
         condition.is_some_and(|condition| condition.reason == Remark::RolloutHalted.as_str())
     };
     let classes = context.classes.watched().state();
@@ -279,7 +280,7 @@ pub fn count_halted(context: &Context) {
 /// The reason of the `Ready` condition as a metric label, limited to known reasons. A binding has no condition until
 /// its first reconcile ends.
 fn reason_word(binding: &NamespaceClassBinding) -> &'static str {
-    let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, "Ready"));
+    let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
     if ready.is_none() {
         return Reason::Applying.as_str();
     }

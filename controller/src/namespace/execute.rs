@@ -30,7 +30,7 @@ pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
     counted(context, name, step, send(context, name, step).await)
 }
 
-/// The same in a reconcile, which gives up its place while the answer is overdue.
+/// The same in a reconcile, which gives up its permit while the answer is overdue.
 pub(super) async fn execute_by(worker: &mut Worker, context: &Context, name: &str, step: &Step) -> Outcome {
     counted(context, name, step, worker.send(step, send(context, name, step)).await)
 }

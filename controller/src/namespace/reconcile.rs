@@ -1,21 +1,20 @@
-//! Reconciles one namespace: observes it, and executes the steps of a [`nsclass_shared::plan::Pass`].
+//! Reconciles one namespace: observes it, runs [`plan::reconcile`], and says when to do that again.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use kube::ResourceExt;
+use nsclass_shared::api::conditions;
 use nsclass_shared::{
     api::{BindingStatus, NamespaceClassBinding, get_condition},
-    backoff::{jittered, random},
-    plan::{Intent, Outcome, Pass, Report, Requeue},
+    backoff::random,
+    plan::{self, Intent, Progress, Report, Requeue},
     scope::Verdict,
 };
 use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    api::api_errors::NOT_SENT,
-    namespace::confirm,
-    namespace::execute::execute_by,
+    namespace::cluster::RealCluster,
     namespace::observe::{self, ObserveError, observe},
     namespace::scope,
     namespace::selection,
@@ -25,11 +24,6 @@ use crate::{
     state::retry_state,
     state::worker,
 };
-
-/// How often a step is retried if the API server is busy, before the reconcile continues without it.
-const MOST_PUSHBACKS: u32 = 3;
-/// The longest Retry-After that a worker waits for. If it is longer, the namespace goes back into the queue.
-const LONGEST_WAIT: Duration = Duration::from_secs(5);
 
 /// Reconciles namespaces until shutdown, with this many workers. Reconciles in progress are completed.
 ///
@@ -72,10 +66,8 @@ async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     }
     let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());
     let possible_drift = context.drift.pass_begins(name);
-    match plan_and_run(context, name, &mut worker, check_all, possible_drift).await {
-        Ok(Ran { pass, reason_before, retry_after }) => {
-            conclude(context, name, &pass, reason_before.as_deref(), retry_after);
-        }
+    match observe_and_run(context, name, &mut worker, check_all, possible_drift).await {
+        Ok(ran) => conclude(context, name, &worker, &ran),
         Err(why) => {
             let end = |binding: &NamespaceClassBinding| context.drift.pass_ended(name, None, binding.status.as_ref());
             context.bindings.read(name, end);
@@ -94,17 +86,16 @@ async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     timer.observe_duration();
 }
 
-/// A pass that is over.
+/// A reconcile that is over.
 struct Ran {
-    pass: Pass,
+    pass: Progress,
     reason_before: Option<String>,
     /// The longest Retry-After of the API server.
     retry_after: Duration,
 }
 
-/// Plans from the caches. If that would take something away and the API server says otherwise, plans from what it says
-/// (class.md C53).
-async fn plan_and_run(
+/// Begins from the caches.
+async fn observe_and_run(
     context: &Context,
     name: &str,
     worker: &mut Worker,
@@ -112,68 +103,37 @@ async fn plan_and_run(
     drift: PossibleDrift,
 ) -> Result<Ran, ObserveError> {
     let (cached, verdict) = observe::cached(context, name).await?;
-    let (reason_before, mut retry_after) = (ready_reason(cached.binding.as_deref()), Duration::ZERO);
-    let mut pass = Pass::begin(observe(context, name, (&cached, verdict), check_all, drift.clone()).await?);
-    let mut ended = Ok(());
-    if !run(context, name, worker, &mut pass, &mut retry_after, false).await {
-        ended = async {
-            let live = confirm::read(context, name, Some(&cached)).await?;
-            if !cached.holds(&live, pass.binding().map(Arc::as_ref)) {
-                tracing::debug!(namespace = name, "the caches are behind; planning again");
-                let verdict = observe::verdict(context, name, &live);
-                pass = Pass::begin(observe(context, name, (&live, verdict), check_all, drift).await?);
-            }
-            run(context, name, worker, &mut pass, &mut retry_after, true).await;
-            Ok(())
-        }
-        .await;
-    }
-    if let Some(class) = context.removals.pass_ended(name, &pass) {
+    let situation = observe(context, name, (&cached, verdict), check_all, drift.clone()).await?;
+    let (reason_before, retry_after) = (ready_reason(cached.binding.as_deref()), Duration::ZERO);
+    let mut cluster =
+        RealCluster { context, name, worker, cached: &cached, check_all, drift, retry_after, error: None };
+    let pass = plan::reconcile(&mut cluster, &situation).await;
+    if let Some(class) = context.removals.reconciled(name, &pass) {
         context.class_queue.add(&class);
     }
-    ended.map(|()| Ran { pass, reason_before, retry_after })
+    cluster.error.map_or(Ok(Ran { pass, reason_before, retry_after: cluster.retry_after }), Err)
 }
 
-/// Executes the steps of a pass. Unless it `is_confirmed`, it stops before it takes something away. Returns whether it is over.
-async fn run(
-    context: &Context,
-    name: &str,
-    worker: &mut Worker,
-    pass: &mut Pass,
-    retry_after: &mut Duration,
-    is_confirmed: bool,
-) -> bool {
-    while let Some(step) = pass.next_step() {
-        if !is_confirmed && pass.takes_away(&step) {
-            return false;
-        }
-        let mut outcome = execute_by(worker, context, name, &step).await;
-        // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
-        // sends nothing while it waits, so a busy API server gets fewer requests.
-        for _ in 0..MOST_PUSHBACKS {
-            let Outcome::Busy { after, .. } = &outcome else { break };
-            *retry_after = (*retry_after).max(*after);
-            if *after > LONGEST_WAIT {
-                break;
-            }
-            tokio::time::sleep(jittered(*after * 10 / 9, 10, random())).await;
-            outcome = execute_by(worker, context, name, &step).await;
-        }
-        pass.record(outcome);
+fn conclude(context: &Context, name: &str, worker: &Worker, Ran { pass, reason_before, retry_after }: &Ran) {
+    let mut report = pass.report();
+    for failure in &report.failures {
+        context.metrics.failures.with_label_values(&[failure.reason.as_str()]).inc();
     }
-    true
-}
-
-fn conclude(context: &Context, name: &str, pass: &Pass, reason_before: Option<&str>, retry_after: Duration) {
-    let report = pass.report();
+    // A request that was not sent has no cause of its own. Only the slow ones that it waits for get events and lines in the log.
+    let only_waits = report.failures.extract_if(.., |failure| worker.has_held_back(failure)).count() > 0
+        && report.failures.is_empty();
     if pass.has_ended() {
         let class = pass.binding().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let class = class.map(|class| (class, context.classes.get(class).and_then(|class| class.uid())));
-        context.events.record_pass(name, class, pass, &report, reason_before, context.namespace_queue.depth());
+        let (reason_before, depth) = (reason_before.as_deref(), context.namespace_queue.depth());
+        context.events.record_reconcile(name, class, pass.intent(), &report, reason_before, depth);
     }
     let retried = report.requeue == Requeue::Backoff;
     let failures = context.retry_state.ended(name, report.refused.clone(), retried);
-    log_report(context, name, pass, &report);
+    log_changes(context, name, pass, &report);
+    if pass.has_ended() && !only_waits {
+        log_failures(context, name, pass, &report);
+    }
     context.retry_state.waits_for(name, groups_waited_for(pass));
     let status = pass.binding().and_then(|binding| binding.status.as_ref());
     if status.is_some_and(BindingStatus::has_account_fields) {
@@ -207,7 +167,7 @@ fn conclude(context: &Context, name: &str, pass: &Pass, reason_before: Option<&s
             "again"
         }
         Requeue::Backoff => {
-            let pause = retry_state::pause(failures, random()).max(retry_after.min(retry_state::LONGEST_PAUSE));
+            let pause = retry_state::pause(failures, random()).max((*retry_after).min(retry_state::LONGEST_PAUSE));
             context.namespace_queue.add_at(name, Instant::now() + pause);
             "retry"
         }
@@ -231,7 +191,7 @@ fn retry(context: &Context, name: &str, why: &str) {
     context.namespace_queue.add_at(name, Instant::now() + pause);
 }
 
-fn log_report(context: &Context, name: &str, pass: &Pass, report: &Report) {
+fn log_changes(context: &Context, name: &str, pass: &Progress, report: &Report) {
     if let Intent::OtherInstance(instance) = pass.intent() {
         tracing::warn!(namespace = name, instance, "another operator instance manages this namespace; skipping it");
         if let Some(binding) = pass.binding() {
@@ -245,15 +205,12 @@ fn log_report(context: &Context, name: &str, pass: &Pass, report: &Report) {
         context.metrics.repairs.inc();
         tracing::info!(namespace = name, object = %repair.object, what = repair.what, "drift repaired");
     }
-    for failure in &report.failures {
-        context.metrics.failures.with_label_values(&[failure.reason.as_str()]).inc();
-    }
-    if !pass.has_ended() || (!report.failures.is_empty() && report.failures.iter().all(|it| it.message == NOT_SENT)) {
-        return;
-    }
-    // One line when the reasons change, not one for each object and retry (class.md C55).
+}
+
+/// One line when the reasons change, and not one for each object and retry.
+fn log_failures(context: &Context, name: &str, pass: &Progress, report: &Report) {
     let mut reasons: BTreeSet<&str> = report.failures.iter().map(|failure| failure.reason.as_str()).collect();
-    reasons.extend(pass.waits_for_turn().then_some("RemovalsWaiting"));
+    reasons.extend(pass.waits_for_turn().then_some(conditions::REMOVALS_WAITING));
     if !context.retry_state.is_news(name, &Vec::from_iter(reasons).join(",")) {
         return;
     }
@@ -269,7 +226,7 @@ fn log_report(context: &Context, name: &str, pass: &Pass, report: &Report) {
 
 fn ready_reason(binding: Option<&NamespaceClassBinding>) -> Option<String> {
     let conditions = &binding?.status.as_ref()?.conditions;
-    get_condition(conditions, "Ready").map(|ready| ready.reason.clone())
+    get_condition(conditions, conditions::READY).map(|ready| ready.reason.clone())
 }
 
 /// Whether the namespace is reconciled periodically.
@@ -277,7 +234,7 @@ fn is_periodic(intent: &Intent) -> bool {
     !matches!(intent, Intent::Nothing | Intent::OutOfScope(_) | Intent::OtherInstance(_))
 }
 
-fn groups_waited_for(pass: &Pass) -> BTreeSet<String> {
+fn groups_waited_for(pass: &Progress) -> BTreeSet<String> {
     match pass.intent() {
         Intent::Converge(goal) => goal.rendering.waiting.iter().map(|waiting| waiting.kind.group.clone()).collect(),
         _ => BTreeSet::new(),

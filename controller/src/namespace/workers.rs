@@ -1,7 +1,7 @@
 //! Keeps a slow kind from occupying all workers (class.md C36).
 //!
-//! A reconcile needs one of `controller.workers` places. If the answer to one of its requests is overdue, it gives its
-//! place to another namespace, and takes a place again when the answer has come. Only so many requests of the same sort
+//! A reconcile needs one of `controller.workers` permits. If the answer to one of its requests is overdue, it gives its
+//! permit to another namespace, and takes a permit again when the answer has come. Only so many requests with the same kind and verb
 //! can be overdue. Further ones are not sent, so their reconciles continue with the other items. These namespaces are
 //! enqueued again in their order as answers come.
 
@@ -13,8 +13,9 @@ use std::{
 };
 
 use nsclass_shared::{
+    identity::ObjectIdentity,
     mutex::lock,
-    plan::{Outcome, Refusal, Step},
+    plan::{Failure, Outcome, Refusal, Step},
     reason::Reason,
 };
 use tokio::{
@@ -22,28 +23,28 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use crate::api::api_errors::NOT_SENT;
-
+/// The message for a request that waits in a queue.
+const NOT_SENT: &str = "not sent yet, because the same request for other namespaces is very slow";
 /// The shortest and the longest time after which an answer is overdue.
-const PATIENCE: [Duration; 2] = [Duration::from_millis(400), Duration::from_secs(5)];
+const TIMEOUT_RANGE: [Duration; 2] = [Duration::from_millis(400), Duration::from_secs(5)];
 
 /// Group, kind and [word](Step::word) of a request. A webhook that delays creates must not hold back deletions.
-type Sort = (String, String, &'static str);
+type RequestKey = (String, String, &'static str);
 
-/// The requests of one sort.
+/// The requests with one key.
 #[derive(Default)]
-struct Line {
+struct Queue {
     overdue: usize,
     /// The namespaces whose requests were not sent, each once.
     waiting: VecDeque<String>,
     is_waiting: HashSet<String>,
 }
 
-/// The places of all reconciles.
+/// The permits of all reconciles.
 pub(super) struct Workers {
     count: usize,
-    places: Arc<Semaphore>,
-    lines: Mutex<HashMap<Sort, Line>>,
+    permits: Arc<Semaphore>,
+    queues: Mutex<HashMap<RequestKey, Queue>>,
     enqueue: Box<dyn Fn(&str) + Send + Sync>,
     /// The moving average of the time to write a binding. If that is long too, the whole API server is slow, and more
     /// requests at the same time would only make it slower.
@@ -52,46 +53,54 @@ pub(super) struct Workers {
 
 impl Workers {
     pub(super) fn new(count: usize, enqueue: impl Fn(&str) + Send + Sync + 'static) -> Arc<Self> {
-        let places = Arc::new(Semaphore::new(count));
-        Arc::new(Self { count, places, lines: Mutex::default(), enqueue: Box::new(enqueue), usual: Mutex::default() })
+        let permits = Arc::new(Semaphore::new(count));
+        Arc::new(Self { count, permits, queues: Mutex::default(), enqueue: Box::new(enqueue), usual: Mutex::default() })
     }
 
-    /// Waits for a place. `is_urgent` is set for a change of a single namespace.
+    /// Waits for a permit. `is_urgent` is set for a change of a single namespace.
     pub(super) async fn next(self: &Arc<Self>, namespace: &str, is_urgent: bool) -> Worker {
-        Worker { all: self.clone(), place: self.place().await, namespace: namespace.to_owned(), is_urgent }
+        Worker {
+            all: self.clone(),
+            permit: self.permit().await,
+            namespace: namespace.to_owned(),
+            is_urgent,
+            held_back: Vec::new(),
+        }
     }
 
-    async fn place(&self) -> Option<OwnedSemaphorePermit> {
-        self.places.clone().acquire_owned().await.ok()
+    async fn permit(&self) -> Option<OwnedSemaphorePermit> {
+        self.permits.clone().acquire_owned().await.ok()
     }
 
     /// Enqueues the namespaces that have waited longest, if there is room for their requests.
-    fn wake(&self, sort: &Sort, most: usize) {
-        let mut lines = lock(&self.lines);
-        let Some(line) = lines.get_mut(sort).filter(|line| line.overdue < self.count) else { return };
-        for namespace in line.waiting.drain(..most.min(line.waiting.len())) {
-            line.is_waiting.remove(&namespace);
+    fn wake(&self, key: &RequestKey, most: usize) {
+        let mut queues = lock(&self.queues);
+        let Some(queue) = queues.get_mut(key).filter(|queue| queue.overdue < self.count) else { return };
+        for namespace in queue.waiting.drain(..most.min(queue.waiting.len())) {
+            queue.is_waiting.remove(&namespace);
             (self.enqueue)(&namespace);
         }
     }
 
-    fn patience(&self) -> Duration {
-        (*lock(&self.usual) * 2).clamp(PATIENCE[0], PATIENCE[1])
+    fn timeout(&self) -> Duration {
+        (*lock(&self.usual) * 2).clamp(TIMEOUT_RANGE[0], TIMEOUT_RANGE[1])
     }
 }
 
-/// The place of one reconcile.
+/// The permit of one reconcile.
 pub(super) struct Worker {
     all: Arc<Workers>,
-    place: Option<OwnedSemaphorePermit>,
+    permit: Option<OwnedSemaphorePermit>,
     namespace: String,
     is_urgent: bool,
+    /// The objects for which a request was not sent.
+    held_back: Vec<ObjectIdentity>,
 }
 
 impl Worker {
     /// Waits for `request`, which executes `step`. It is dropped unsent if too many like it are overdue.
     pub(super) async fn send(&mut self, step: &Step, request: impl Future<Output = Outcome>) -> Outcome {
-        let Some(sort) = sort(step) else {
+        let Some(key) = key_of(step) else {
             let (start, outcome) = (Instant::now(), request.await);
             if matches!(outcome, Outcome::BindingWritten(_)) {
                 let mut usual = lock(&self.all.usual);
@@ -99,8 +108,16 @@ impl Worker {
             }
             return outcome;
         };
-        let not_sent = || Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message: NOT_SENT.to_owned() });
-        self.ask(sort, request).await.unwrap_or_else(not_sent)
+        self.ask(key, request).await.unwrap_or_else(|| {
+            self.held_back.extend(step.object().map(|object| object.identity.clone()));
+            Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message: NOT_SENT.to_owned() })
+        })
+    }
+
+    /// Whether an object has failed only because its request was not sent.
+    pub(super) fn has_held_back(&self, failure: &Failure) -> bool {
+        failure.reason == Reason::KindUnreachable
+            && failure.object.as_ref().is_some_and(|it| self.held_back.contains(it))
     }
 
     /// The same for the request that sets the class label. Nothing if it was not sent.
@@ -108,67 +125,58 @@ impl Worker {
         self.ask(of_namespace("label"), request).await
     }
 
-    async fn ask<T>(&mut self, sort: Sort, request: impl Future<Output = T>) -> Option<T> {
+    async fn ask<T>(&mut self, key: RequestKey, request: impl Future<Output = T>) -> Option<T> {
         // Retries and edits of a class leave room, so that a new namespace does not wait for thousands of them.
         let most = self.all.count * if self.is_urgent { 3 } else { 1 };
-        if let Some(line) = lock(&self.all.lines).get_mut(&sort).filter(|line| line.overdue >= most) {
-            if line.is_waiting.insert(self.namespace.clone()) {
-                line.waiting.push_back(self.namespace.clone());
+        if let Some(queue) = lock(&self.all.queues).get_mut(&key).filter(|queue| queue.overdue >= most) {
+            if queue.is_waiting.insert(self.namespace.clone()) {
+                queue.waiting.push_back(self.namespace.clone());
             }
             return None;
         }
         let mut request = pin!(request);
-        if let Ok(answer) = timeout(self.all.patience(), &mut request).await {
-            // The line gets shorter faster and faster once the kind answers again.
-            self.all.wake(&sort, 2);
+        if let Ok(answer) = timeout(self.all.timeout(), &mut request).await {
+            // The queue gets shorter faster and faster once the kind answers again.
+            self.all.wake(&key, 2);
             return Some(answer);
         }
-        let overdue = Overdue::begin(&self.all, sort.clone());
-        self.place = None;
+        let overdue = Overdue::begin(&self.all, key.clone());
+        self.permit = None;
         let answer = request.await;
         drop(overdue);
-        self.all.wake(&sort, 1);
-        self.place = self.all.place().await;
+        self.all.wake(&key, 1);
+        self.permit = self.all.permit().await;
         Some(answer)
     }
 }
 
 /// Counts a request as overdue until it is dropped, also by a panic.
-struct Overdue<'w>(&'w Workers, Sort);
+struct Overdue<'w>(&'w Workers, RequestKey);
 
 impl<'w> Overdue<'w> {
-    fn begin(workers: &'w Workers, sort: Sort) -> Self {
-        lock(&workers.lines).entry(sort.clone()).or_default().overdue += 1;
-        Self(workers, sort)
+    fn begin(workers: &'w Workers, key: RequestKey) -> Self {
+        lock(&workers.queues).entry(key.clone()).or_default().overdue += 1;
+        Self(workers, key)
     }
 }
 
 impl Drop for Overdue<'_> {
     fn drop(&mut self) {
-        lock(&self.0.lines).entry(self.1.clone()).and_modify(|line| line.overdue -= 1);
+        lock(&self.0.queues).entry(self.1.clone()).and_modify(|queue| queue.overdue -= 1);
     }
 }
 
-fn of_namespace(word: &'static str) -> Sort {
+fn of_namespace(word: &'static str) -> RequestKey {
     (String::new(), "Namespace".to_owned(), word)
 }
 
 /// Nothing for the steps without which no namespace gets anywhere.
-fn sort(step: &Step) -> Option<Sort> {
+fn key_of(step: &Step) -> Option<RequestKey> {
     match step {
-        Step::AskPace { .. } | Step::WriteBinding(_) | Step::RecordSuccess(_) | Step::DeleteBinding(_) => None,
         Step::HoldNamespace { .. } | Step::FreeNamespace { .. } | Step::MarkProtected { .. } => {
             Some(of_namespace(step.word()))
         }
-        Step::Read(object)
-        | Step::Inspect { object, .. }
-        | Step::Apply { object, .. }
-        | Step::Replace { object, .. }
-        | Step::Revoke { object, .. }
-        | Step::Delete { object, .. }
-        | Step::Disown { object, .. } => {
-            Some((object.identity.group.clone(), object.identity.kind.clone(), step.word()))
-        }
+        _ => step.object().map(|object| (object.identity.group.clone(), object.identity.kind.clone(), step.word())),
     }
 }
 
@@ -179,7 +187,6 @@ mod tests {
     use futures::{FutureExt, StreamExt, future::join_all, stream::FuturesUnordered};
     use nsclass_shared::{
         api::{BindingSpec, NamespaceClassBinding},
-        identity::ObjectIdentity,
         plan::ObjectRef,
     };
 
@@ -208,25 +215,30 @@ mod tests {
         assert!(!is_sent(&slow, true).await && !is_sent(&slow, true).await);
         assert!(is_sent(&Step::Read(object("LimitRange")), false).await);
         assert!(is_sent(&Step::Delete { object: object("ConfigMap"), uid: "u".into() }, false).await);
+        let mut worker = workers.next("late", true).await;
+        worker.send(&slow, pending()).await;
+        let failure = |kind| Failure::of(&object(kind).identity, Reason::KindUnreachable, "any words".to_owned());
+        assert!(worker.has_held_back(&failure("ConfigMap")) && !worker.has_held_back(&failure("LimitRange")));
+        drop(worker);
         assert_eq!(enqueued.try_iter().count(), 0);
         drop(all);
         for next in [&["b", "e"][..], &["late"], &[]] {
             assert!(is_sent(&slow, false).await, "nothing is overdue any more");
             assert_eq!(enqueued.try_iter().collect::<Vec<_>>(), next);
         }
-        assert_eq!(workers.places.available_permits(), 1);
+        assert_eq!(workers.permits.available_permits(), 1);
     }
 
     #[tokio::test]
     async fn fault10_nothing_is_overdue_that_takes_as_long_as_the_write_of_a_binding() {
-        let (workers, takes) = (Workers::new(32, |_| ()), PATIENCE[0] * 2);
+        let (workers, takes) = (Workers::new(32, |_| ()), TIMEOUT_RANGE[0] * 2);
         let binding = Arc::new(NamespaceClassBinding::new("pay", BindingSpec::default()));
         let write = async |_| {
             let answer = tokio::time::sleep(takes).map(|()| Outcome::BindingWritten(binding.clone()));
             workers.next("a", false).await.send(&Step::WriteBinding(binding.clone()), answer).await
         };
-        assert_eq!(workers.patience(), PATIENCE[0]);
+        assert_eq!(workers.timeout(), TIMEOUT_RANGE[0]);
         join_all((0..32).map(write)).await;
-        assert!(workers.patience() > takes);
+        assert!(workers.timeout() > takes);
     }
 }

@@ -1,7 +1,7 @@
 //! Writes Kubernetes events about created, deleted, refused and repaired objects, on the namespace and on its class
 //! (class.md C38).
 //!
-//! A reconcile queues at most one event and never waits: [`Events::record_pass`] drops it if the queue is full. One
+//! A reconcile queues at most one event and never waits: [`Events::record_reconcile`] drops it if the queue is full. One
 //! task writes the events with a pause after each. kube's recorder combines repeated events into a series, so a class gets
 //! each reason at most once a minute. Warnings are written before other events. While many namespaces are queued, other
 //! events are written more slowly, and none only says that objects were created. Events that cannot be written are
@@ -18,11 +18,11 @@ use nsclass_shared::{
     identity::ObjectIdentity,
     mutex::lock,
     names,
-    plan::{Intent, Pass, Report},
+    plan::{Intent, Report},
     reason::Reason,
     runtime::ScopeHandle,
     scope::Verdict,
-    text::first_few,
+    text::{first_few, with_remedy},
 };
 use prometheus::IntCounterVec;
 use tokio::{
@@ -30,8 +30,6 @@ use tokio::{
     time::Instant,
 };
 use tokio_util::sync::CancellationToken;
-
-use crate::api::api_errors::NOT_SENT;
 
 /// The capacity of the queue of warnings, and of the queue of other events.
 const WAITING: usize = 256;
@@ -104,16 +102,16 @@ impl Events {
     /// Queues the event of a reconcile, if it has one. Never waits. `class` is the name and UID of the class that the
     /// namespace has. `reason_before` is the reason of the binding's `Ready` condition before the reconcile, and `depth`
     /// the number of queued namespaces.
-    pub fn record_pass(
+    pub fn record_reconcile(
         &self,
         namespace: &str,
         class: Option<(&str, Option<String>)>,
-        pass: &Pass,
+        intent: &Intent,
         report: &Report,
         reason_before: Option<&str>,
         depth: usize,
     ) {
-        let Some(summary) = managed_elsewhere(pass.intent()).or_else(|| summary(report, reason_before)) else { return };
+        let Some(summary) = managed_elsewhere(intent).or_else(|| summary(report, reason_before)) else { return };
         if is_routine(&summary, report, depth) {
             return self.count("dropped");
         }
@@ -241,10 +239,8 @@ fn pause(is_warning: bool, depth: usize) -> Duration {
 /// The event if another instance manages the namespace (scope.md S35).
 fn managed_elsewhere(intent: &Intent) -> Option<Summary> {
     let Intent::OtherInstance(other) = intent else { return None };
-    let note = format!(
-        "instance {other} manages this namespace, so it is skipped. Remedy: {}.",
-        Reason::OtherInstance.remedy()
-    );
+    let cause = format!("instance {other} manages this namespace, so it is skipped");
+    let note = with_remedy(&cause, Reason::OtherInstance.remedy());
     Some(summary_of(Reason::OtherInstance.as_str(), "Reconcile", true, note))
 }
 
@@ -252,10 +248,8 @@ fn managed_elsewhere(intent: &Intent) -> Option<Summary> {
 /// that the binding already reports gets no new event, also after a restart.
 fn summary(report: &Report, reason_before: Option<&str>) -> Option<Summary> {
     let repairs: Vec<_> = report.repairs.iter().filter(|repair| repair.done).collect();
-    let sent = report.failures.iter().find(|failure| failure.message != NOT_SENT);
-    if let Some(failure) = sent.filter(|failure| reason_before != Some(failure.reason.as_str())) {
-        let object = failure.object.as_ref().map(|object| format!("{}: ", object.readable())).unwrap_or_default();
-        let note = format!("{object}{}. Remedy: {}.", failure.message, failure.reason.remedy());
+    if let Some(failure) = report.failures.first().filter(|failure| reason_before != Some(failure.reason.as_str())) {
+        let note = with_remedy(&failure.phrase(), failure.reason.remedy());
         return Some(summary_of(failure.reason.as_str(), "Apply", true, note));
     }
     if let Some(first) = repairs.first() {

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use nsclass_shared::{
     config::Config,
     mutex::lock,
-    plan::{Paces, Pass, pace::Waits},
+    plan::{Paces, Progress, pace::Waits},
 };
 
 use super::bindings::Bindings;
@@ -26,9 +26,9 @@ impl Removals {
         lock(&self.0).ask(namespace, class, having, percent, Timestamp::now())
     }
 
-    /// See [`Paces::pass_ended`].
-    pub fn pass_ended(&self, namespace: &str, pass: &Pass) -> Option<String> {
-        lock(&self.0).pass_ended(namespace, pass)
+    /// See [`Paces::reconciled`].
+    pub fn reconciled(&self, namespace: &str, pass: &Progress) -> Option<String> {
+        lock(&self.0).reconciled(namespace, pass)
     }
 
     /// See [`Paces::turn_ended`].

@@ -8,7 +8,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::{CustomResource, KubeSchema};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::condition::MAX_CONDITIONS;
 use super::{Exception, FieldEntry, Host, OnDelete, OptOutDelay, Revision};
@@ -89,6 +89,7 @@ pub struct BindingSpec {
 /// What was applied in the namespace, and what is missing. Only the controller writes it.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
+#[schemars(transform = add_waits_until)]
 pub struct BindingStatus {
     /// The class that the namespace requests with its label `nsclass.io/name`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -158,7 +159,30 @@ pub struct BindingStatus {
     pub unknown: Unknown,
 }
 
+/// The field of the status with the time of a removal's turn. It is kept in [`BindingStatus::unknown`], because a new public field
+/// would break programs that build the struct.
+const WAITS_UNTIL: &str = "waitsUntil";
+
+fn add_waits_until(schema: &mut Schema) {
+    let description = "Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time.";
+    if let Some(properties) = schema.get_mut("properties") {
+        properties[WAITS_UNTIL] = json!({ "description": description, "type": "string", "format": "date-time" });
+    }
+}
+
 impl BindingStatus {
+    /// When it is the turn of the namespace, if a large removal waits for that.
+    pub fn waits_until(&self) -> Option<Timestamp> {
+        self.unknown.get(WAITS_UNTIL)?.as_str()?.parse().ok()
+    }
+
+    pub(crate) fn set_waits_until(&mut self, turn: Option<Timestamp>) {
+        match turn {
+            Some(turn) => self.unknown.insert(WAITS_UNTIL.to_owned(), turn.to_string().into()),
+            None => self.unknown.remove(WAITS_UNTIL),
+        };
+    }
+
     /// Whether it records fields of the `ServiceAccount` `default`.
     pub fn has_account_fields(&self) -> bool {
         self.fields.iter().any(|entry| entry.id.kind == Host::ServiceAccount)
@@ -354,23 +378,6 @@ impl InventoryEntry {
         self.applied.split_once('-').map(|(_, fields)| fields)
     }
 
-    /// Records a successful apply.
-    pub fn record_applied(&mut self, version: &str, uid: String, rendered: &str, fields: &str) {
-        version.clone_into(&mut self.version);
-        self.uid = uid;
-        (self.renewed, self.recreate) = (false, false);
-        self.applied = format!("{rendered}-{fields}");
-    }
-
-    /// What to do with the object when it is pruned. The item decides first; then storage claims are kept; then the
-    /// class decides (class.md C48).
-    pub fn on_delete(&self, class: OnDelete) -> OnDelete {
-        if self.is_default_account() {
-            return OnDelete::Orphan;
-        }
-        self.on_delete.unwrap_or(if self.is_claim() { OnDelete::Orphan } else { class })
-    }
-
     /// Whether the object is known to exist, or may have been restored.
     pub fn was_created(&self) -> bool {
         !self.uid.is_empty() || self.renewed
@@ -381,9 +388,14 @@ impl InventoryEntry {
         self.group.is_empty() && self.kind == "ServiceAccount" && self.name == "default"
     }
 
-    /// Deleting a claim can delete its data.
-    fn is_claim(&self) -> bool {
-        self.group.is_empty() && self.kind == "PersistentVolumeClaim"
+    /// Whether the last apply is known to have succeeded, and nothing has been begun since.
+    pub fn is_applied(&self) -> bool {
+        !self.uid.is_empty() && !self.applied.is_empty()
+    }
+
+    /// The class at whose pace the object waits to be removed.
+    pub fn waits_with(&self) -> Option<&str> {
+        Some(self.class.as_str()).filter(|class| !class.is_empty())
     }
 
     /// Whether the object is cluster-scoped, so that it outlives the namespace.

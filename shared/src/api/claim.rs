@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Ttl;
 use super::condition::{conditions_schema, get_condition};
+use crate::api::conditions;
 
 /// The namespace that the team asks for.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
@@ -103,7 +104,7 @@ pub struct ClaimStatus {
 impl NamespaceClaim {
     /// The condition `Ready`, if it is for the current spec.
     pub fn ready(&self) -> Option<&Condition> {
-        get_condition(&self.status.as_ref()?.conditions, "Ready")
+        get_condition(&self.status.as_ref()?.conditions, conditions::READY)
             .filter(|it| it.observed_generation == self.metadata.generation)
     }
 }

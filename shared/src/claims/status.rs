@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::ClaimReason::{Creating, Expired, Lost, Mismatch, OverBudget, QuotaNotEnforced, Usable, WriteFailed};
 use super::{Decision, Home, Life, Rules, Unlicensed, Usage, Write, life, member};
+use crate::api::conditions;
 use crate::api::{Assessment, ClaimStatus, NamespaceClaim, get_condition, set_condition};
 use crate::names::{EXPIRED_ANNOTATION, KEPT_ANNOTATION, PROTECTED_LABEL};
 use crate::plan::is_suspended;
@@ -93,7 +94,7 @@ fn expired_mark(claim: &NamespaceClaim) -> Option<Timestamp> {
 
 /// The annotations of a claim that change, for what a restore must not lose.
 pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -> Option<Value> {
-    let is_expired = get_condition(&status.conditions, "Ready").is_some_and(|it| it.reason == Expired.word());
+    let is_expired = get_condition(&status.conditions, conditions::READY).is_some_and(|it| it.reason == Expired.word());
     let expired =
         status.expires_at.as_ref().filter(|_| is_expired).map(|at| format!("{} {}", at.0, claim.spec.renewal));
     let member = home.members.get(&claim.name_any()).filter(|it| it.metadata.deletion_timestamp.is_none());
@@ -121,7 +122,7 @@ fn within_limits(ready: Assessment, usage: &Usage) -> Assessment {
 fn with(claim: &NamespaceClaim, mut status: ClaimStatus, ready: &Assessment, rules: Rules<'_>) -> ClaimStatus {
     status.observed_generation = claim.metadata.generation;
     status.conditions = claim.status.as_ref().map(|it| it.conditions.clone()).unwrap_or_default();
-    set_condition(&mut status.conditions, "Ready", ready, claim.metadata.generation, rules.now);
+    set_condition(&mut status.conditions, conditions::READY, ready, claim.metadata.generation, rules.now);
     status
 }
 
@@ -152,7 +153,7 @@ fn readiness(
     }
     let binding = home.bindings.get(&name).and_then(|binding| binding.status.as_ref());
     let current = binding.filter(|it| namespace.metadata.uid.as_ref() == Some(&it.observed_namespace_uid));
-    match (current.and_then(|it| get_condition(&it.conditions, "Ready")), home.unenforced.get(&name)) {
+    match (current.and_then(|it| get_condition(&it.conditions, conditions::READY)), home.unenforced.get(&name)) {
         (None, _) => Creating.because("the objects of its class are being created"),
         // Its grants wait for the quota (class.md C79).
         (Some(it), Some(why)) if it.reason == Reason::Applying.as_str() => QuotaNotEnforced.because(why),

@@ -7,6 +7,9 @@
 //!
 //! The state is kept in memory. A new leader reads from the bindings which namespaces wait, and until when.
 
+pub(crate) mod classes;
+mod size;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
@@ -101,13 +104,13 @@ impl Pace {
     }
 
     /// The pace of a class in which these namespaces were waiting under an earlier leader.
-    pub(super) fn resumed(waiting: BTreeMap<String, Timestamp>, bound: usize, percent: u8) -> Self {
+    pub(crate) fn resumed(waiting: BTreeMap<String, Timestamp>, bound: usize, percent: u8) -> Self {
         let interval = interval(bound, percent);
         let [first, last] = [waiting.values().min(), waiting.values().max()].map(|at| *at.unwrap_or(&Timestamp::MIN));
         Self { interval, full_at: plus(first, interval * (AT_ONCE - 1)), waiting, last_turn: last, ..Self::default() }
     }
 
-    pub(super) fn turn_of(&self, namespace: &str) -> Option<Timestamp> {
+    pub(crate) fn turn_of(&self, namespace: &str) -> Option<Timestamp> {
         self.waiting.get(namespace).copied()
     }
 

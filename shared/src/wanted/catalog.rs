@@ -8,6 +8,7 @@ use kube::core::DynamicObject;
 use serde_json::Value;
 
 use super::parsed::{ParsedClass, spec_of_revision};
+use crate::api::conditions;
 use crate::api::{ClassStatus, Revision, get_condition};
 use crate::class::copy::Source;
 use crate::class::guarded::GuardedKeys;
@@ -33,7 +34,7 @@ pub trait Catalog: Sync {
     /// Whether the last version of a class is accepted.
     fn is_accepted(&self, class: &DynamicObject) -> bool {
         ClassStatus::of(class).is_some_and(|status| {
-            let accepted = get_condition(&status.conditions, "Accepted");
+            let accepted = get_condition(&status.conditions, conditions::ACCEPTED);
             status.observed_generation == class.metadata.generation && accepted.is_some_and(|it| it.status == "True")
         })
     }
@@ -98,7 +99,8 @@ pub(super) fn composed(
 /// Whether the controller has yet to find out how far the rollout of a new or restored class has come.
 pub fn is_starting(class: &DynamicObject) -> bool {
     let status = ClassStatus::of(class).unwrap_or_default();
-    status.revision.is_none() && get_condition(&status.conditions, "Accepted").is_none_or(|it| it.status != "False")
+    status.revision.is_none()
+        && get_condition(&status.conditions, conditions::ACCEPTED).is_none_or(|it| it.status != "False")
 }
 
 /// Whether a class has our finalizer.

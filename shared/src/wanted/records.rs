@@ -10,10 +10,13 @@ use crate::class::rank::Rank;
 use crate::class::variables::Variables;
 use crate::config::Settings;
 use crate::identity::ObjectIdentity;
+use crate::plan::record::field::FieldRecord;
+use crate::plan::record::lifecycle::Lifecycle;
+use crate::plan::record::object::ObjectRecord;
 use crate::plan::{ClassState, Desired, Situation};
 
-/// Finds what must not be deleted now (class.md C51): the source of a copy, and what its item or its class orphans. A rollout
-/// does not delay this.
+/// Finds what must not be deleted now: the source of a copy, and what its item or its class orphans. A rollout does not delay this.
+/// The pass records `Orphan` for these, and `plan/record/fate.rs` then releases them (class.md C51).
 pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: &Settings, target: Target<'_>) {
     let Situation { observed, spared, spared_fields, .. } = situation;
     let (Some(status), Some(bound)) = (observed.status(), target.bound()) else { return };
@@ -23,23 +26,22 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
     };
     let orphans = |class: &str| catalog.get(class).is_some_and(|class| on_delete(&class) == OnDelete::Orphan);
     let (mut classes, none) = (BTreeMap::new(), BTreeMap::new());
-    // `class` and `from` are those of the record.
-    let mut is_orphaned = |object: &ObjectIdentity, class: &str, from: &str| {
-        let name = if class.is_empty() { bound } else { class };
+    let recorded_class_orphans = |record: &Lifecycle| record.retention.class().is_some_and(orphans);
+    let mut is_orphaned = |object: &ObjectIdentity, record: &Lifecycle| {
+        let name = record.removal.class().unwrap_or(bound);
         let compose = || catalog.composed(&*catalog.get(name)?, &settings.guarded).compiled.ok();
         let class = classes.entry(name.to_owned()).or_insert_with(compose);
         let variables = target
             .recorded(name)
             .unwrap_or_else(|| Variables::live(target.name, target.uid, target.labels, &none, name));
         let item = class.as_ref().and_then(|class| class.item_for(object, &variables, &settings.guarded));
-        match item.map(|item| (item.on_delete(), item.included_class())) {
-            Some((Some(annotation), _)) => annotation == OnDelete::Orphan,
-            Some((None, Some(included))) => orphans(included) || orphans(from),
-            Some((None, None)) if observed.requested.as_ref().is_none_or(|(class, _)| class != name) => {
-                orphans(name) || orphans(from)
-            }
-            _ => orphans(from),
-        }
+        let class_of_item = match item.map(|item| (item.on_delete(), item.included_class())) {
+            Some((Some(annotation), _)) => return annotation == OnDelete::Orphan,
+            Some((None, Some(included))) => Some(included),
+            Some((None, None)) if observed.requested.as_ref().is_none_or(|(class, _)| class != name) => Some(name),
+            _ => None,
+        };
+        class_of_item.is_some_and(orphans) || recorded_class_orphans(record)
     };
     let is_source = |object: &ObjectIdentity| {
         let source =
@@ -48,17 +50,17 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
     };
     let desired = rendering.map_or(&[][..], |rendering| &rendering.desired);
     for entry in status.inventory.iter().filter(|entry| !desired.iter().any(|it| entry.is(&it.identity))) {
-        let object = entry.identity();
-        if is_orphaned(&object, &entry.class, &entry.from) || is_source(&object) {
-            spared.insert(object);
+        let ObjectRecord { identity, lifecycle, .. } = ObjectRecord::read(entry);
+        if is_orphaned(&identity, &lifecycle) || is_source(&identity) {
+            spared.insert(identity);
         }
     }
-    for entry in &status.fields {
-        let stays = match entry.id.kind {
-            Host::Namespace => orphans(&entry.from),
-            account @ Host::ServiceAccount => is_orphaned(&account.identity(target.name), &entry.class, &entry.from),
+    for field in status.fields.iter().map(|entry| FieldRecord::read(entry, target.name)) {
+        let stays = match field.id.kind {
+            Host::Namespace => recorded_class_orphans(&field.lifecycle),
+            Host::ServiceAccount => is_orphaned(&field.host, &field.lifecycle),
         };
-        spared_fields.extend(stays.then(|| entry.id.clone()));
+        spared_fields.extend(stays.then_some(field.id));
     }
 }
 

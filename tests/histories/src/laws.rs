@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
-use nsclass_shared::plan::{Intent, Pass};
+use nsclass_shared::plan::{Intent, Progress};
 
 use crate::World;
 use crate::model::{Item, Model, NAMESPACES};
@@ -108,7 +108,7 @@ impl Laws {
         std::mem::take(&mut self.pasts.get_mut(namespace).unwrap().trace)
     }
 
-    pub(crate) fn check_reconcile(&mut self, world: &World, name: &'static str, ended: &Pass) {
+    pub(crate) fn check_reconcile(&mut self, world: &World, name: &'static str, ended: &Progress) {
         let (past, server) = (self.pasts.get_mut(name).unwrap(), &world.operator.servers[name]);
         if !ended.has_ended() {
             past.removal_begun_by = server.status().is_some_and(BindingStatus::is_removing).then_some(self.leader);

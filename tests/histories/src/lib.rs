@@ -2,7 +2,7 @@
 //! compared with a model that shares no code with them.
 //!
 //! ```text
-//! events ──▶ World ──▶ operator: ClassPass, Wanted, Pass, Paces ──requests──▶ server
+//! events ──▶ World ──▶ operator: ClassPass, Wanted, reconcile, Paces ──requests──▶ server
 //!              ├─────▶ model: what the manual says
 //!              └─────▶ laws: the promises, after every reconcile
 //! ```
@@ -26,11 +26,21 @@ mod world;
 
 use std::env;
 use std::fmt::Debug;
+use std::pin::pin;
+use std::task::{Context, Poll, Waker};
 
 use proptest::strategy::Strategy;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 
 pub use world::World;
+
+/// Runs a future until it ends or waits. If it waits, it is dropped, as when its process dies.
+pub fn at_once<T>(future: impl Future<Output = T>) -> Option<T> {
+    match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(result) => Some(result),
+        Poll::Pending => None,
+    }
+}
 
 /// Plays random histories. `HISTORIES` sets how many, instead of `count`. The seed is `HISTORY_SEED`, or else that of all
 /// property tests, `PROPTEST_RNG_SEED`.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{GitTarget, get_condition};
 use nsclass_shared::runtime::Latch;
 use prometheus::{IntGauge, IntGaugeVec, Opts};
@@ -77,7 +78,8 @@ impl WriteBack {
 
     /// Sets the metric from the statuses of all targets.
     pub fn count_not_ready(&self, targets: &[Arc<GitTarget>]) {
-        let ready = targets.iter().filter_map(|target| get_condition(&target.status.as_ref()?.conditions, "Ready"));
+        let ready =
+            targets.iter().filter_map(|target| get_condition(&target.status.as_ref()?.conditions, conditions::READY));
         self.not_ready.reset();
         for ready in ready.filter(|ready| ready.status != "True") {
             self.not_ready.with_label_values(&[&ready.reason]).inc();

@@ -8,6 +8,7 @@ use kube::{
     Api, Client, Resource, ResourceExt,
     api::{ApiResource, DynamicObject, Patch, PatchParams},
 };
+use nsclass_shared::api::conditions;
 use nsclass_shared::{
     api::{get_condition, set_condition},
     names,
@@ -80,15 +81,17 @@ impl Statuses {
         let written = self.0.get(&uid).filter(|(over, _)| *over == resource_version).map(|(_, status)| status.clone());
         let before = written.unwrap_or(before);
         let mut conditions: Vec<Condition> = serde_json::from_value(before["conditions"].clone()).unwrap_or_default();
-        let ready = |conditions: &[Condition]| get_condition(conditions, "Ready").map(|ready| ready.reason.clone());
+        let ready =
+            |conditions: &[Condition]| get_condition(conditions, conditions::READY).map(|ready| ready.reason.clone());
         let reason_before = ready(&conditions);
         for (kind, assessment) in &wanted {
             set_condition(&mut conditions, kind, assessment, generation, now);
         }
-        let event = get_condition(&conditions, "Ready")
+        let event = get_condition(&conditions, conditions::READY)
             .filter(|ready| Some(&ready.reason) != reason_before.as_ref())
             .map(|ready| {
-                let stalls = get_condition(&conditions, "Stalled").is_some_and(|stalled| stalled.status == "True");
+                let stalls =
+                    get_condition(&conditions, conditions::STALLED).is_some_and(|stalled| stalled.status == "True");
                 (ready.reason.clone(), stalls, ready.message.clone())
             });
         let mut status = fields;

@@ -10,6 +10,7 @@ pub use rule::{Progress, RuleCounts, rule};
 pub use target::{TargetFacts, target};
 
 use super::{WritebackReason, fault::Fault};
+use nsclass_shared::api::conditions;
 use nsclass_shared::{api::Assessment, text::and_more};
 
 /// Conditions by type, in display order.
@@ -74,22 +75,22 @@ impl Overall {
         match self {
             Self::Ready(explanation) => {
                 vec![
-                    ("Ready", explanation.with_status(Some(true))),
-                    ("Reconciling", no(WritebackReason::Ready)),
-                    ("Stalled", no(WritebackReason::Ready)),
+                    (conditions::READY, explanation.with_status(Some(true))),
+                    (conditions::RECONCILING, no(WritebackReason::Ready)),
+                    (conditions::STALLED, no(WritebackReason::Ready)),
                 ]
             }
             Self::Reconciling(explanation) => vec![
-                ("Ready", explanation.clone().with_status(Some(false))),
-                ("Reconciling", explanation.with_status(Some(true))),
-                ("Stalled", no(WritebackReason::Reconciling)),
+                (conditions::READY, explanation.clone().with_status(Some(false))),
+                (conditions::RECONCILING, explanation.with_status(Some(true))),
+                (conditions::STALLED, no(WritebackReason::Reconciling)),
             ],
             Self::Stalled(explanation) => {
                 let stalled = explanation.clone().with_status(Some(true));
                 vec![
-                    ("Ready", explanation.with_status(Some(false))),
-                    ("Reconciling", no(WritebackReason::Stalled)),
-                    ("Stalled", stalled),
+                    (conditions::READY, explanation.with_status(Some(false))),
+                    (conditions::RECONCILING, no(WritebackReason::Stalled)),
+                    (conditions::STALLED, stalled),
                 ]
             }
         }

@@ -7,8 +7,9 @@ use serde_json::json;
 use super::super::cluster::{Class, Namespace, State};
 use super::super::summary::{Counts, Group, groups, of_class};
 use super::overview::{about, legend};
-use super::parts::{bar, callout, count, icon, number, remedy, row, sentence, without_remedy};
+use super::parts::{bar, callout, count, icon, number, remedy, row, sentence};
 use super::{Page, View};
+use nsclass_shared::api::conditions;
 use nsclass_shared::api::{ExceptionCounts, get_condition};
 
 /// How many namespaces of a group are shown.
@@ -22,7 +23,7 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
         @for notice in of_class(name, class) {
             (callout(notice.state.word(), &html! {
                 strong { (sentence(notice.advice.meaning)) }
-                p { (sentence(without_remedy(notice.message))) }
+                p { (sentence(notice.message)) }
                 (remedy(&notice.advice))
             }))
         }
@@ -58,7 +59,8 @@ pub(super) fn heading(view: &View<'_>, name: &str, class: &Class, is_history: bo
 
 /// How far the last edit has come.
 fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
-    let said = get_condition(&class.status.conditions, "RolledOut").filter(|_| class.status.rollout.is_some());
+    let said =
+        get_condition(&class.status.conditions, conditions::ROLLED_OUT).filter(|_| class.status.rollout.is_some());
     let (behind, there): (Vec<_>, Vec<_>) =
         view.cluster.of_class(name).partition(|namespace| view.cluster.is_behind(namespace));
     html! {

@@ -57,7 +57,7 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
         }
         @if let Some(ready) = problem {
             (callout(state.word(), &html! {
-                strong { (sentence(without_remedy(&ready.message))) }
+                strong { (sentence(without_remedy(&ready.message, &ready.reason))) }
                 @if let Some(advice) = advice::of_namespace(&ready.reason, class, name) {
                     (remedy(&advice))
                 }
@@ -140,12 +140,13 @@ fn failed(failure: &Failure) -> Markup {
 
 fn event(view: &View<'_>, event: &Event) -> Markup {
     let repeated = event.series.as_ref().and_then(|series| series.last_observed_time.as_ref()).map(|time| time.0);
+    let reason = event.reason.as_deref().unwrap_or_default();
     let last = repeated.or(event.metadata.creation_timestamp.as_ref().map(|time| time.0));
     html! {
         li {
             @if let Some(last) = last { (time(view, last)) }
-            strong { (event.reason.as_deref().unwrap_or_default()) }
-            span { (without_remedy(event.message.as_deref().unwrap_or_default())) }
+            strong { (reason) }
+            span { (without_remedy(event.message.as_deref().unwrap_or_default(), reason)) }
         }
     }
 }

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::super::cluster::{Class, State};
 use super::super::summary::{Counts, Notice, attention};
-use super::parts::{bar, command, count, icon, number, sentence, without_remedy};
+use super::parts::{bar, command, count, icon, number, sentence};
 use super::{Page, View};
 use nsclass_shared::claims::home_of;
 use nsclass_shared::text::first_few;
@@ -90,7 +90,7 @@ fn row(view: &View<'_>, notice: &Notice<'_>) -> Markup {
                 (icon(state.word()))
                 strong { (sentence(advice.meaning)) }
                 span.soft {
-                    @if reason.is_some() { (first_few(namespaces, ", ")) } @else { (without_remedy(message)) }
+                    @if reason.is_some() { (first_few(namespaces, ", ")) } @else { (message) }
                 }
                 span.class { (class) }
             }

@@ -2,6 +2,8 @@
 
 use jiff::{SignedDuration, Timestamp};
 use maud::{Markup, PreEscaped, html};
+use nsclass_shared::reason::Reason;
+use nsclass_shared::text::before_remedy;
 
 use super::super::advice::Advice;
 use super::super::cluster::{Namespace, State};
@@ -95,16 +97,17 @@ pub(super) fn row(view: &View<'_>, namespace: &Namespace) -> Markup {
             a.row data-row href=(view.namespace(name)) {
                 (icon(namespace.state.word()))
                 strong { (name) }
-                span.soft { @if !is_ready { (without_remedy(&namespace.message)) } }
+                span.soft { @if !is_ready { (without_remedy(&namespace.message, &namespace.summary.reason)) } }
                 @if let Some(removal) = namespace.removal { (time(view, removal)) }
             }
         }
     }
 }
 
-/// The message of a condition without its remedy, which is shown once for many.
-pub(super) fn without_remedy(message: &str) -> &str {
-    message.split(" Remedy: ").next().unwrap_or_default()
+/// The message of a binding or of an event up to the remedy of its reason, which is shown once for many.
+pub(super) fn without_remedy<'a>(message: &'a str, reason: &str) -> &'a str {
+    let reason = Reason::ALL.iter().find(|known| known.as_str() == reason);
+    reason.map_or(message, |reason| before_remedy(message, reason.remedy()))
 }
 
 /// A text that begins with a small letter, as a sentence.

@@ -17,7 +17,7 @@ use super::item::{Item, When};
 use super::platform::{Place, Platform};
 use super::stored::is_unchanged;
 use crate::output::progress;
-use crate::plan::classes::{Classes, Environment};
+use crate::preview::classes::{Classes, Environment};
 
 /// A class that changes nothing in its namespaces.
 pub(super) struct Import<'p> {

@@ -65,7 +65,7 @@ impl ObjectState {
     /// forge the metadata to hide a change, but only after the change, which is reported as well.
     pub(super) fn differs_from(&self, entry: &InventoryEntry) -> bool {
         // A create or delete is in progress. The reconcile that does it checks the result.
-        if entry.uid.is_empty() || entry.applied.is_empty() {
+        if !entry.is_applied() {
             return false;
         }
         match self {

@@ -46,8 +46,6 @@ fn c38_a_failure_that_the_binding_already_reports_gets_no_event() {
     let report = Report { failures, ..rest() };
     assert_eq!(text(&report, Some("NotOwned")), None);
     assert!(text(&report, Some("BindingRecorded")).is_some());
-    let failures = vec![Failure::of(&object("a"), Reason::KindUnreachable, NOT_SENT.into())];
-    assert_eq!(text(&Report { failures, ..rest() }, None), None, "nor does a request that waits for its turn");
 }
 
 #[test]

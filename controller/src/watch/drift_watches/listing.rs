@@ -51,7 +51,7 @@ impl Listing {
 /// The inventory entries of the kind whose objects are known to exist.
 fn recorded<'a>(kind: &'a GroupKind, binding: &'a NamespaceClassBinding) -> impl Iterator<Item = &'a InventoryEntry> {
     let entries = binding.status.iter().flat_map(|status| &status.inventory);
-    entries.filter(|e| e.group == kind.group && e.kind == kind.kind && !e.uid.is_empty() && !e.applied.is_empty())
+    entries.filter(|e| e.group == kind.group && e.kind == kind.kind && e.is_applied())
 }
 
 #[cfg(test)]

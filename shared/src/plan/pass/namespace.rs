@@ -1,93 +1,96 @@
-//! The steps of a pass for our finalizer and for the label `nsclass.io/protected` on the namespace.
+//! Our finalizer on the namespace, and its label `nsclass.io/protected`.
+//!
+//! The finalizer is only there while the namespace has cluster-scoped objects (class.md C42). The label says that its guardrails
+//! exist, and a policy admits pods only then. Without it, running workloads cannot be restarted, so no edit, upgrade or lost binding
+//! removes it (class.md C67).
 
-use super::Pass;
-use crate::api::InventoryEntry;
+use super::look::Found;
+use super::{Pass, Stop, guardrails};
+use crate::api::{FieldId, Host};
 use crate::config::NamespaceFinalizer;
-use crate::plan::tasks::Stage;
-use crate::plan::{Failure, Intent, NamespaceState, ObjectRef, Outcome, Step, look, protected};
+use crate::names::{FIELD_MANAGER, PROTECTED_LABEL};
+use crate::plan::live::host;
+use crate::plan::{Cluster, Intent, NamespaceState, Observed, Outcome, Step};
 use crate::reason::Reason;
 
-impl Pass {
-    pub(super) fn add_finalizer(&self) -> Option<Step> {
-        let Intent::Converge(goal) = &self.tasks.intent else { return None };
-        (self.needs_finalizer() && !goal.namespace.held)
-            .then(|| Step::HoldNamespace { uid: goal.namespace.uid.clone() })
+pub(super) async fn add_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
+    let Intent::Converge(goal) = pass.intent() else { return Ok(()) };
+    if needs_finalizer(pass) && !goal.namespace.held {
+        change(pass, "finalizer", Step::HoldNamespace { uid: goal.namespace.uid.clone() }).await?;
     }
+    Ok(())
+}
 
-    /// Our finalizer is only needed while the inventory has cluster-scoped objects (class.md C42).
-    fn needs_finalizer(&self) -> bool {
-        self.situation.observed.namespace_finalizer == NamespaceFinalizer::WhenOwed
-            && self.tasks.inventory.iter().any(InventoryEntry::is_cluster_scoped)
+pub(super) async fn remove_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
+    let namespace = match pass.intent() {
+        Intent::Converge(goal) => &goal.namespace,
+        Intent::Terminate(namespace) | Intent::Leave(namespace, _) => namespace,
+        _ => return Ok(()),
+    };
+    if namespace.held && !needs_finalizer(pass) {
+        change(pass, "finalizer", Step::FreeNamespace { uid: namespace.uid.clone() }).await?;
     }
+    Ok(())
+}
 
-    pub(super) fn remove_finalizer(&self) -> Option<Step> {
-        let namespace = match &self.tasks.intent {
-            Intent::Converge(goal) => &goal.namespace,
-            Intent::Terminate(namespace) | Intent::Leave(namespace, _) => namespace,
-            _ => return None,
-        };
-        (namespace.held && !self.needs_finalizer()).then(|| Step::FreeNamespace { uid: namespace.uid.clone() })
-    }
+fn needs_finalizer<C>(pass: &Pass<'_, C>) -> bool {
+    pass.situation.observed.namespace_finalizer == NamespaceFinalizer::WhenOwed
+        && pass.records.objects.iter().any(|object| object.identity.namespace.is_none())
+}
 
-    pub(super) fn unmark(&self) -> Option<Step> {
-        let is_unearned =
-            self.is_protected && protected::is_unearned(&self.situation.observed, &self.tasks.intent, &self.found);
-        is_unearned.then(|| self.set_protected(false))?
-    }
+/// Whether only the namespace's field managers can tell a restored label from a lost binding.
+pub(super) fn label_is_in_doubt(observed: &Observed, intent: &Intent) -> bool {
+    observed.mark_protected
+        && observed.suspended.is_none()
+        && observed.bound_class().is_none()
+        && intent.namespace().is_some_and(|namespace| namespace.protected)
+}
 
-    /// Marks the namespace when all guardrails exist, until it leaves its class (class.md C67).
-    pub(super) fn mark_protected(&self) -> Option<Step> {
-        let has_earned = if self.is_protected { !self.switch_failed() } else { !self.lacks_guardrails };
-        match &self.tasks.intent {
-            Intent::Converge(_) => self.set_protected(self.situation.observed.mark_protected && has_earned),
-            Intent::Leave(..) => self.set_protected(false),
-            _ => None,
-        }
-    }
+/// Removes the label before anything else if it came from a backup, or if the namespace switches to a class that cannot be applied.
+pub(super) async fn remove_unearned_label(pass: &mut Pass<'_, impl Cluster>, found: &Found) -> Result<(), Stop> {
+    let observed = &pass.situation.observed;
+    let is_from_others = || {
+        let Some(Ok(Some(live))) = found.get(&Host::Namespace.identity(&observed.name)) else { return false };
+        let owners = host::owners(live, &FieldId::new(Host::Namespace, "labels", PROTECTED_LABEL));
+        !owners.is_empty() && !owners.contains(&FIELD_MANAGER)
+    };
+    let is_unearned = match pass.intent() {
+        Intent::Renew(_) => true,
+        Intent::Hold(_, Reason::ClassInvalid | Reason::InventoryTooLarge, _) if observed.is_switching() => true,
+        intent => label_is_in_doubt(observed, intent) && is_from_others(),
+    };
+    if is_unearned { set_label(pass, false).await } else { Ok(()) }
+}
 
-    pub(super) fn switch_failed(&self) -> bool {
-        self.lacks_guardrails && protected::is_switching(&self.situation.observed)
-    }
+/// The namespace has the label from when all its guardrails work, until it leaves its class.
+pub(super) async fn update_label(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
+    let is_earned = match pass.intent() {
+        Intent::Converge(_) if !pass.situation.observed.mark_protected => false,
+        Intent::Converge(_) if pass.has_label => !has_label_of_other_class(pass),
+        Intent::Converge(_) => guardrails::work(pass).await?,
+        Intent::Leave(..) => false,
+        _ => return Ok(()),
+    };
+    set_label(pass, is_earned).await
+}
 
-    fn set_protected(&self, protected: bool) -> Option<Step> {
-        let NamespaceState::Present(namespace) = &self.situation.observed.namespace else { return None };
-        (self.is_protected != protected).then(|| Step::MarkProtected { uid: namespace.uid.clone(), protected })
-    }
+/// Whether the label was given for the guardrails of an earlier class, and those of the new one do not work.
+pub(super) fn has_label_of_other_class<C>(pass: &Pass<'_, C>) -> bool {
+    pass.has_label && pass.guardrails.are_lacking && pass.situation.observed.is_switching()
+}
 
-    /// The quotas of a namespace that is about to be marked.
-    pub(super) fn new_quotas(&self) -> Vec<ObjectRef> {
-        match &self.tasks.intent {
-            Intent::Converge(goal)
-                if !self.is_protected && !self.has_read_quotas && self.mark_protected().is_some() =>
-            {
-                protected::quotas(goal)
-            }
-            _ => Vec::new(),
-        }
+async fn set_label(pass: &mut Pass<'_, impl Cluster>, protected: bool) -> Result<(), Stop> {
+    let NamespaceState::Present(namespace) = &pass.situation.observed.namespace else { return Ok(()) };
+    let step = Step::MarkProtected { uid: namespace.uid.clone(), protected };
+    if pass.has_label != protected && change(pass, "label nsclass.io/protected", step).await? {
+        pass.has_label = protected;
     }
+    Ok(())
+}
 
-    pub(super) fn record_quota(&mut self, outcome: Outcome) {
-        let Some(quota) = self.reads.pop() else { return };
-        let (reason, message) = match look::found(outcome) {
-            Ok(Some(live)) if protected::is_enforced(&live) => return,
-            Ok(_) => (Reason::Applying, "it has no status yet, so it limits nothing".to_owned()),
-            Err(refusal) => (refusal.reason, refusal.message),
-        };
-        self.lacks_guardrails = true;
-        self.tasks.failures.push(Failure::of(&quota.identity, reason, message));
-    }
-
-    /// Records the outcome of a change of the namespace itself. A failure does not end the pass: without the finalizer,
-    /// objects are still deleted because of the binding, and everything is retried.
-    pub(super) fn record_namespace(&mut self, outcome: Outcome) {
-        let is_label = matches!(self.stage, Stage::Unmark | Stage::Mark);
-        if let Outcome::Refused(refusal) = outcome {
-            let what = if is_label { "namespace label nsclass.io/protected" } else { "namespace finalizer" };
-            let message = format!("{what}: {}", refusal.message);
-            self.tasks.failures.push(Failure { object: None, reason: refusal.reason, message });
-        } else if is_label {
-            self.is_protected = !self.is_protected;
-        }
-        self.advance();
-    }
+/// Returns whether the change was made. The pass goes on without it: the binding alone is enough to delete the objects later.
+async fn change(pass: &mut Pass<'_, impl Cluster>, what: &str, step: Step) -> Result<bool, Stop> {
+    let Outcome::Refused(refusal) = pass.send(step).await? else { return Ok(true) };
+    pass.fail(None, refusal.reason, format!("namespace {what}: {}", refusal.message));
+    Ok(false)
 }

@@ -225,11 +225,34 @@ fn c36_a_pass_with_outdated_input_ends_and_is_retried_with_backoff() {
     let mut world = World::default();
     world.apply(&Event::Edit(0, [1].into(), 0));
     world.apply(&Event::Label(Some(0)));
-    let mut pass = world.pass();
-    assert!(matches!(pass.next_step(), Some(Step::WriteBinding(_))));
-    pass.record(Outcome::Stale);
-    assert_eq!(pass.next_step(), None);
+    let pass = world.pass(world.observe(), |_, number, step| {
+        assert!(number == 1 && matches!(step, Step::WriteBinding(_)), "{step:?}");
+        Some(Outcome::Stale)
+    });
+    let pass = pass.unwrap();
     assert_eq!(pass.report().requeue, Requeue::Backoff);
+}
+
+/// The state machine of earlier releases gives the same steps, and names the same moment for the confirmation.
+#[test]
+fn the_released_pass_has_the_steps_of_a_reconcile() {
+    for (name, events) in scenarios() {
+        let mut world = World::default();
+        for event in &events {
+            world.settle();
+            world.apply(event);
+        }
+        let (expected, mut steps) = (world.clone().steps_of_one_pass_here(), Vec::new());
+        let mut pass = Pass::begin(world.observe());
+        while let Some(step) = pass.next_step() {
+            assert!(pass.takes_away(&step) || !matches!(step, Step::Delete { .. }), "{name}: {step:?}");
+            assert!(!pass.takes_away(&step) || !matches!(step, Step::Apply { .. }), "{name}: {step:?}");
+            pass.record(world.execute(&step));
+            steps.push(step);
+        }
+        assert_eq!(steps, expected, "{name}");
+        assert_eq!(pass.has_deleted(), steps.iter().any(|step| matches!(step, Step::Delete { .. })), "{name}");
+    }
 }
 
 /// Histories. The process dies while it handles the last event.
@@ -363,7 +386,7 @@ fn s32_nothing_happens_while_the_scope_is_unknown() {
     world.apply(&Event::Edit(0, [2].into(), 1));
     let mut observed = world.observe();
     observed.scope = Verdict::Unknown;
-    assert_eq!(Pass::begin(observed).next_step(), None);
+    assert!(world.pass(observed, |_, _, _| None).is_some(), "it sends a request");
 }
 
 #[test]

@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
+use nsclass_histories::at_once;
 use nsclass_histories::server::{Object, Server};
 use nsclass_shared::{
-    api::{BindingStatus, Drift, Host, OnDelete, OptOutDelay},
+    api::{BindingStatus, Drift, Host, NamespaceClassBinding, OnDelete, OptOutDelay},
     class::{ItemSettings, rank::Rank},
     config::NamespaceFinalizer,
     identity::ObjectIdentity,
     plan::{
-        ClassFacts, ClassState, Coverage, Desired, Held, Intent, NamespaceFacts, NamespaceState, Observed, Outcome,
-        Pass, Refusal, Rendering, Requeue, Step, Suspect, Waiting, marks,
+        ClassFacts, ClassState, Cluster, Confirmation, Coverage, Desired, Held, Intent, NamespaceFacts, NamespaceState,
+        Observed, Outcome, Progress, Refusal, Rendering, Requeue, Step, Suspect, Waiting, intent, marks, reconcile,
     },
     reason::Reason,
     scope::Verdict,
@@ -128,6 +129,28 @@ pub(crate) struct World {
     failing: BTreeSet<usize>,
     /// All removals have to wait.
     pub(crate) removals_wait: bool,
+}
+
+/// A cluster whose answers a test chooses.
+struct Scripted<'w, F> {
+    world: &'w mut World,
+    sent: usize,
+    answer: F,
+}
+
+impl<F: FnMut(&mut World, usize, &Step) -> Option<Outcome>> Cluster for Scripted<'_, F> {
+    async fn send(&mut self, step: &Step) -> Outcome {
+        self.sent += 1;
+        match (self.answer)(self.world, self.sent, step) {
+            Some(outcome) => outcome,
+            None => std::future::pending().await,
+        }
+    }
+
+    async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {
+        // There are no caches here.
+        Confirmation::Confirmed
+    }
 }
 
 impl Default for World {
@@ -326,12 +349,7 @@ impl World {
         }
     }
 
-    /// A pass for the current state.
-    pub(crate) fn pass(&self) -> Pass {
-        Pass::begin(self.observe())
-    }
-
-    fn execute(&mut self, step: &Step) -> Outcome {
+    pub(crate) fn execute(&mut self, step: &Step) -> Outcome {
         let recorded = self.server.status().map_or("", |status| &status.observed_namespace_uid);
         let keeps = !self.in_scope && self.server.is_active() && ["", self.namespace_uid()].contains(&recorded);
         assert!(!keeps || matches!(step, Step::WriteBinding(_)), "a write for a namespace out of scope: {step:?}");
@@ -344,26 +362,22 @@ impl World {
         outcome
     }
 
-    /// Runs one pass for at most `after` steps. With `lose_answer`, the response to the last one is lost.
+    /// Runs one pass. `answer` gets the number of each step and the step. If it gives no outcome, the process dies there.
+    pub(crate) fn pass(
+        &mut self,
+        observed: Observed,
+        answer: impl FnMut(&mut Self, usize, &Step) -> Option<Outcome>,
+    ) -> Option<Progress> {
+        at_once(reconcile(&mut Scripted { world: self, sent: 0, answer }, &observed.into()))
+    }
+
+    /// Runs one pass for at most `after` steps. With `lose_answer`, the response to the last one is lost, and the pass goes on.
     pub(crate) fn run_cut(&mut self, after: usize, lose_answer: bool) {
-        let mut pass = self.pass();
-        for i in 0..after {
-            let Some(step) = pass.next_step() else { return };
-            let outcome = self.execute(&step);
-            let lost = lose_answer && i + 1 == after;
-            pass.record(if lost {
-                Outcome::Refused(Refusal { reason: Reason::ApplyFailed, message: "connection reset".into() })
-            } else {
-                outcome
-            });
-        }
-        if lose_answer {
-            // The pass continues without that response.
-            while let Some(step) = pass.next_step() {
-                let outcome = self.execute(&step);
-                pass.record(outcome);
-            }
-        }
+        self.pass(self.observe(), |world, number, step| {
+            let outcome = (number <= after || lose_answer).then(|| world.execute(step))?;
+            let lost = Outcome::Refused(Refusal { reason: Reason::ApplyFailed, message: "connection reset".into() });
+            Some(if lose_answer && number == after { lost } else { outcome })
+        });
     }
 
     /// Runs passes until one has nothing to do, like the queue.
@@ -385,25 +399,24 @@ impl World {
     }
 
     pub(crate) fn steps_of_one_pass_here(&mut self) -> Vec<Step> {
-        self.run(self.pass())
+        self.run(self.observe())
     }
 
-    fn run(&mut self, mut pass: Pass) -> Vec<Step> {
+    fn run(&mut self, observed: Observed) -> Vec<Step> {
         let (mut steps, mut applied) = (vec![], BTreeSet::new());
-        while let Some(step) = pass.next_step() {
-            if let Step::Apply { object, .. } = &step {
+        let leaves = matches!(intent(&observed), Intent::Leave(..));
+        let pass = self.pass(observed, |world, _, step| {
+            if let Step::Apply { object, .. } = step {
                 applied.insert(object.identity.clone());
             }
-            if let Step::Delete { object, .. } = &step {
+            if let Step::Delete { object, .. } = step {
                 assert!(!applied.contains(&object.identity), "applied and deleted in one pass: {object:?}");
-                let leaves = matches!(pass.intent(), Intent::Leave(..));
-                assert!(!self.removals_wait || !leaves, "deleted before its turn: {object:?}");
+                assert!(!world.removals_wait || !leaves, "deleted before its turn: {object:?}");
             }
-            let outcome = self.execute(&step);
-            pass.record(outcome);
-            steps.push(step);
-        }
-        let spins = pass.report().requeue == Requeue::Now && steps.is_empty();
+            steps.push(step.clone());
+            Some(world.execute(step))
+        });
+        let spins = pass.unwrap().report().requeue == Requeue::Now && steps.is_empty();
         assert!(!spins, "a pass without steps wants to run again at once");
         steps
     }
@@ -442,11 +455,11 @@ impl World {
         let mut observed = self.observe();
         let status = self.server.known_binding().and_then(|b| b.status.clone()).unwrap_or_default();
         observed.suspects = status.inventory.iter().map(|entry| (entry.identity(), Suspect::default())).collect();
-        self.run(Pass::begin(observed));
+        self.run(observed);
     }
 
     /// A pass that checks every object after watch events. If the class is invalid or missing, it uses the last valid one.
-    pub(crate) fn heal(&mut self) -> Pass {
+    pub(crate) fn heal(&mut self) {
         let mut observed = self.observe();
         let status = self.server.known_binding().and_then(|b| b.status.clone()).unwrap_or_default();
         let seen = Suspect { seen: true, waits: false };
@@ -456,12 +469,7 @@ impl World {
         if let Some(ClassState::Accepted(_, rendering)) = bound.map(|i| self.class_state(i, uid)) {
             observed.protected.clone_from(&rendering.desired);
         }
-        let mut pass = Pass::begin(observed);
-        while let Some(step) = pass.next_step() {
-            let outcome = self.execute(&step);
-            pass.record(outcome);
-        }
-        pass
+        self.pass(observed, |world, _, step| Some(world.execute(step)));
     }
 
     /// The remaining changes by others to objects in the inventory.

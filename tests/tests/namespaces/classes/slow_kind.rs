@@ -9,7 +9,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::get_condition;
-use nsclass_shared::plan::class_status::NamespaceSummary;
+use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::reason::Reason;
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, until_rule_denies};
 use serde_json::json;

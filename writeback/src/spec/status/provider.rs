@@ -1,17 +1,20 @@
 use super::{Conditions, Explanation, Overall};
 use crate::spec::{WritebackReason, fault::Fault};
 use nsclass_shared::api::Assessment;
+use nsclass_shared::api::conditions;
 
 /// The conditions of a `GitProvider`. `reachable` is the result of the last access to its repository. There is none
 /// without a target.
 pub fn provider(faults: &[Fault], targets: usize, reachable: Option<&Assessment>) -> Conditions {
     if let Some(explanation) = Explanation::of_faults(faults) {
-        let mut conditions = vec![("Validated", explanation.clone().with_status(Some(false)))];
+        let mut conditions = vec![(conditions::VALIDATED, explanation.clone().with_status(Some(false)))];
         conditions.extend(Overall::Stalled(explanation).conditions());
         return conditions;
     }
-    let mut conditions =
-        vec![("Validated", Explanation::new(WritebackReason::Valid, "the spec is valid").with_status(Some(true)))];
+    let mut conditions = vec![(
+        conditions::VALIDATED,
+        Explanation::new(WritebackReason::Valid, "the spec is valid").with_status(Some(true)),
+    )];
     let overall = match reachable {
         _ if targets == 0 => Overall::Ready(Explanation::new(
             WritebackReason::Unused,

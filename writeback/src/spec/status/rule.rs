@@ -4,6 +4,7 @@ use crate::spec::{
     fault::Fault,
     world::{KindState, RuleEvaluation, StreamId},
 };
+use nsclass_shared::api::conditions;
 
 /// The progress of a watch.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,14 +30,16 @@ pub struct RuleCounts {
 pub fn rule(rule: &RuleEvaluation, progress: impl Fn(&StreamId) -> Progress) -> (RuleCounts, Conditions) {
     let counts = RuleCounts { kinds: rule.kinds.len(), streaming: 0 };
     if let Some(explanation) = Explanation::of_faults(&rule.faults) {
-        let mut conditions =
-            vec![("Validated", explanation.clone().with_status(Some(false))), ("Streaming", stopped())];
+        let mut conditions = vec![
+            (conditions::VALIDATED, explanation.clone().with_status(Some(false))),
+            (conditions::STREAMING, stopped()),
+        ];
         conditions.extend(Overall::Stalled(explanation).conditions());
         return (counts, conditions);
     }
     if let Some(waits) = &rule.waits {
         let validated = Explanation::of_fault(waits).with_status(None);
-        let mut conditions = vec![("Validated", validated), ("Streaming", stopped())];
+        let mut conditions = vec![(conditions::VALIDATED, validated), (conditions::STREAMING, stopped())];
         conditions
             .extend(Overall::Reconciling(Explanation::new(WritebackReason::Pending, waits.to_string())).conditions());
         return (counts, conditions);
@@ -58,7 +61,7 @@ pub fn rule(rule: &RuleEvaluation, progress: impl Fn(&StreamId) -> Progress) -> 
     } else {
         Explanation::new(WritebackReason::Incomplete, streams).with_status(Some(false))
     };
-    let mut conditions = vec![("Validated", validated), ("Streaming", streaming)];
+    let mut conditions = vec![(conditions::VALIDATED, validated), (conditions::STREAMING, streaming)];
     conditions.extend(overall.conditions());
     (counts, conditions)
 }

@@ -4,6 +4,7 @@ use crate::spec::{
     world::{StreamId, TargetEvaluation},
 };
 use nsclass_shared::api::Assessment;
+use nsclass_shared::api::conditions;
 
 /// The latest report of the worker about a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,9 +24,12 @@ pub fn target(
     if let Some(explanation) = Explanation::of_faults(&evaluation.faults) {
         let stopped = || Explanation::new(WritebackReason::NotStarted, "nothing is read or written").with_status(None);
         let mut conditions = vec![
-            ("Validated", explanation.clone().with_status(Some(false))),
-            ("RepositoryValid", stopped()),
-            ("Streaming", Explanation::new(WritebackReason::NotStarted, "nothing is watched").with_status(Some(false))),
+            (conditions::VALIDATED, explanation.clone().with_status(Some(false))),
+            (conditions::REPOSITORY_VALID, stopped()),
+            (
+                conditions::STREAMING,
+                Explanation::new(WritebackReason::NotStarted, "nothing is watched").with_status(Some(false)),
+            ),
         ];
         conditions.extend(Overall::Stalled(explanation).conditions());
         return conditions;
@@ -35,9 +39,9 @@ pub fn target(
     let streaming = streaming(evaluation, progress);
     let overall = overall(evaluation, &streaming, &valid, facts.map(|facts| &facts.synced));
     let mut conditions = vec![
-        ("Validated", Explanation::new(WritebackReason::Valid, "the spec is valid").with_status(Some(true))),
-        ("RepositoryValid", valid),
-        ("Streaming", streaming),
+        (conditions::VALIDATED, Explanation::new(WritebackReason::Valid, "the spec is valid").with_status(Some(true))),
+        (conditions::REPOSITORY_VALID, valid),
+        (conditions::STREAMING, streaming),
     ];
     conditions.extend(overall.conditions());
     conditions

@@ -1,0 +1,211 @@
+//! Asks [`nsclass_shared::wanted`] about the classes of a cluster, as they are or with a change.
+
+mod manifests;
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex};
+
+use jiff::Timestamp;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use nsclass_shared::api::conditions;
+use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::claims::{Home, Rules};
+use nsclass_shared::class::copy::Sources;
+use nsclass_shared::class::selection::{Choice, Selecting};
+use nsclass_shared::config::Settings;
+use nsclass_shared::kinds::Kinds;
+use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
+use nsclass_shared::plan::Situation;
+use nsclass_shared::reason::Reason;
+use nsclass_shared::scope::{Verdict, WatchedNamespace};
+pub(crate) use nsclass_shared::wanted::class_of;
+use nsclass_shared::wanted::{Catalog, ClassSnapshot, Lookups, ParsedClass, Subject, Wanted, class_label, selecting};
+
+use super::simulation::Simulation;
+use manifests::GeneralManifests;
+pub(crate) use manifests::{General, with_variables};
+
+/// The stored revisions of some classes.
+pub(crate) type Revisions = BTreeMap<String, BTreeMap<Revision, ParsedClass>>;
+
+/// What the result depends on besides classes and namespaces.
+pub(crate) struct Environment {
+    pub(crate) settings: Settings,
+    pub(crate) kinds: Box<dyn Kinds + Send + Sync>,
+    /// The objects that classes copy, without their data.
+    pub(crate) sources: Sources,
+    /// For a class that is missing here, all namespaces are assumed to have its last revision.
+    pub(crate) revisions: Revisions,
+    pub(crate) now: Timestamp,
+}
+
+impl Environment {
+    fn snapshot(&self, classes: &BTreeMap<String, DynamicObject>) -> ClassSnapshot {
+        ClassSnapshot::new(classes.values().cloned(), &self.settings, &*self.kinds, "does not exist")
+    }
+
+    fn lookups<'a>(&'a self, namespace: &'a WatchedNamespace) -> Lookups<'a> {
+        Lookups {
+            kinds: &*self.kinds,
+            sources: &self.sources,
+            annotations: namespace.annotations(),
+            definition_is_going: false,
+        }
+    }
+
+    pub(crate) fn scope(&self, namespace: &WatchedNamespace) -> Verdict {
+        self.settings.scope.judge(&namespace.name_any(), namespace.labels())
+    }
+}
+
+/// All classes of the cluster at one point in time.
+pub(crate) struct Classes<'a> {
+    environment: &'a Environment,
+    pub(crate) catalog: ClassSnapshot,
+    pub(crate) names: Vec<String>,
+    selecting: Vec<Selecting>,
+    general: Mutex<GeneralManifests>,
+    /// The revisions that a change has just replaced.
+    replaced: BTreeMap<String, ParsedClass>,
+}
+
+impl<'a> Classes<'a> {
+    /// Compiles the classes.
+    pub(crate) fn new(objects: &BTreeMap<String, DynamicObject>, environment: &'a Environment) -> Self {
+        let catalog = environment.snapshot(objects);
+        let selecting =
+            objects.values().filter_map(|class| selecting(&catalog, &environment.settings, class)).collect();
+        let names = objects.keys().cloned().collect();
+        Self { environment, catalog, names, selecting, general: Mutex::default(), replaced: BTreeMap::new() }
+    }
+
+    /// The classes after a change, when the rollouts that it starts are over.
+    pub(crate) fn changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Self {
+        let mut next = Self::new(objects, self.environment);
+        next.catalog.roll_out_since(&self.catalog);
+        next
+    }
+
+    /// The classes right after a change, when its rollouts have reached no namespace. Nothing if no class has rollouts.
+    pub(crate) fn just_changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Option<Self> {
+        objects.values().find(|class| class.data["spec"]["rollout"].is_object())?;
+        let composed = |class: Arc<_>| self.catalog.composed(&class, &self.environment.settings.guarded);
+        let replaced = objects.keys().filter_map(|name| Some((name.clone(), composed(self.catalog.get(name)?))));
+        Some(Self { replaced: replaced.collect(), ..Self::new(objects, self.environment) })
+    }
+
+    /// What decides about claims.
+    pub(crate) fn rules(&self) -> Rules<'_> {
+        Rules { catalog: &self.catalog, settings: &self.environment.settings, now: self.environment.now }
+    }
+
+    /// A home with the earlier revisions that its costs depend on.
+    pub(crate) fn with_revisions(&self, home: &Home) -> Home {
+        let stored =
+            |key: (String, Revision)| Some((key.clone(), self.environment.revisions.get(&key.0)?.get(&key.1)?.clone()));
+        Home {
+            revisions: home.earlier_revisions(self.rules()).into_iter().filter_map(stored).collect(),
+            ..home.clone()
+        }
+    }
+
+    /// Whether a class is one of `names`, or includes one.
+    pub(crate) fn has_part(&self, class: &str, names: &BTreeSet<String>) -> bool {
+        !self.catalog.included_in(class).is_disjoint(names)
+    }
+
+    /// Whether the earlier revisions of a class were read.
+    pub(crate) fn has_history(&self, class: &str) -> bool {
+        self.environment.revisions.contains_key(class)
+    }
+
+    fn history(&self) -> impl Fn(&str, Revision) -> Result<Option<ParsedClass>, Infallible> {
+        |class, revision| {
+            let last = || Some(self.catalog.composed(&*self.catalog.get(class)?, &self.environment.settings.guarded));
+            let assumed = || self.replaced.get(class).cloned().or_else(last);
+            Ok(self.environment.revisions.get(class).map_or_else(assumed, |stored| stored.get(&revision).cloned()))
+        }
+    }
+
+    /// The namespace with its class label, after the selectors of the classes were applied.
+    pub(crate) fn labelled<'n>(&self, namespace: &'n WatchedNamespace) -> Cow<'n, WatchedNamespace> {
+        let scope = self.environment.scope(namespace);
+        match class_label(&self.catalog, &self.environment.settings, namespace, scope, &self.selecting) {
+            Choice::Set(class) => {
+                let mut namespace = with_class(namespace, class);
+                namespace.annotations_mut().insert(SELECTED_ANNOTATION.to_owned(), class.to_owned());
+                Cow::Owned(namespace)
+            }
+            Choice::Remove => {
+                let mut namespace = namespace.clone();
+                namespace.labels_mut().remove(CLASS_LABEL);
+                namespace.annotations_mut().remove(SELECTED_ANNOTATION);
+                Cow::Owned(namespace)
+            }
+            Choice::Keep => Cow::Borrowed(namespace),
+        }
+    }
+
+    pub(crate) fn is_in_scope(&self, namespace: &WatchedNamespace) -> bool {
+        self.environment.scope(namespace) == Verdict::InScope
+    }
+
+    pub(crate) fn is_reserved(&self, namespace: &WatchedNamespace) -> bool {
+        self.environment.settings.is_reserved(&namespace.name_any())
+    }
+
+    /// The classes whose selectors match a namespace, in or out of scope.
+    pub(crate) fn selecting<'s>(&'s self, namespace: &'s WatchedNamespace) -> impl Iterator<Item = &'s str> {
+        self.selecting
+            .iter()
+            .filter(|class| class.selector.matches(namespace.labels()))
+            .map(|class| class.name.as_str())
+    }
+
+    /// The classes whose selectors match a [labelled](Self::labelled) namespace that has another class.
+    pub(crate) fn selecting_in_vain<'s>(&'s self, namespace: &'s WatchedNamespace) -> impl Iterator<Item = &'s str> {
+        let has_other = |class: &&str| class_of(namespace).is_some_and(|has| has != *class);
+        self.selecting(namespace).filter(has_other).filter(|_| self.is_in_scope(namespace))
+    }
+
+    /// What a reconcile of a [labelled](Self::labelled) namespace begins with, if no object was changed by others.
+    pub(crate) fn situation(
+        &self,
+        namespace: &WatchedNamespace,
+        binding: Option<&Arc<NamespaceClassBinding>>,
+    ) -> Situation {
+        let (environment, name) = (self.environment, &namespace.name_any());
+        let subject = Subject {
+            name,
+            namespace: Some(namespace),
+            scope: environment.scope(namespace),
+            binding,
+            has_suspects: false,
+        };
+        let Ok(wanted) = Wanted::of(&self.catalog, &self.history(), &environment.settings, subject);
+        let mut situation = wanted.situation(&environment.lookups(namespace), environment.now);
+        let ready = situation.observed.status().and_then(|status| get_condition(&status.conditions, conditions::READY));
+        let unlicensed = ready.filter(|ready| ready.reason == Reason::LicenceRequired.as_str());
+        situation.observed.unlicensed = unlicensed.map(|ready| ready.message.clone());
+        situation
+    }
+
+    /// The reconciles of such a namespace, before their first step.
+    pub(crate) fn simulation<'n>(
+        &self,
+        namespace: &'n WatchedNamespace,
+        binding: Option<&Arc<NamespaceClassBinding>>,
+    ) -> Simulation<'n> {
+        Simulation::new(self.situation(namespace, binding), namespace)
+    }
+}
+
+/// The namespace with another class label.
+pub(crate) fn with_class(namespace: &WatchedNamespace, class: &str) -> WatchedNamespace {
+    let mut namespace = namespace.clone();
+    namespace.labels_mut().insert(CLASS_LABEL.to_owned(), class.to_owned());
+    namespace
+}

@@ -1,0 +1,226 @@
+//! The manifests of a class for people to read: in a diff, and with the origin of each field.
+
+use std::collections::{BTreeMap, HashMap};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+
+use kube::ResourceExt;
+use nsclass_shared::api::{NamespaceClassBinding, Revision};
+use nsclass_shared::class::finding::ItemRef;
+use nsclass_shared::class::path::FieldPath;
+use nsclass_shared::class::render::RenderedObject;
+use nsclass_shared::class::variables::Variables;
+use nsclass_shared::class::{CompiledClass, CompiledItem};
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::mutex::lock;
+use nsclass_shared::plan::{ClassFacts, ClassState};
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::{Target, Version, last_applied};
+use serde_json::Value;
+
+use nsclass_shared::class::template::EvaluateError;
+
+use super::Classes;
+
+/// Stands for the name of a namespace. It is short, and valid wherever a real name is.
+const ANY_NAME: &str = "zz9zz";
+const ANY_UID: &str = "zz8zz";
+
+/// The most [general manifests](Classes::general_manifests) that are kept. If every namespace has other values, they would
+/// fill the memory.
+const MOST_GENERAL: usize = 100;
+
+/// Manifests with placeholders, by namespace or placeholder, class, revision and values.
+pub(super) type GeneralManifests =
+    HashMap<(String, String, Option<Revision>, BTreeMap<String, String>), Arc<Vec<(ObjectIdentity, General)>>>;
+
+/// A manifest with placeholders.
+#[derive(Clone)]
+pub(crate) struct General {
+    pub(crate) manifest: Arc<Value>,
+    pub(crate) hash: u64,
+}
+
+impl General {
+    fn new(manifest: Arc<Value>) -> Self {
+        let mut hasher = DefaultHasher::new();
+        manifest.hash(&mut hasher);
+        Self { manifest, hash: hasher.finish() }
+    }
+}
+
+/// Replaces the placeholders of [`Classes::manifests`].
+pub(crate) fn with_variables(text: &str) -> String {
+    text.replace(ANY_NAME, "{{ .Namespace.Name }}").replace(ANY_UID, "{{ .Namespace.UID }}")
+}
+
+/// Where the fields of an object come from.
+pub(crate) struct Origin {
+    pub(crate) item: ItemRef,
+    /// As rendered, without labels and annotations of the operator.
+    pub(crate) manifest: Value,
+    /// The fields with variables, as the class has them.
+    templates: BTreeMap<FieldPath, String>,
+    /// The lists with marked elements, each with their keys.
+    lists: BTreeMap<FieldPath, Vec<String>>,
+}
+
+impl Origin {
+    /// What a field is made from, unless it is constant. In a list with marked elements, positions differ from the class.
+    pub(crate) fn template(&self, path: &FieldPath) -> Option<String> {
+        let list = self.lists.iter().find(|(list, _)| path.below(list).is_some());
+        let list = list.map(|(_, keys)| format!("a list with elements for {}", keys.join(" and ")));
+        list.or_else(|| self.templates.get(path).cloned())
+    }
+}
+
+impl Classes<'_> {
+    /// The version of a class that a namespace gets, or else the one that it has.
+    pub(crate) fn version(
+        &self,
+        class: &str,
+        namespace: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+    ) -> Version {
+        let (settings, history) = (&self.environment.settings, self.history());
+        let Ok(version) = Version::of(&self.catalog, &history, settings, class, Target::of(namespace, binding));
+        let Some(binding) = binding.filter(|it| version.class().is_none() && it.spec.class_name == class) else {
+            return version;
+        };
+        let Ok(applied) = last_applied(&self.catalog, &history, settings, binding);
+        let revision = binding.status.as_ref().and_then(|status| status.revision);
+        applied.map_or(version, |class| Version::Whole(ClassFacts { revision, ..ClassFacts::default() }, class))
+    }
+
+    /// The labels and annotations that items need for a namespace, and that it lacks.
+    pub(crate) fn lacking_keys(&self, version: &Version, namespace: &WatchedNamespace) -> Vec<String> {
+        let Some(class) = version.class() else { return Vec::new() };
+        let target = Target::of(namespace, None);
+        let variables = Variables::live(target.name, target.uid, target.labels, namespace.annotations(), class.name());
+        let withheld =
+            version.rendered(target, &self.environment.lookups(namespace), &self.environment.settings).withheld;
+        let items = class.items().iter().filter(|item| withheld.iter().any(|it| it.item == *item.item_ref()));
+        let errors = items
+            .flat_map(CompiledItem::leaves)
+            .filter_map(|leaf| leaf.template.evaluate(0, |it| variables.get(it)).err());
+        let key =
+            |error| if let EvaluateError::Missing(variable) = error { variable.key().map(str::to_owned) } else { None };
+        errors.flatten().filter_map(key).collect()
+    }
+
+    /// The manifests of a class for a namespace, with `{{ .Namespace.Name }}` and `{{ .Namespace.UID }}` in place of their
+    /// values, so that the same change looks the same in every namespace. If a function in this version or in the
+    /// `other` one needs the real values, the manifests have those.
+    pub(crate) fn manifests(
+        &self,
+        [version, other]: [&Version; 2],
+        namespace: &WatchedNamespace,
+    ) -> BTreeMap<ObjectIdentity, General> {
+        let (name, uid) = (namespace.name_any(), namespace.uid().unwrap_or_default());
+        let real = |text: &str| text.replace(ANY_NAME, &name).replace(ANY_UID, &uid);
+        let needs_real = [version, other].iter().filter_map(|it| it.class()).any(CompiledClass::transforms_identity);
+        let general =
+            self.general_manifests(version, namespace, if needs_real { [&name, &uid] } else { [ANY_NAME, ANY_UID] });
+        let objects = general.iter().map(|(identity, manifest)| {
+            let ObjectIdentity { group, kind, namespace, name } = identity.clone();
+            let identity = ObjectIdentity { group, kind, namespace: namespace.map(|it| real(&it)), name: real(&name) };
+            (identity, manifest.clone())
+        });
+        objects.collect()
+    }
+
+    /// The manifests for any namespace with the same values, which are usually most of them.
+    fn general_manifests(
+        &self,
+        version: &Version,
+        namespace: &WatchedNamespace,
+        [name, uid]: [&str; 2],
+    ) -> Arc<Vec<(ObjectIdentity, General)>> {
+        let (Version::Whole(facts, class) | Version::Guardrails(facts, class, _)) = version else {
+            return Arc::default();
+        };
+        let variables = Variables::live(name, uid, namespace.labels(), namespace.annotations(), class.name());
+        let key = (name.to_owned(), class.name().to_owned(), facts.revision, class.values(&variables));
+        if let Some(known) = lock(&self.general).get(&key) {
+            return known.clone();
+        }
+        let any = Target { name, uid, labels: namespace.labels(), binding: None };
+        let state = version.state(any, &self.environment.lookups(namespace), &self.environment.settings);
+        let ClassState::Accepted(_, rendering) = state else { return Arc::default() };
+        let own = General::new(rendering.namespace_metadata.manifest(name).into());
+        let own = (ObjectIdentity::of_namespace(name), own);
+        let objects = rendering
+            .desired
+            .iter()
+            .chain(&rendering.account)
+            .cloned()
+            .map(|desired| (desired.identity, General::new(desired.manifest)));
+        let manifests = Arc::new(objects.chain([own]).collect::<Vec<_>>());
+        let mut general = lock(&self.general);
+        if general.len() >= MOST_GENERAL {
+            general.clear();
+        }
+        general.insert(key, manifests.clone());
+        manifests
+    }
+
+    /// The objects that a version gives a namespace, or gave it when they could last be rendered.
+    pub(crate) fn rendered(
+        &self,
+        version: &Version,
+        namespace: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+    ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
+        let (target, lookups) = (Target::of(namespace, binding), self.environment.lookups(namespace));
+        let ClassState::Accepted(_, rendering) = version.state(target, &lookups, &self.environment.settings) else {
+            return BTreeMap::new();
+        };
+        let all = rendering.desired.iter().chain(rendering.waiting.iter().filter_map(|item| item.last.as_ref()));
+        all.map(|object| (object.identity.clone(), object.manifest.clone())).collect()
+    }
+
+    /// The item that an object of a namespace comes from.
+    pub(crate) fn origin(
+        &self,
+        version: &Version,
+        namespace: &WatchedNamespace,
+        object: &ObjectIdentity,
+    ) -> Option<Origin> {
+        let mut objects = self.objects(version, namespace).into_iter();
+        let (rendered, item) = objects.find(|(rendered, _)| rendered.identity.as_ref() == Some(object))?;
+        let templates = item.leaves().iter().map(|leaf| (leaf.path.clone(), leaf.template.to_string()));
+        let mut lists: BTreeMap<FieldPath, Vec<String>> = BTreeMap::new();
+        for repeat in item.repeats() {
+            let mut list = repeat.path.clone();
+            list.pop();
+            lists.entry(list).or_default().extend(repeat.holders.iter().find_map(|it| it.key()).map(str::to_owned));
+        }
+        Some(Origin { templates: templates.collect(), lists, item: rendered.item, manifest: rendered.manifest })
+    }
+
+    /// The class that defines each object of a namespace: its own class, or one that this includes.
+    pub(crate) fn parts(&self, version: &Version, namespace: &WatchedNamespace) -> BTreeMap<ObjectIdentity, String> {
+        let objects = self.objects(version, namespace).into_iter();
+        let class = version.class().map_or("", CompiledClass::name);
+        let part = |item: &CompiledItem<'_>| item.included_class().unwrap_or(class).to_owned();
+        objects.filter_map(|(rendered, item)| Some((rendered.identity?, part(item)))).collect()
+    }
+
+    /// The objects of a class in a namespace, each with its item.
+    fn objects<'v>(
+        &self,
+        version: &'v Version,
+        namespace: &WatchedNamespace,
+    ) -> Vec<(RenderedObject, &'v CompiledItem<'static>)> {
+        let rendered = version.rendered(
+            Target::of(namespace, None),
+            &self.environment.lookups(namespace),
+            &self.environment.settings,
+        );
+        let find = |rendered: RenderedObject| {
+            let item = version.class()?.items().iter().find(|item| *item.item_ref() == rendered.item)?;
+            Some((rendered, item))
+        };
+        rendered.objects.into_iter().filter_map(find).collect()
+    }
+}

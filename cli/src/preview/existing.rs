@@ -1,0 +1,26 @@
+//! Objects that exist already, and that classes can take over.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::plan::{LiveObject, Outcome};
+
+use super::grant::Grant;
+
+/// An object that no class has created.
+#[derive(Default)]
+pub(crate) struct Existing {
+    pub(crate) live: LiveObject,
+    /// Why the API server refuses the change, if it does.
+    pub(crate) refused: Option<Outcome>,
+    /// The changed lines.
+    pub(crate) diff: Arc<str>,
+    /// The number of changed fields, without the operator's labels and annotations.
+    pub(crate) fields: usize,
+    /// The roles that it gives now, if it is a binding.
+    pub(crate) grants: Vec<Grant>,
+}
+
+/// The objects that exist already, of those that classes would create.
+pub(crate) type ExistingObjects = BTreeMap<ObjectIdentity, Existing>;

@@ -1,0 +1,216 @@
+//! Reads the cluster with the rights of the user.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use jiff::Timestamp;
+use k8s_openapi::api::apps::v1::ControllerRevision;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{ApiResource, DynamicObject, ListParams};
+use kube::{Api, Client, ResourceExt};
+use nsclass_shared::api::conditions;
+use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::class::copy::{Content, Source, Sources};
+use nsclass_shared::config::Settings;
+use nsclass_shared::identity::Gvk;
+use nsclass_shared::names::{FROM_ANNOTATION, REVISION_LABEL};
+use nsclass_shared::reason::Reason;
+use nsclass_shared::runtime::ServedKinds;
+use nsclass_shared::runtime::sentence;
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::{ParsedClass, parse_revision};
+use serde_json::{Map, Value};
+
+use super::classes::{Environment, Revisions};
+use crate::input;
+use crate::installation::Installation;
+use crate::pages;
+
+/// The operator whose configuration applies.
+#[derive(Debug, Clone, clap::Args)]
+pub(crate) struct Operator {
+    #[command(flatten)]
+    pub(crate) installation: Installation,
+    /// A file with the operator's configuration; by default, it is read from the operator's namespace
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+}
+
+/// Reads from a cluster, and notes what it could not see.
+#[derive(Clone)]
+pub(crate) struct Reader {
+    pub(crate) client: Client,
+    pub(crate) kinds: ServedKinds,
+    pub(crate) notes: Vec<String>,
+    /// Whether to read the data of objects that classes copy.
+    pub(crate) with_data: bool,
+}
+
+impl Reader {
+    pub(crate) fn new(client: Client) -> Self {
+        Self { kinds: ServedKinds::new(client.clone()), client, notes: Vec::new(), with_data: false }
+    }
+
+    /// Lists the namespaces, or only one.
+    pub(crate) async fn namespaces(&self, only: Option<&str>) -> Result<Vec<WatchedNamespace>> {
+        let api: Api<Namespace> = Api::all(self.client.clone());
+        let namespaces = pages::all(async |page| api.list_metadata(&named(page, only)).await).await;
+        namespaces.context("cannot list namespaces")
+    }
+
+    /// Lists the bindings, or only one. Also returns notes about those that cannot be read.
+    pub(crate) async fn bindings(
+        &self,
+        only: Option<&str>,
+    ) -> Result<(HashMap<String, Arc<NamespaceClassBinding>>, Vec<String>)> {
+        let api =
+            Api::<DynamicObject>::all_with(self.client.clone(), &ApiResource::erase::<NamespaceClassBinding>(&()));
+        let (mut bindings, mut notes) = (HashMap::new(), Vec::new());
+        // They are decoded one by one, because a damaged one must not hide the others.
+        let all = pages::all(async |page| api.list(&named(page, only)).await).await.context("cannot list bindings")?;
+        for object in all {
+            let name = object.name_any();
+            match binding(object) {
+                Ok(binding) => drop(bindings.insert(name, binding.into())),
+                Err(error) => notes.push(format!("NamespaceClassBinding {name} cannot be read: {error}")),
+            }
+        }
+        Ok((bindings, notes))
+    }
+
+    /// Lists the classes. They are untyped, so that one that is not valid does not hide the others.
+    pub(crate) async fn classes(&self) -> Result<BTreeMap<String, DynamicObject>> {
+        let api = Api::<DynamicObject>::all_with(self.client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
+        let classes = pages::all(async |page| api.list(&page).await).await.context("cannot list classes")?;
+        Ok(classes.into_iter().map(|class| (class.name_any(), class)).collect())
+    }
+
+    /// What the operator knows besides, for all of these classes.
+    pub(crate) async fn environment<'c>(
+        &mut self,
+        operator: &Operator,
+        classes: impl Iterator<Item = &'c DynamicObject>,
+    ) -> Result<Environment> {
+        let classes: Vec<&DynamicObject> = classes.collect();
+        let settings = self.settings(operator).await?;
+        let mut specs: Vec<&Value> = classes.iter().map(|class| &class.data["spec"]).collect();
+        let stored = self.revisions(&settings.config.operator_namespace, &classes).await;
+        let mut revisions = Revisions::new();
+        for (class, stored) in &stored {
+            specs.extend(stored.values().flat_map(Map::values));
+            let parse = |(id, specs): (&Revision, _)| {
+                Some((*id, ParsedClass::of_revision(class, *id, &parse_revision(specs), &settings.guarded)?))
+            };
+            revisions.insert(class.clone(), stored.iter().filter_map(parse).collect());
+        }
+        let items: Vec<&Value> = specs.into_iter().filter_map(|spec| spec["resources"].as_array()).flatten().collect();
+        let (mut kinds, mut sources) = (BTreeSet::new(), Sources::new());
+        for item in items {
+            kinds.extend(Gvk::of_manifest(item).ok());
+            let from = item["metadata"]["annotations"][FROM_ANNOTATION].as_str().and_then(|from| from.split_once('/'));
+            if let Some((namespace, name)) = from {
+                let kind = item["kind"].as_str().unwrap_or_default();
+                let source = Source { kind: kind.to_owned(), namespace: namespace.to_owned(), name: name.to_owned() };
+                if let Entry::Vacant(entry) = sources.entry(source) {
+                    let found = self.source(entry.key()).await;
+                    entry.insert(found);
+                }
+            }
+        }
+        self.kinds.learn(kinds).await.context("cannot discover the kinds of the API server")?;
+        Ok(Environment { settings, kinds: Box::new(self.kinds.clone()), sources, revisions, now: Timestamp::now() })
+    }
+
+    /// The specs in the stored revisions of each class whose namespaces may have an earlier one.
+    async fn revisions(
+        &mut self,
+        home: &str,
+        classes: &[&DynamicObject],
+    ) -> BTreeMap<String, BTreeMap<Revision, Map<String, Value>>> {
+        let api: Api<ControllerRevision> = Api::namespaced(self.client.clone(), home);
+        let is_behind = |status: ClassStatus| {
+            let is_refused =
+                get_condition(&status.conditions, conditions::ACCEPTED).is_some_and(|it| it.status == "False");
+            status.rollout.is_some() || (is_refused && status.revision.is_some())
+        };
+        let behind = classes.iter().filter(|class| ClassStatus::of(class).is_some_and(is_behind));
+        let behind: BTreeSet<String> = behind.map(|class| class.name_any()).collect();
+        let specs = |stored: ControllerRevision| {
+            let Value::Object(specs) = stored.data?.0 else { return None };
+            Some((
+                Revision::of_classes(specs.iter().map(|(name, spec)| (name.as_str(), Revision::of_spec(spec)))),
+                specs,
+            ))
+        };
+        let mut all = BTreeMap::new();
+        for class in behind {
+            match api.list(&ListParams::default().labels(&format!("{REVISION_LABEL}={class}"))).await {
+                Ok(list) => drop(all.insert(class, list.into_iter().filter_map(specs).collect())),
+                Err(error) => {
+                    let why = sentence(&error);
+                    self.notes.push(format!("all namespaces of NamespaceClass {class} are assumed to have its last revision, because the earlier ones cannot be read: {why}"));
+                }
+            }
+        }
+        all
+    }
+
+    /// Whether a source exists, and its data if that is needed.
+    async fn source(&mut self, source: &Source) -> Result<Arc<Content>, (Reason, String)> {
+        let Source { kind, namespace, name } = source;
+        let api = Api::<DynamicObject>::namespaced_with(self.client.clone(), namespace, &Source::resource_of(kind));
+        let found = if self.with_data {
+            api.get(name).await.map(|found| (found.metadata, found.data))
+        } else {
+            api.get_metadata(name).await.map(|found| (found.metadata, Value::Null))
+        };
+        let (uid, version, fields) = match found {
+            Ok((found, fields)) => (found.uid.unwrap_or_default(), found.resource_version.unwrap_or_default(), fields),
+            Err(kube::Error::Api(status)) if status.code == 404 => {
+                return Err((Reason::SourceNotFound, format!("{source} does not exist")));
+            }
+            Err(error) => {
+                self.notes
+                    .push(format!("{source} is assumed to exist, because it cannot be read: {}", sentence(&error)));
+                (String::new(), String::new(), Value::Null)
+            }
+        };
+        Ok(Arc::new(Content::of(&uid, &version, &fields)))
+    }
+
+    /// The configuration of the operator.
+    async fn settings(&mut self, operator: &Operator) -> Result<Settings> {
+        let Operator { installation, config } = operator;
+        if let Some(path) = config {
+            return input::settings(path);
+        }
+        let Installation { instance, operator_namespace: home } = installation;
+        let why = match installation.configuration(&self.client).await {
+            Ok(Some((config, _))) => match config.settings() {
+                Ok(settings) => return Ok(settings),
+                Err(error) => format!("the operator's configuration is invalid: {error}"),
+            },
+            Ok(None) => format!("namespace {home} has no configuration of instance {instance}"),
+            Err(error) => format!("the operator's configuration cannot be read: {}", sentence(&error)),
+        };
+        self.notes.push(format!("default settings are assumed, because {why}. Pass --config with its file"));
+        Ok(installation.defaults().settings()?)
+    }
+}
+
+/// Decodes a binding.
+pub(crate) fn binding(object: DynamicObject) -> serde_json::Result<NamespaceClassBinding> {
+    let DynamicObject { metadata, mut data, .. } = object;
+    let spec = serde_json::from_value(data["spec"].take())?;
+    Ok(NamespaceClassBinding { metadata, spec, status: serde_json::from_value(data["status"].take())? })
+}
+
+fn named(page: ListParams, only: Option<&str>) -> ListParams {
+    match only {
+        Some(name) => page.fields(&format!("metadata.name={name}")),
+        None => page,
+    }
+}

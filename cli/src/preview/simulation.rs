@@ -1,0 +1,267 @@
+//! Runs the operator's reconcile of one namespace against an API server that accepts everything.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures::FutureExt;
+use jiff::SignedDuration;
+use kube::ResourceExt;
+use nsclass_shared::api::{Host, NamespaceClassBinding};
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::names::{
+    LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION, OBJECT_NAMESPACE_LABEL,
+    OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
+};
+use nsclass_shared::plan::{
+    Cluster, Confirmation, Decision, Failure, LiveObject, ObjectRef, Outcome, Precondition, Requeue, Situation, Step,
+    Waiting, reconcile, with_fields,
+};
+use nsclass_shared::scope::WatchedNamespace;
+use serde_json::{Value, json};
+
+use super::existing::{Existing, ExistingObjects};
+
+/// The most passes of one simulation. Leaving a class takes two: one that waits, and one that removes.
+const MOST_PASSES: u8 = 4;
+
+/// What happens to an object.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Change {
+    Created(Arc<Value>),
+    Updated(Arc<Value>),
+    /// It existed already, and the class takes it over.
+    Adopted(Arc<Value>),
+    Deleted,
+    /// It is kept, and no longer managed.
+    Released,
+}
+
+impl Change {
+    /// Whether the object is a copy. Its hash contains the version of its source, so it is unknown whether it is up to
+    /// date.
+    pub(crate) fn is_copy(&self) -> bool {
+        let (Self::Created(manifest) | Self::Updated(manifest) | Self::Adopted(manifest)) = self else { return false };
+        !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null()
+    }
+}
+
+/// The passes until the namespace has what it should have.
+pub(crate) struct Simulation<'a> {
+    situation: Situation,
+    /// With the keys that were set on it.
+    namespace: Cow<'a, WatchedNamespace>,
+    /// Objects that an earlier simulation left behind.
+    released: BTreeSet<ObjectIdentity>,
+    /// The last one that was written.
+    binding: Option<Arc<NamespaceClassBinding>>,
+    /// The items that cannot be applied.
+    pub(crate) waiting: Vec<Waiting>,
+    /// The fates of the objects that the class does not have, or that leave it.
+    pub(crate) decisions: BTreeMap<ObjectIdentity, Decision>,
+    /// What happened so far.
+    pub(crate) changes: BTreeMap<ObjectIdentity, Change>,
+    pub(crate) failures: Vec<Failure>,
+    /// The class whose pace of removals applies.
+    pub(crate) paced: Option<String>,
+    /// How long the operator waits before it removes the objects.
+    pub(crate) delay: Option<SignedDuration>,
+}
+
+impl<'a> Simulation<'a> {
+    pub(crate) fn new(situation: Situation, namespace: &'a WatchedNamespace) -> Self {
+        Self {
+            binding: situation.observed.binding.clone(),
+            situation,
+            namespace: Cow::Borrowed(namespace),
+            released: BTreeSet::new(),
+            waiting: Vec::new(),
+            decisions: BTreeMap::new(),
+            changes: BTreeMap::new(),
+            failures: Vec::new(),
+            paced: None,
+            delay: None,
+        }
+    }
+
+    /// Runs to the end, without a request.
+    pub(crate) fn run(mut self, existing: &ExistingObjects) -> Self {
+        // Nothing in it waits.
+        self.run_asking(existing, async |_| None).now_or_never();
+        self
+    }
+
+    /// Runs to the end. `ask` can answer a step with what the API server says about it.
+    pub(crate) async fn run_asking(&mut self, existing: &ExistingObjects, ask: impl AsyncFn(&Step) -> Option<Outcome>) {
+        for _ in 0..MOST_PASSES {
+            let situation = self.situation.clone();
+            let pass = reconcile(&mut Assumed { simulation: self, existing, ask: &ask }, &situation).await;
+            let report = pass.report();
+            (self.binding, self.failures) = (pass.binding().cloned(), report.failures);
+            self.waiting = pass.intent().rendering().map(|rendering| rendering.waiting.clone()).unwrap_or_default();
+            self.decisions.extend(pass.decisions().clone());
+            let observed = &mut self.situation.observed;
+            match report.requeue {
+                Requeue::At(time) if time > observed.now => {
+                    self.delay = Some(time.duration_since(observed.now));
+                    observed.now = time;
+                }
+                Requeue::Now | Requeue::At(_) => {}
+                Requeue::Rest | Requeue::Backoff => return,
+            }
+            observed.binding.clone_from(&self.binding);
+        }
+    }
+
+    /// The binding at the end.
+    pub(crate) fn binding(&self) -> Option<&Arc<NamespaceClassBinding>> {
+        self.binding.as_ref()
+    }
+
+    /// The namespace at the end.
+    pub(crate) fn namespace(&self) -> &WatchedNamespace {
+        &self.namespace
+    }
+
+    /// Begins where `earlier` ended.
+    pub(crate) fn after(mut self, earlier: &Self) -> Self {
+        let released = earlier.changes.iter().filter(|(_, change)| **change == Change::Released);
+        self.released = released.map(|(object, _)| object.clone()).collect();
+        self
+    }
+
+    /// The outcome if the API server accepts the step, if every recorded object is as it was applied, and if no other
+    /// objects exist than these.
+    fn assume(&self, step: &Step, existing: &ExistingObjects) -> Outcome {
+        let released = Existing::default();
+        let foreign = |object: &ObjectRef| {
+            self.released.contains(&object.identity).then_some(&released).or_else(|| existing.get(&object.identity))
+        };
+        match step {
+            Step::WriteBinding(binding) | Step::RecordSuccess(binding) => Outcome::BindingWritten(binding.clone()),
+            Step::Read(object) => {
+                let mut live = self.recorded(&object.identity).or_else(|| Some(foreign(object)?.live.clone()));
+                if let Some(host) = Host::of(&object.identity) {
+                    let fields = self.situation.observed.status().map_or(&[][..], |status| &status.fields);
+                    let whole = if host == Host::Namespace { json!(self.namespace) } else { with_fields(host, fields) };
+                    live = Some(LiveObject { whole, ..live.unwrap_or_default() });
+                }
+                Outcome::Read(live.map(Box::new))
+            }
+            Step::Apply { object, precondition: Precondition::Absent, .. } if foreign(object).is_some() => {
+                Outcome::PreconditionFailed
+            }
+            Step::Apply { object, .. } if foreign(object).is_some_and(|it| it.refused.is_some()) => {
+                foreign(object).and_then(|it| it.refused.clone()).unwrap_or(Outcome::Done)
+            }
+            Step::Apply { object, .. } | Step::Replace { object, .. } => {
+                let uid = self.recorded(&object.identity).map_or_else(|| "new".to_owned(), |live| live.uid);
+                Outcome::Applied { uid, fields: String::new(), extended: false }
+            }
+            Step::Delete { .. } => Outcome::Read(None),
+            _ => Outcome::Done,
+        }
+    }
+
+    /// The object as the binding records it.
+    fn recorded(&self, object: &ObjectIdentity) -> Option<LiveObject> {
+        let status = self.binding()?.status.as_ref()?;
+        let entry = status.inventory.iter().find(|entry| entry.is(object) && !entry.uid.is_empty())?;
+        let annotations = [
+            (OBJECT_ANNOTATION.to_owned(), object.to_string()),
+            (OWNER_UID_ANNOTATION.to_owned(), status.observed_namespace_uid.clone()),
+        ];
+        Some(LiveObject {
+            uid: entry.uid.clone(),
+            labels: [(OBJECT_NAMESPACE_LABEL.to_owned(), self.situation.observed.name.clone())].into(),
+            annotations: annotations.into(),
+            ..LiveObject::default()
+        })
+    }
+
+    /// Notes what a step has changed. Returns the outcome for the pass.
+    fn record(&mut self, step: &Step, mut outcome: Outcome) -> Outcome {
+        if let (Step::Read(object), Outcome::Read(None)) = (step, &outcome)
+            && matches!(self.changes.get(&object.identity), Some(Change::Created(_)))
+        {
+            // A new quota is read again before the first grants.
+            outcome = Outcome::Read(Some(Box::default()));
+        }
+        let change = match (step, &outcome) {
+            (Step::AskPace { class }, _) => {
+                self.paced = Some(class.clone());
+                None
+            }
+            (Step::Apply { object, manifest, precondition: Precondition::Absent, .. }, Outcome::Applied { .. }) => {
+                Some((object, Change::Created(manifest.clone())))
+            }
+            (Step::Apply { object, manifest, .. }, Outcome::Applied { .. }) => {
+                let is_ours = self.recorded(&object.identity).is_some();
+                let change = if is_ours { Change::Updated } else { Change::Adopted };
+                Some((object, change(manifest.clone())))
+            }
+            (Step::Replace { object, manifest, .. }, Outcome::Applied { .. })
+                if Host::of(&object.identity).is_some() =>
+            {
+                if Host::of(&object.identity) == Some(Host::Namespace) {
+                    let namespace = self.namespace.to_mut();
+                    set_keys(namespace.labels_mut(), &manifest["metadata"]["labels"]);
+                    set_keys(namespace.annotations_mut(), &manifest["metadata"]["annotations"]);
+                }
+                Some((
+                    object,
+                    if only_unlocks(manifest) { Change::Released } else { Change::Updated(manifest.clone()) },
+                ))
+            }
+            (Step::WriteBinding(_) | Step::RecordSuccess(_), Outcome::BindingWritten(binding)) => {
+                self.binding = Some(binding.clone());
+                None
+            }
+            (Step::Delete { object, .. }, Outcome::Read(None)) => Some((object, Change::Deleted)),
+            (Step::Disown { object, .. }, Outcome::Done) => Some((object, Change::Released)),
+            _ => None,
+        };
+        self.changes.extend(change.map(|(object, change)| (object.identity.clone(), change)));
+        outcome
+    }
+
+    /// What cannot be applied, in sentences.
+    pub(crate) fn problems(&self) -> Vec<String> {
+        self.failures.iter().map(|failure| format!("{} ({})", failure.phrase(), failure.reason)).collect()
+    }
+}
+
+/// The cluster of a simulation. What `ask` does not answer is assumed.
+struct Assumed<'s, 'a, F> {
+    simulation: &'s mut Simulation<'a>,
+    existing: &'s ExistingObjects,
+    ask: F,
+}
+
+impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
+    async fn send(&mut self, step: &Step) -> Outcome {
+        let outcome = (self.ask)(step).await.unwrap_or_else(|| self.simulation.assume(step, self.existing));
+        self.simulation.record(step, outcome)
+    }
+
+    async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {
+        // Nothing is really taken away.
+        Confirmation::Confirmed
+    }
+}
+
+/// Applies the part of a merge patch that is for labels or annotations.
+fn set_keys(keys: &mut BTreeMap<String, String>, patch: &Value) {
+    for (key, value) in patch.as_object().into_iter().flatten() {
+        match value.as_str() {
+            Some(value) => keys.insert(key.clone(), value.to_owned()),
+            None => keys.remove(key),
+        };
+    }
+}
+
+/// Whether a patch removes only our own annotations from a namespace.
+fn only_unlocks(patch: &Value) -> bool {
+    let unlocked = json!({ LOCKED_KEYS_ANNOTATION: null, NAMESPACE_METADATA_ANNOTATION: null });
+    patch["metadata"]["labels"].is_null() && patch["metadata"]["annotations"] == unlocked
+}

@@ -1,0 +1,74 @@
+//! The API server and the pace of removals, as one reconcile of a namespace sees them.
+
+use std::time::Duration;
+
+use nsclass_shared::{
+    api::NamespaceClassBinding,
+    backoff::{jittered, random},
+    plan::{Cluster, Confirmation, Outcome, Step},
+    wanted::Basis,
+};
+
+use super::{
+    confirm,
+    execute::execute_by,
+    observe::{self, ObserveError, observe},
+    workers::Worker,
+};
+use crate::state::{context::Context, drift::PossibleDrift};
+
+/// How often a step is retried if the API server is busy, before the reconcile continues without it.
+const MOST_PUSHBACKS: u32 = 3;
+/// The longest Retry-After that a worker waits for. If it is longer, the namespace goes back into the queue.
+const LONGEST_WAIT: Duration = Duration::from_secs(5);
+
+pub(super) struct RealCluster<'a> {
+    pub(super) context: &'a Context,
+    pub(super) name: &'a str,
+    pub(super) worker: &'a mut Worker,
+    /// What the caches said when the reconcile began.
+    pub(super) cached: &'a Basis,
+    /// Whether all objects are compared, or only those in `drift`.
+    pub(super) check_all: bool,
+    pub(super) drift: PossibleDrift,
+    /// The longest Retry-After of the API server.
+    pub(super) retry_after: Duration,
+    /// Why the situation could not be confirmed.
+    pub(super) error: Option<ObserveError>,
+}
+
+impl Cluster for RealCluster<'_> {
+    async fn send(&mut self, step: &Step) -> Outcome {
+        let mut outcome = execute_by(self.worker, self.context, self.name, step).await;
+        // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
+        // sends nothing while it waits, so a busy API server gets fewer requests.
+        for _ in 0..MOST_PUSHBACKS {
+            let Outcome::Busy { after, .. } = &outcome else { break };
+            self.retry_after = self.retry_after.max(*after);
+            if *after > LONGEST_WAIT {
+                break;
+            }
+            tokio::time::sleep(jittered(*after * 10 / 9, 10, random())).await;
+            outcome = execute_by(self.worker, self.context, self.name, step).await;
+        }
+        outcome
+    }
+
+    async fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> Confirmation {
+        let Self { context, name, cached, check_all, .. } = *self;
+        let drift = self.drift.clone();
+        let read = async {
+            let live = confirm::read(context, name, Some(cached)).await?;
+            if cached.holds(&live, binding) {
+                return Ok(Confirmation::Confirmed);
+            }
+            tracing::debug!(namespace = name, "the caches are behind; planning again");
+            let verdict = observe::verdict(context, name, &live);
+            Ok(Confirmation::Changed(observe(context, name, (&live, verdict), check_all, drift).await?.into()))
+        };
+        read.await.unwrap_or_else(|error| {
+            self.error = Some(error);
+            Confirmation::Unknown
+        })
+    }
+}

@@ -1,0 +1,24 @@
+//! The types of conditions. `docs/conditions.md` says what each one means.
+
+/// Of every kind: whether everything is as it should be.
+pub const READY: &str = "Ready";
+/// For tools that wait: the operator is working on a change.
+pub const RECONCILING: &str = "Reconciling";
+/// For tools that wait: nothing goes on until a person acts.
+pub const STALLED: &str = "Stalled";
+/// Of a class: whether it is valid.
+pub const ACCEPTED: &str = "Accepted";
+/// Of a class with a selector: whether its namespaces could be labelled.
+pub const NAMESPACES_SELECTED: &str = "NamespacesSelected";
+/// Of a class with rollouts: whether all namespaces have its last revision.
+pub const ROLLED_OUT: &str = "RolledOut";
+/// Of a class or a binding: large removals wait for their turn.
+pub const REMOVALS_WAITING: &str = "RemovalsWaiting";
+/// Of a binding: whether this instance of the operator manages the namespace.
+pub const IN_SCOPE: &str = "InScope";
+/// Of write-back: whether the specification is valid.
+pub const VALIDATED: &str = "Validated";
+/// Of write-back: whether the folder can be written.
+pub const REPOSITORY_VALID: &str = "RepositoryValid";
+/// Of write-back: whether the watches run.
+pub const STREAMING: &str = "Streaming";

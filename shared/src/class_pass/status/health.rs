@@ -1,0 +1,69 @@
+//! The conditions of a class that other tools wait for, as kstatus defines them (class.md C75).
+
+use super::{ClassNow, NamespaceSummary};
+use crate::api::Assessment;
+use crate::class_pass::rollout::Wait;
+use crate::reason::Remark;
+use crate::text::first_few;
+
+pub(super) struct Health {
+    /// Whether every namespace has the last revision.
+    pub(super) ready: Assessment,
+    /// Whether that revision is still on its way to some namespaces.
+    pub(super) reconciling: Assessment,
+    /// Whether it cannot reach them until somebody acts.
+    pub(super) stalled: Assessment,
+}
+
+pub(super) fn of(
+    class: &ClassNow<'_>,
+    namespaces: &[NamespaceSummary],
+    failing: &[&NamespaceSummary],
+    rolled_out: &Assessment,
+) -> Health {
+    let (state, wait) = &class.rollout;
+    let total = namespaces.len();
+    let underway = (*wait != Wait::Over || namespaces.iter().any(|it| it.awaits(state.revision))).then(|| {
+        let done = namespaces.iter().filter(|it| it.ready == Some(true) && it.revision == state.revision).count();
+        format!("{done} of {total} namespaces are ready with the last revision")
+    });
+    let stalled = if class.accepted.status == Some(true) {
+        matches!(wait, Wait::Halted(_)).then(|| (Remark::RolloutHalted, rolled_out.message.clone()))
+    } else {
+        Some((Remark::NotAccepted, class.accepted.message.clone()))
+    };
+    let ready = ready(class, total, failing, underway.as_deref());
+    let reconciling = underway.filter(|_| stalled.is_none() && !class.suspended).map(|text| (Remark::Applying, text));
+    let condition = |cause: Option<(Remark, String)>| match cause {
+        Some((reason, message)) => Assessment { status: Some(true), reason: reason.to_string(), message },
+        None => Assessment { status: Some(false), reason: ready.reason.clone(), message: String::new() },
+    };
+    Health { reconciling: condition(reconciling), stalled: condition(stalled), ready }
+}
+
+fn ready(class: &ClassNow<'_>, total: usize, failing: &[&NamespaceSummary], underway: Option<&str>) -> Assessment {
+    let (status, reason, message) = if class.suspended {
+        let message = "the class, or one that it includes, has the annotation nsclass.io/suspend, so nothing is written \
+                       in its namespaces; remove the annotation to resume";
+        (Some(false), Remark::Suspended, message.to_owned())
+    } else if class.accepted.status != Some(true) {
+        (Some(false), Remark::NotAccepted, "some items are not applied: see the condition Accepted".to_owned())
+    } else if !failing.is_empty() {
+        let named = first_few(failing.iter().map(|n| format!("{} ({})", n.namespace, n.reason)), ", ");
+        let message = format!("{} of {total} namespaces are not ready: {named}", failing.len());
+        (Some(false), Remark::NamespacesFailing, message)
+    } else if let Wait::Halted(gone) = &class.rollout.1 {
+        let message = format!("the rollout is halted by namespaces that have failed: {}", first_few(gone, ", "));
+        (Some(false), Remark::RolloutHalted, message)
+    } else if let Some(underway) = underway {
+        (None, Remark::Applying, format!("{underway}; nothing failed so far"))
+    } else {
+        let message = match total {
+            0 => "no namespace uses this class".to_owned(),
+            1 => "the one namespace with this class is ready".to_owned(),
+            n => format!("all {n} namespaces with this class are ready"),
+        };
+        (Some(true), Remark::NamespacesReady, message)
+    };
+    Assessment { status, reason: reason.to_string(), message }
+}

@@ -1,0 +1,64 @@
+//! What a class needs to know about each of its namespaces.
+
+use crate::api::conditions;
+use crate::api::{ExceptionCounts, NamespaceClassBinding, Revision, get_condition};
+use crate::reason::{Reason, Remark};
+
+/// The state of one namespace that requests the class.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NamespaceSummary {
+    /// The name of the namespace.
+    pub namespace: String,
+    /// The condition `Ready` of its binding. `None` if it is `Unknown` or missing.
+    pub ready: Option<bool>,
+    /// The reason of that condition.
+    pub reason: String,
+    /// The revision of the class that it has.
+    pub revision: Option<Revision>,
+    /// The revision with which it began to fail, if it fails.
+    pub failing_since: Option<Revision>,
+    /// Whether objects of a previous class or revision wait to be removed.
+    pub is_losing: bool,
+    /// Whether the class gives it an edit first.
+    pub is_canary: bool,
+    /// Its exceptions.
+    pub exceptions: ExceptionCounts,
+}
+
+impl NamespaceSummary {
+    /// Summarises a binding.
+    pub fn of(binding: &NamespaceClassBinding) -> Self {
+        let status = binding.status.as_ref();
+        let ready = status.and_then(|status| get_condition(&status.conditions, conditions::READY));
+        // Until a switch is applied, the revision in the binding is one of the previous class.
+        let is_switching =
+            status.is_some_and(|it| !it.requested_class.is_empty() && it.requested_class != binding.spec.class_name);
+        Self {
+            revision: status.and_then(|status| status.revision).filter(|_| !is_switching),
+            failing_since: status.and_then(|status| status.failing_since),
+            is_losing: binding.is_losing(),
+            is_canary: false,
+            exceptions: status.into_iter().flat_map(|status| &status.exceptions).map(ExceptionCounts::of).sum(),
+            namespace: binding.spec.namespace_name.clone(),
+            ready: ready.and_then(|c| match c.status.as_str() {
+                "True" => Some(true),
+                "False" => Some(false),
+                _ => None,
+            }),
+            reason: ready.map(|c| c.reason.clone()).unwrap_or_default(),
+        }
+    }
+
+    /// Whether the condition has one of these reasons.
+    pub fn says(&self, reasons: &[Reason]) -> bool {
+        reasons.iter().any(|reason| self.reason == reason.as_str())
+    }
+
+    /// Whether the operator has yet to apply this revision here, and will try without anybody's help.
+    pub(super) fn awaits(&self, revision: Option<Revision>) -> bool {
+        let is_held =
+            self.says(&[Reason::Suspended, Reason::OptingOut, Reason::LicenceRequired, Reason::InventoryCorrupted])
+                || self.reason == Remark::SelectionRefused.as_str();
+        self.ready.is_none() || (self.revision != revision && !is_held)
+    }
+}

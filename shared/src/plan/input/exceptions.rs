@@ -1,0 +1,104 @@
+//! Objects that a class does not manage in one namespace (class.md C77).
+//!
+//! An exception is taken out of the rendering before anything is planned, so it is neither applied nor repaired.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::api::ExceptionState::{Active, Ending};
+use crate::api::{Adoption, BindingStatus};
+use crate::identity::{GroupKind, ObjectIdentity};
+use crate::names::{EXCEPT_ANNOTATION, HOME_LABEL};
+use crate::plan::{ClassState, Rendering, Situation};
+
+/// The annotation `nsclass.io/except` of a namespace.
+#[derive(Clone, Debug, Default)]
+pub struct Exceptions {
+    pub(crate) entries: BTreeSet<String>,
+    pub(crate) is_claimed: bool,
+}
+
+impl Exceptions {
+    /// Reads them from the metadata of a namespace.
+    pub fn of(labels: &BTreeMap<String, String>, annotations: &BTreeMap<String, String>) -> Self {
+        let entries = annotations.get(EXCEPT_ANNOTATION).into_iter().flat_map(|text| text.split([',', '\n']));
+        let entries = entries.map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect();
+        Self { entries, is_claimed: labels.contains_key(HOME_LABEL) }
+    }
+
+    /// Whether this object is an exception.
+    pub fn covers(&self, kind: &GroupKind, name: &str) -> bool {
+        !self.is_claimed && self.entries.iter().any(|entry| names(entry, kind, name))
+    }
+
+    pub(crate) fn covers_object(&self, object: &ObjectIdentity) -> bool {
+        !self.entries.is_empty() && self.covers(&object.group_kind(), &object.name)
+    }
+}
+
+/// Whether `KIND/NAME` or `KIND.GROUP/NAME` names an object. The letter case of the kind does not matter.
+pub(crate) fn names(entry: &str, kind: &GroupKind, name: &str) -> bool {
+    let Some((word, _)) = entry.split_once('/').filter(|(_, named)| *named == name) else { return false };
+    let (word, group) = word.split_once('.').unwrap_or((word, &kind.group));
+    word.eq_ignore_ascii_case(&kind.kind) && group == kind.group
+}
+
+pub(crate) fn names_object(entry: &str, object: &ObjectIdentity) -> bool {
+    names(entry, &object.group_kind(), &object.name)
+}
+
+/// The recorded exceptions whose objects others may have changed.
+pub(crate) fn released(status: Option<&BindingStatus>) -> impl Iterator<Item = &str> + Clone {
+    let recorded = status.into_iter().flat_map(|status| &status.exceptions);
+    recorded.filter(|it| matches!(it.state, Active | Ending)).map(|it| it.object.as_str())
+}
+
+impl Situation {
+    /// Takes the exceptions out of what the namespace should have.
+    pub(crate) fn except(&mut self, exceptions: Exceptions) {
+        let binding = self.observed.binding.clone();
+        let mut released = released(binding.as_ref().and_then(|binding| binding.status.as_ref())).peekable();
+        if let Some((_, ClassState::Accepted(_, rendering))) = &mut self.observed.requested
+            && (!exceptions.entries.is_empty() || released.peek().is_some())
+        {
+            let Rendering { desired, waiting, left_out, account, excepted, .. } = Arc::make_mut(rendering);
+            let mut stays = |kind: GroupKind, name: &str| {
+                let is_excepted = exceptions.covers(&kind, name);
+                excepted.extend(is_excepted.then(|| (kind, name.to_owned())));
+                !is_excepted
+            };
+            desired.retain(|it| stays(it.identity.group_kind(), &it.identity.name));
+            account.take_if(|it| !stays(it.identity.group_kind(), &it.identity.name));
+            for items in [waiting, left_out] {
+                items.retain(|item| item.name.as_ref().is_none_or(|name| stays(item.kind.clone(), name)));
+            }
+            if let Some(account) = account.as_mut().filter(|it| released.any(|entry| names_object(entry, &it.identity)))
+            {
+                account.settings.adoption = Adoption::Adopt;
+            }
+        }
+        self.exceptions = exceptions;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c77_an_exception_names_kind_and_name_and_has_no_effect_in_a_claimed_namespace() {
+        let policy = GroupKind { group: "networking.k8s.io".into(), kind: "NetworkPolicy".into() };
+        let covers = |labels: &BTreeMap<String, String>, text: &str| {
+            Exceptions::of(labels, &[(EXCEPT_ANNOTATION.to_owned(), text.to_owned())].into()).covers(&policy, "a.b")
+        };
+        for text in ["NetworkPolicy/a.b", "Role/x,\n networkpolicy/a.b ,", "NetworkPolicy.networking.k8s.io/a.b"] {
+            assert!(covers(&BTreeMap::new(), text), "{text}");
+            assert!(!covers(&[(HOME_LABEL.to_owned(), "web".to_owned())].into(), text), "{text}");
+        }
+        for text in
+            ["", "a.b", "NetworkPolicy", "NetworkPolicy/*", "NetworkPolicy/A.b", "NetworkPolicy.example.com/a.b"]
+        {
+            assert!(!covers(&BTreeMap::new(), text), "{text}");
+        }
+    }
+}

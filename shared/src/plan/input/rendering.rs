@@ -1,0 +1,174 @@
+//! Prepares rendered objects for a pass: checks the policy again, and adds marks and hashes.
+
+use std::sync::Arc;
+
+use base64::{Engine, engine::general_purpose::STANDARD};
+use serde_json::{Map, Value};
+use sha2::{Digest, Sha256};
+
+use crate::plan::{Desired, Rendering, UNREACHABLE, Waiting, live::host};
+use crate::{
+    api::{Drift, Host, Immutable, OnDelete},
+    class::{
+        finding::{sentences, summary},
+        policy::Policy,
+        rank::Rank,
+        render::{Rendered, RenderedObject},
+    },
+    kinds::Scope,
+    names,
+    plan::marks::{self, Owner},
+    reason::Reason,
+    text::hex,
+};
+
+/// The most bytes of the message about the elements that are left out of one object.
+const MOST_LEFT_OUT: usize = 1000;
+
+/// A class as rendered for a namespace. Items that the policy denies are handled like items that cannot be rendered
+/// (class.md C23).
+pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rendering {
+    let Rendered { values, revoked, unnamed_grants, objects, withheld, left_out, .. } = rendered;
+    let left_out = left_out.into_iter().map(|grant| {
+        let message = format!("left out of the object: {}", summary(&grant.findings, MOST_LEFT_OUT));
+        waits(grant.gvk.group_kind(), grant.name, Reason::RenderFailed, message)
+    });
+    let mut all = Rendering { values, revoked, unnamed_grants, left_out: left_out.collect(), ..Rendering::default() };
+    for object in objects {
+        let denied = object.denial(policy);
+        let (kind, name, place) = (object.gvk.group_kind(), object.name.clone(), object.scope);
+        let gvk = object.gvk.clone();
+        let desired = marked(object, owner);
+        let (reason, message) = match (denied, desired) {
+            (None, Some(desired)) if Host::of(&desired.identity) == Some(Host::ServiceAccount) => {
+                let Err(why) = host::fields(Host::ServiceAccount, &desired.manifest) else {
+                    all.account = Some(desired);
+                    continue;
+                };
+                (Reason::InvalidManifest, format!("{}: {why}", desired.identity.readable()))
+            }
+            (None, Some(desired)) => {
+                all.desired.push(desired);
+                continue;
+            }
+            (Some(finding), last) => {
+                let waiting = Waiting { last, ..waits(kind, Some(name), finding.reason, sentences(&[finding])) };
+                all.waiting.push(waiting);
+                continue;
+            }
+            (None, None) if place == Scope::NotServed => {
+                (Reason::KindNotFound, format!("{} {name}: the API server does not serve {gvk}", gvk.kind))
+            }
+            (None, None) => (Reason::KindUnreachable, format!("{} {name}: {UNREACHABLE}", gvk.kind)),
+        };
+        all.waiting.push(waits(kind, Some(name), reason, message));
+    }
+    for mut item in withheld {
+        let denial = item.last.as_ref().and_then(|last| last.denial(policy));
+        let reason = denial.as_ref().or(item.findings.first()).map_or(Reason::RenderFailed, |finding| finding.reason);
+        // The condition and `explain` add the remedy of the reason.
+        item.findings.iter_mut().filter(|it| it.remedy == reason.remedy()).for_each(|it| it.remedy.clear());
+        let waiting = waits(item.gvk.group_kind(), item.name, reason, sentences(&item.findings));
+        let last = item.last.and_then(|last| marked(last, owner));
+        all.waiting.push(Waiting { withdrawn: item.withdrawn, last, ..waiting });
+    }
+    all
+}
+
+/// The objects of an earlier rendering (class.md C50). The policy is not checked, because objects of a kind that was
+/// denied since are kept, and must therefore still be repaired.
+pub fn as_last_applied(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
+    rendered.objects.into_iter().filter_map(|object| marked(object, owner)).collect()
+}
+
+fn waits(kind: crate::identity::GroupKind, name: Option<String>, reason: Reason, message: String) -> Waiting {
+    Waiting { kind, name, reason, message, withdrawn: false, last: None }
+}
+
+/// The object with our marks, or nothing if it is unknown whether its kind is namespaced.
+fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desired> {
+    let identity = object.identity?;
+    let mut manifest = object.manifest;
+    if identity.group.is_empty() && identity.kind == "Secret" {
+        encode_string_data(&mut manifest);
+    }
+    let mut settings = object.settings;
+    match manifest["metadata"]["annotations"][names::ON_DELETE_ANNOTATION].as_str() {
+        Some("Orphan") => settings.on_delete = Some(OnDelete::Orphan),
+        Some("Delete") => settings.on_delete = Some(OnDelete::Delete),
+        _ => {}
+    }
+    if Host::of(&identity) == Some(Host::ServiceAccount) {
+        // An earlier release would delete an account with marks.
+        let (version, hash) = (object.gvk.version, short_hash(&manifest));
+        return Some(Desired { identity, version, manifest: Arc::new(manifest), hash, settings, exact: false });
+    }
+    marks::mark(&mut manifest, &identity, owner, settings.drift);
+    let hash = short_hash(&manifest);
+    let annotations = manifest.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut);
+    let mut exact = Rank::of(&identity.group, &identity.kind).is_exact()
+        || (object.source.is_some() && settings.drift == Drift::Repair);
+    if let Some(annotations) = annotations {
+        annotations.insert(names::RENDERED_ANNOTATION.into(), Value::from(hash.clone()));
+        match annotations.get(names::EXACT_ANNOTATION).and_then(Value::as_str) {
+            Some("true") => exact = true,
+            Some("false") => exact = false,
+            _ => {}
+        }
+    }
+    if let Some(content) = object.content {
+        content.add_data(&mut manifest);
+        // The source has the data, so a copy can be recreated if a field is immutable.
+        settings.immutable = Immutable::Recreate;
+    }
+    Some(Desired { identity, version: object.gvk.version, manifest: Arc::new(manifest), hash, settings, exact })
+}
+
+/// Moves `stringData` of a Secret into `data`, as the API server does. Otherwise managedFields would contain only
+/// `stringData`, which stored Secrets do not have: changes of the keys would not be detected, and keys that are removed
+/// from the class would stay.
+fn encode_string_data(secret: &mut Value) {
+    let encode = |(key, text): (&String, &Value)| Some((key.clone(), Value::from(STANDARD.encode(text.as_str()?))));
+    let plain = secret.get("stringData").and_then(Value::as_object);
+    // The API server reports values that are not text.
+    let Some(encoded) = plain.and_then(|plain| plain.iter().map(encode).collect::<Option<Map<_, _>>>()) else { return };
+    let Some(secret) = secret.as_object_mut() else { return };
+    if let Some(data) = secret.entry("data").or_insert_with(|| Map::new().into()).as_object_mut() {
+        data.extend(encoded);
+        secret.remove("stringData");
+    }
+}
+
+/// The first 64 bits of the SHA-256 of the JSON text, in hex. This detects changes but not attacks.
+pub fn short_hash(value: &Value) -> String {
+    // invariant: a value can always be written as JSON.
+    hash_of_text(&serde_json::to_string(value).unwrap_or_default())
+}
+
+/// The same for a value that is already JSON text.
+pub(crate) fn hash_of_text(text: &str) -> String {
+    hex(&Sha256::digest(text), 8)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn c34_string_data_of_a_secret_is_applied_as_data() {
+        let encoded = |mut secret: Value| {
+            encode_string_data(&mut secret);
+            secret
+        };
+        let secret = json!({ "data": { "a": "MA==", "b": "Mg==" }, "stringData": { "a": "1" } });
+        assert_eq!(encoded(secret), json!({ "data": { "a": "MQ==", "b": "Mg==" } }));
+        assert_eq!(encoded(json!({ "stringData": { "a": "1" } })), json!({ "data": { "a": "MQ==" } }));
+        for as_it_is in
+            [json!({ "type": "Opaque" }), json!({ "stringData": { "a": 1 } }), json!({ "stringData": {}, "data": 1 })]
+        {
+            assert_eq!(encoded(as_it_is.clone()), as_it_is);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Everything that a pass begins with.
+
+use std::collections::BTreeSet;
+
+use crate::api::{BindingStatus, FieldId};
+use crate::identity::ObjectIdentity;
+use crate::plan::{Exceptions, Intent, ObjectRef, Observed};
+
+/// The observed state of a namespace, and what follows for its recorded objects from the rest of the cluster.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Situation {
+    /// The namespace, its binding and its class.
+    pub observed: Observed,
+    /// Recorded objects that must not be deleted now, whatever their record says (class.md C51).
+    pub spared: BTreeSet<ObjectIdentity>,
+    /// The same for fields.
+    pub spared_fields: BTreeSet<FieldId>,
+    /// Role bindings to which a guarded key has given another role.
+    pub regranted: BTreeSet<ObjectIdentity>,
+    /// Objects with our marks that were not in the inventory when a watch saw them.
+    pub unrecorded: Vec<ObjectRef>,
+    /// Whether its first grants wait for its guardrails (class.md C79).
+    pub guardrails_first: bool,
+    /// The objects that the class does not manage here (class.md C77).
+    pub(crate) exceptions: Exceptions,
+}
+
+impl From<Observed> for Situation {
+    fn from(observed: Observed) -> Self {
+        Self {
+            observed,
+            spared: BTreeSet::new(),
+            spared_fields: BTreeSet::new(),
+            regranted: BTreeSet::new(),
+            unrecorded: Vec::new(),
+            guardrails_first: false,
+            exceptions: Exceptions::default(),
+        }
+    }
+}
+
+impl Observed {
+    /// The status of the binding.
+    pub fn status(&self) -> Option<&BindingStatus> {
+        self.binding.as_ref()?.status.as_ref()
+    }
+
+    /// The class whose objects the namespace has.
+    pub(crate) fn bound_class(&self) -> Option<&str> {
+        self.binding.as_ref().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty())
+    }
+
+    /// Whether the pass may change the objects and fields of a namespace that stays. It may not while the namespace is suspended or
+    /// waits for a licence, except to let it leave its class.
+    pub(crate) fn allows_writes(&self, intent: &Intent) -> bool {
+        intent.namespace().is_some() && (!self.rests() || matches!(intent, Intent::Leave(..)))
+    }
+
+    pub(crate) fn rests(&self) -> bool {
+        self.suspended.is_some() || self.unlicensed.is_some()
+    }
+
+    /// Whether the namespace is on its way from one class to another.
+    pub(crate) fn is_switching(&self) -> bool {
+        let classes = self.bound_class().zip(self.requested.as_ref());
+        classes.is_some_and(|(bound, (requested, _))| bound != requested)
+            || self.status().is_some_and(|status| status.switching)
+    }
+}

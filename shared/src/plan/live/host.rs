@@ -1,0 +1,106 @@
+//! Reads and writes single fields of a namespace and of its `ServiceAccount` `default`.
+
+use serde_json::{Value, json};
+
+use crate::api::{FieldEntry, FieldId, Host};
+use crate::names::ITEM_ANNOTATIONS;
+use crate::plan::{LiveObject, ObjectRef};
+use crate::text::excerpt;
+
+pub(crate) const MAPS: [&str; 2] = ["labels", "annotations"];
+/// Lists of names. A patch replaces such a list as a whole.
+const LISTS: [&str; 2] = ["imagePullSecrets", "secrets"];
+const SWITCH: &str = "automountServiceAccountToken";
+
+pub(crate) fn object(host: Host, namespace: &str) -> ObjectRef {
+    ObjectRef { identity: host.identity(namespace), version: "v1".to_owned() }
+}
+
+/// The fields of a manifest with their values, or what is wrong with it.
+pub(crate) fn fields(host: Host, manifest: &Value) -> Result<Vec<(FieldId, String)>, String> {
+    let mut all = Vec::new();
+    for map in MAPS {
+        let entries = manifest["metadata"][map].as_object().into_iter().flatten();
+        for (key, value) in entries.filter(|(key, _)| !ITEM_ANNOTATIONS.contains(&key.as_str())) {
+            let value = value.as_str().ok_or_else(|| format!("the value of {} must be a string", excerpt(key)))?;
+            all.push((FieldId::new(host, map, key), value.to_owned()));
+        }
+    }
+    for (field, value) in manifest.as_object().into_iter().flatten() {
+        match (field.as_str(), value) {
+            ("apiVersion" | "kind" | "metadata", _) | (_, Value::Null) => {}
+            (SWITCH, Value::Bool(on)) => all.push((FieldId::new(host, field, ""), on.to_string())),
+            (list, Value::Array(entries)) if LISTS.contains(&list) => {
+                for entry in entries {
+                    let name = entry["name"].as_str().ok_or_else(|| format!("each entry of {list} needs a name"))?;
+                    all.push((FieldId::new(host, list, name), String::new()));
+                }
+            }
+            _ => return Err(format!("the field {} is unknown, or has the wrong type", excerpt(field))),
+        }
+    }
+    Ok(all)
+}
+
+/// The value of a field, if the object has it.
+pub(crate) fn value(object: &Value, id: &FieldId) -> Option<String> {
+    match id.field.as_str() {
+        SWITCH => object[SWITCH].as_bool().map(|on| on.to_string()),
+        list if LISTS.contains(&list) => {
+            object[list].as_array()?.iter().any(|entry| entry["name"] == id.key).then(String::new)
+        }
+        map => object["metadata"][map][&id.key].as_str().map(str::to_owned),
+    }
+}
+
+/// Adds to a merge patch for `live` that a field gets this value, or is removed. Entries of others stay in a list.
+pub(crate) fn set(patch: &mut Value, live: &Value, id: &FieldId, to: Option<&str>) {
+    if value(live, id).as_deref() == to {
+        return;
+    }
+    match id.field.as_str() {
+        SWITCH => patch[SWITCH] = json!(to.map(|on| on == "true")),
+        list if LISTS.contains(&list) => {
+            let mut entries = patch.get(list).unwrap_or(&live[list]).as_array().cloned().unwrap_or_default();
+            entries.retain(|entry| entry["name"] != id.key);
+            entries.extend(to.map(|_| json!({ "name": id.key })));
+            patch[list] = entries.into();
+            // Otherwise an entry that was added since the read would be lost.
+            patch["metadata"]["resourceVersion"] = live["metadata"]["resourceVersion"].clone();
+        }
+        map => patch["metadata"][map][&id.key] = json!(to),
+    }
+}
+
+/// An object that has exactly the fields that were set on this host.
+pub fn with_fields(host: Host, entries: &[FieldEntry]) -> Value {
+    let mut object = Value::Null;
+    for entry in entries.iter().filter(|entry| entry.id.kind == host && !entry.pending) {
+        set(&mut object, &Value::Null, &entry.id, Some(&entry.value));
+    }
+    object
+}
+
+/// The field managers of a field.
+pub(crate) fn owners<'a>(live: &'a LiveObject, id: &FieldId) -> Vec<&'a str> {
+    let (field, key) = (format!("f:{}", id.field), format!("f:{}", id.key));
+    let holds = |fields: Value| !fields[&field].is_null() || !fields["f:metadata"][&field][&key].is_null();
+    live.others.iter().filter(|held| holds(held.fields.read())).map(|held| held.manager.as_str()).collect()
+}
+
+/// The path of a field, for messages.
+pub(crate) fn path(id: &FieldId) -> String {
+    match id.field.as_str() {
+        SWITCH => format!(".{SWITCH}"),
+        list if LISTS.contains(&list) => format!(".{list}[{}]", id.key),
+        map => format!(".metadata.{map}.{}", id.key),
+    }
+}
+
+/// The object, for messages.
+pub(crate) fn readable(host: Host) -> &'static str {
+    match host {
+        Host::Namespace => "namespace metadata",
+        Host::ServiceAccount => "ServiceAccount default",
+    }
+}

@@ -1,0 +1,106 @@
+//! Whether a removal is large, so that it needs a turn, and whether it has had that turn (class.md C47).
+//!
+//! Ordinary changes are not slowed down, such as removing one of several items from a class, or deleting a namespace.
+
+use std::collections::BTreeMap;
+
+use crate::api::BindingStatus;
+use crate::class::rank::Rank;
+use crate::identity::GroupKind;
+use crate::plan::record::Records;
+use crate::plan::record::field::FieldRecord;
+use crate::plan::record::lifecycle::Lifecycle;
+use crate::plan::record::object::{ObjectRecord, State};
+use crate::plan::{Fate, Intent, Observed};
+
+impl Records {
+    /// The class whose pace applies, if the removal needs a turn. Only its result counts, and not its cause.
+    pub(crate) fn paced_class(&self, observed: &Observed, intent: &Intent) -> Option<String> {
+        let deleted = || self.lifecycles().filter(|lifecycle| lifecycle.fate() == Fate::DeleteInTurn);
+        deleted().next().filter(|_| !observed.unpaced)?;
+        // What already waits keeps waiting, even if something else was created in the meantime.
+        let waits = deleted().any(|lifecycle| lifecycle.removal.class().is_some());
+        // What was waiting can be wanted again, and then its class has no say.
+        let leaving = self.lifecycles().filter(|lifecycle| lifecycle.fate().leaves());
+        let requested = if let Intent::Converge(goal) = intent { &goal.class } else { "" };
+        let class = leaving.filter_map(|lifecycle| lifecycle.removal.class()).chain(observed.bound_class()).next();
+        (waits || self.loses_most() || self.loses_last_guardrail(intent)).then(|| class.unwrap_or(requested).to_owned())
+    }
+
+    /// Whether the namespace loses more than half of what its class gave it. A new object makes up for an old one of the same
+    /// kind, and a new field for an old one.
+    fn loses_most(&self) -> bool {
+        let new = count(self.objects.iter().filter(|object| object.state == State::New));
+        let lost_of =
+            |(kind, deleted): (GroupKind, usize)| deleted.saturating_sub(new.get(&kind).copied().unwrap_or(0));
+        let lost: usize = count(self.paced_objects()).into_iter().map(lost_of).sum();
+        let had = self.managed_objects().count();
+        let new_fields = self.fields.iter().filter(|field| field.is_pending).count();
+        let lost_fields = self.paced_fields().count().saturating_sub(new_fields);
+        // Objects are also counted alone, so that many labels do not outweigh them.
+        2 * lost > had || 2 * (lost + lost_fields) > had + self.fields.len() - new_fields
+    }
+
+    /// Whether it loses its Pod Security level, or its last guardrail of a kind.
+    fn loses_last_guardrail(&self, intent: &Intent) -> bool {
+        let (had, desired) = (count(self.managed_objects()), intent.rendering().map_or(&[][..], |it| &it.desired));
+        let is_last = |(kind, deleted): (GroupKind, usize)| {
+            Rank::of(&kind.group, &kind.kind) == Rank::Restriction
+                && had.get(&kind).is_none_or(|had| *had <= deleted)
+                && !desired.iter().any(|desired| kind.is(&desired.identity.group, &desired.identity.kind))
+        };
+        count(self.paced_objects()).into_iter().any(is_last) || self.paced_fields().any(|field| field.id.is_guardrail())
+    }
+
+    /// Whether `stored` says of everything that the pass deletes in its turn that its removal has begun. What is left of an
+    /// interrupted removal can look larger than the whole did, and the namespace would wait although it has lost something.
+    pub(crate) fn removal_is_announced(&self, stored: Option<&BindingStatus>) -> bool {
+        let Some(BindingStatus { inventory, fields, .. }) = stored else { return false };
+        let objects =
+            self.paced_objects().map(|object| inventory.iter().any(|entry| entry.going && entry.is(&object.identity)));
+        let fields = self.paced_fields().map(|field| fields.iter().any(|entry| entry.going && entry.id == field.id));
+        objects.chain(fields).reduce(|all, one| all && one).unwrap_or_default()
+    }
+
+    /// Records whether that removal has begun. No other one has.
+    pub(crate) fn set_removal_begun(&mut self, has_begun: bool) {
+        for object in &mut self.objects {
+            let is_paced = is_paced(object);
+            object.lifecycle.removal.set_begun(has_begun && is_paced);
+        }
+        for lifecycle in self.fields.iter_mut().map(|field| &mut field.lifecycle) {
+            lifecycle.removal.set_begun(has_begun && lifecycle.fate() == Fate::DeleteInTurn);
+        }
+    }
+
+    /// Whether that removal has several parts, so that it can be interrupted between them.
+    pub(crate) fn removes_several(&self) -> bool {
+        self.paced_objects().count() + self.paced_fields().count() > 1
+    }
+
+    fn lifecycles(&self) -> impl Iterator<Item = &Lifecycle> {
+        self.objects.iter().map(|object| &object.lifecycle).chain(self.fields.iter().map(|field| &field.lifecycle))
+    }
+
+    fn managed_objects(&self) -> impl Iterator<Item = &ObjectRecord> {
+        self.objects.iter().filter(|object| object.state.was_created() && !object.lifecycle.is_exception)
+    }
+
+    fn paced_objects(&self) -> impl Iterator<Item = &ObjectRecord> {
+        self.objects.iter().filter(|object| is_paced(object))
+    }
+
+    fn paced_fields(&self) -> impl Iterator<Item = &FieldRecord> {
+        self.fields.iter().filter(|field| field.lifecycle.fate() == Fate::DeleteInTurn)
+    }
+}
+
+fn is_paced(object: &ObjectRecord) -> bool {
+    object.lifecycle.fate() == Fate::DeleteInTurn && object.state.was_created()
+}
+
+fn count<'a>(objects: impl Iterator<Item = &'a ObjectRecord>) -> BTreeMap<GroupKind, usize> {
+    let mut counts = BTreeMap::new();
+    objects.for_each(|object| *counts.entry(object.identity.group_kind()).or_default() += 1);
+    counts
+}

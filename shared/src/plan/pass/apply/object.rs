@@ -1,0 +1,381 @@
+//! The requests for one object of a class (class.md C31, C33, C34). Its record says which comes first. If another client gets in
+//! between, the next attempt begins with a read.
+
+use serde_json::json;
+
+use crate::api::{Adoption, Drift, Immutable};
+use crate::names::{OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION};
+use crate::plan::input::exceptions::{names_object, released};
+use crate::plan::live::drift;
+use crate::plan::pass::{Pass, Stop, binding};
+use crate::plan::record::object::State;
+use crate::plan::{Cluster, Desired, Inspected, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
+use crate::reason::Reason;
+
+/// If another client keeps creating and deleting the object, the next pass continues.
+const MOST_ATTEMPTS: u8 = 4;
+
+/// How an object is in the end, unless it has failed.
+#[derive(Debug)]
+pub(super) enum Applied {
+    Unchanged,
+    /// It may differ, and is not repaired: not yet, or because its class ignores drift.
+    NotRepaired,
+    /// It is as the class says. `fields` is the hash of our entry in `managedFields`.
+    Written {
+        uid: String,
+        fields: String,
+    },
+}
+
+/// What was learned about the object on the way.
+#[derive(Debug, Default)]
+pub(super) struct Findings {
+    /// The change by another client that was to be undone.
+    pub(super) drift: Option<String>,
+    pub(super) was_created: bool,
+    /// Its content was compared with the manifest.
+    pub(super) was_compared: bool,
+    /// It existed, with our marks.
+    pub(super) was_ours: bool,
+    /// The UID for which an update was sent.
+    pub(super) updated_uid: Option<String>,
+}
+
+/// How an attempt begins.
+enum Attempt {
+    Create,
+    Read,
+    Update(String),
+    Inspect,
+    Recreate,
+}
+
+/// Why an attempt ends without a result.
+enum Break {
+    Retry(Attempt),
+    Fail(Refusal),
+    Stop(Stop),
+}
+
+impl From<Stop> for Break {
+    fn from(stop: Stop) -> Self {
+        Self::Stop(stop)
+    }
+}
+
+/// One object in one pass.
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
+struct Object<'p, 'a, C> {
+    pass: &'p mut Pass<'a, C>,
+    desired: &'p Desired,
+    /// Its record before the first request.
+    recorded: State,
+    /// Whether an object of others with its name may be taken over.
+    adopts: bool,
+    /// Whether to take fields from other managers.
+    force: bool,
+    /// Others may have added fields and hidden that in `managedFields`.
+    is_suspect: bool,
+    /// Another object has the name of a guardrail, grant or copy of ours.
+    is_usurped: bool,
+    /// It is a guardrail or grant with owner references, by which the garbage collector could be made to delete it.
+    has_owners: bool,
+    findings: Findings,
+}
+
+/// Makes the object as `desired` says, with as few requests as its record allows.
+pub(super) async fn apply(
+    pass: &mut Pass<'_, impl Cluster>,
+    desired: &Desired,
+) -> Result<(Result<Applied, Refusal>, Findings), Stop> {
+    let (observed, identity) = (&pass.situation.observed, &desired.identity);
+    if let Some(refused) = observed.refused.get(identity).filter(|refused| refused.hash == desired.hash) {
+        return Ok((Err(Refusal { reason: refused.reason, message: refused.message.clone() }), Findings::default()));
+    }
+    let suspect = observed.suspects.get(identity);
+    // Others could write it while it was an exception. Now it is taken back, whoever has it.
+    let was_exception = released(observed.status()).any(|entry| names_object(entry, identity));
+    let recorded = pass.records.object(identity).map_or(State::New, |record| record.state.clone());
+    let first = match (&recorded, suspect) {
+        (State::New, _) if !was_exception => Attempt::Create,
+        (State::Applied { uid, hashes }, _) if hashes.manifest != desired.hash => Attempt::Update(uid.clone()),
+        (State::Applied { .. }, None) => return Ok((Ok(Applied::Unchanged), Findings::default())),
+        (State::Applied { .. }, Some(suspect)) if suspect.waits => {
+            return Ok((Ok(Applied::NotRepaired), Findings::default()));
+        }
+        (State::Applied { .. }, Some(_)) => Attempt::Inspect,
+        _ => Attempt::Read,
+    };
+    let mut object = Object {
+        pass,
+        desired,
+        recorded,
+        adopts: was_exception || desired.settings.adoption == Adoption::Adopt,
+        force: was_exception || desired.settings.drift == Drift::Repair,
+        is_suspect: was_exception || suspect.is_some_and(|suspect| suspect.seen),
+        is_usurped: was_exception && desired.owns_its_name(),
+        has_owners: false,
+        findings: Findings::default(),
+    };
+    let mut attempt = first;
+    for _ in 0..MOST_ATTEMPTS {
+        match object.attempt(attempt).await {
+            Ok(applied) => return Ok((Ok(applied), object.findings)),
+            Err(Break::Fail(refusal)) => return Ok((Err(refusal), object.findings)),
+            Err(Break::Stop(stop)) => return Err(stop),
+            Err(Break::Retry(next)) => attempt = next,
+        }
+    }
+    let message = "another client keeps creating and deleting it".to_owned();
+    Ok((Err(Refusal { reason: Reason::ApplyFailed, message }), object.findings))
+}
+
+impl<C: Cluster> Object<'_, '_, C> {
+    async fn attempt(&mut self, attempt: Attempt) -> Result<Applied, Break> {
+        let applied = match attempt {
+            Attempt::Create => self.create().await,
+            Attempt::Read => self.read_and_update().await,
+            Attempt::Update(uid) => self.update(uid).await,
+            Attempt::Inspect => self.repair().await,
+            Attempt::Recreate => self.delete_to_recreate().await,
+        }?;
+        if let Applied::Written { uid, .. } = &applied
+            && std::mem::take(&mut self.has_owners)
+        {
+            let patch = Step::patch(self.desired.reference(), uid, json!({ "metadata": { "ownerReferences": null } }));
+            match self.pass.send(patch).await? {
+                Outcome::Done | Outcome::Applied { .. } => {}
+                Outcome::PreconditionFailed | Outcome::Read(None) => return Err(Break::Retry(Attempt::Read)),
+                other => return Err(Break::Fail(other.into_refusal())),
+            }
+        }
+        Ok(applied)
+    }
+
+    async fn create(&mut self) -> Result<Applied, Break> {
+        // With the UID of its predecessor in the binding, a crash would leave an object that looks like that of others.
+        if self.pass.records.object_mut(&self.desired.identity).is_some_and(|record| record.state.forget_uid()) {
+            binding::write_ahead(self.pass).await?;
+        }
+        match self.pass.send(self.apply_step(Precondition::Absent)).await? {
+            Outcome::Applied { uid, fields, .. } => {
+                self.findings.was_created = true;
+                Ok(Applied::Written { uid, fields })
+            }
+            Outcome::PreconditionFailed => Err(Break::Retry(Attempt::Read)),
+            other => Err(Break::Fail(other.into_refusal())),
+        }
+    }
+
+    /// Updates the object if it is ours, or may become ours.
+    async fn read_and_update(&mut self) -> Result<Applied, Break> {
+        let live = self.read().await?;
+        self.has_owners = self.has_owners(&live);
+        ensure_not_being_deleted(&live)?;
+        let was_recorded = self.recorded.uid().is_some() || self.recorded.hashes().is_some();
+        match self.ownership(&live) {
+            Ownership::Ours => {
+                self.findings.was_ours = true;
+                self.pass.progress.report.lost |= self.pass.situation.observed.binding.is_none();
+                let is_restored =
+                    live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|uid| uid != self.namespace_uid());
+                // What tenants may change comes back from a backup as it is.
+                if is_restored && !self.repairs() {
+                    return Ok(Applied::Written { uid: live.uid, fields: String::new() });
+                }
+            }
+            // A tenant must not get the name by creating the object again faster than we do.
+            Ownership::Foreign if was_recorded && self.desired.owns_its_name() && self.force => self.is_usurped = true,
+            Ownership::Foreign if self.adopts => self.force = true,
+            Ownership::Foreign => {
+                return Err(fail(Reason::NotOwned, format!("it already exists ({})", live.held_by())));
+            }
+            Ownership::AnotherNamespaces => {
+                let whose = live.labels.get(OBJECT_NAMESPACE_LABEL).map_or("", String::as_str);
+                return Err(fail(Reason::NotOwned, format!("it already exists and belongs to namespace {whose:?}")));
+            }
+        }
+        self.update(live.uid).await
+    }
+
+    /// Sets our fields. If the object must be exact, it then removes those of others.
+    async fn update(&mut self, uid: String) -> Result<Applied, Break> {
+        let outcome = self.pass.send(self.apply_step(Precondition::Uid(uid.clone()))).await?;
+        self.findings.updated_uid = Some(uid.clone());
+        let must_be_exact = self.desired.exact && self.repairs();
+        match outcome {
+            Outcome::Applied { uid, fields, extended } if must_be_exact && (extended || self.is_suspect) => {
+                self.replace(uid, fields).await
+            }
+            Outcome::Applied { uid, fields, .. } => Ok(Applied::Written { uid, fields }),
+            // Fields that others added conflict with ours. Or admission changes ours, and theirs must go all the same.
+            Outcome::Refused(Refusal { reason, .. })
+                if (reason == Reason::InvalidManifest && self.findings.was_compared)
+                    || (reason == Reason::AdmissionChanged && must_be_exact) =>
+            {
+                self.replace(uid, self.recorded_fields()).await
+            }
+            other => Err(self.after_failed_write(other)),
+        }
+    }
+
+    /// Makes the object equal to the manifest. If our entry in `managedFields` is not the `expected` one then, an update follows.
+    async fn replace(&mut self, uid: String, expected: String) -> Result<Applied, Break> {
+        self.is_suspect = false;
+        let (object, manifest) = (self.desired.reference(), self.desired.manifest.clone());
+        match self.pass.send(Step::Replace { object, uid, manifest }).await? {
+            Outcome::Applied { uid, fields, .. } if fields == expected => Ok(Applied::Written { uid, fields }),
+            Outcome::Applied { uid, .. } => Err(Break::Retry(Attempt::Update(uid))),
+            Outcome::Read(None) => Err(Break::Retry(Attempt::Create)),
+            other => Err(self.after_failed_write(other)),
+        }
+    }
+
+    fn after_failed_write(&self, outcome: Outcome) -> Break {
+        let Desired { identity, settings, .. } = self.desired;
+        let has_new_role = self.pass.records.object(identity).is_some_and(|record| record.has_new_role);
+        let may_recreate = (settings.immutable == Immutable::Recreate || self.is_usurped || has_new_role)
+            && !identity.group_kind().holds_data();
+        match outcome {
+            Outcome::PreconditionFailed => Break::Retry(Attempt::Read),
+            Outcome::Refused(Refusal { reason: Reason::ImmutableField, .. }) if may_recreate => {
+                Break::Retry(Attempt::Recreate)
+            }
+            other => Break::Fail(other.into_refusal()),
+        }
+    }
+
+    /// Deletes an object in which an immutable field must change. This is the only deletion of an object that its class has.
+    async fn delete_to_recreate(&mut self) -> Result<Applied, Break> {
+        let live = self.read().await?;
+        ensure_not_being_deleted(&live)?;
+        let ownership = self.ownership(&live);
+        if ownership != Ownership::Ours && !(ownership == Ownership::Foreign && self.is_usurped) {
+            let message = format!("its nsclass.io labels or annotations were removed ({})", live.held_by());
+            return Err(fail(Reason::NotOwned, message));
+        }
+        Err(match self.pass.send(Step::Delete { object: self.desired.reference(), uid: live.uid }).await? {
+            Outcome::DeleteAccepted | Outcome::Read(None) | Outcome::PreconditionFailed => Break::Retry(Attempt::Read),
+            other => Break::Fail(other.into_refusal()),
+        })
+    }
+
+    /// Compares the content, and not only the metadata: a client that can change the content can also forge the metadata.
+    async fn repair(&mut self) -> Result<Applied, Break> {
+        let (object, Desired { manifest, exact, .. }) = (self.desired.reference(), self.desired);
+        let inspect = Step::Inspect { object, manifest: manifest.clone(), exact: *exact, marks: self.force };
+        let inspected = match self.pass.send(inspect).await? {
+            Outcome::Inspected(inspected) => Some(*inspected),
+            Outcome::Read(None) => None,
+            Outcome::PreconditionFailed => return Err(Break::Retry(Attempt::Inspect)),
+            other => return Err(Break::Fail(other.into_refusal())),
+        };
+        self.findings.was_compared = true;
+        if let Some(inspected) = inspected {
+            return self.undo_difference(inspected).await;
+        }
+        self.note_drift("it was deleted".into())?;
+        self.create().await
+    }
+
+    async fn undo_difference(&mut self, Inspected { live, difference }: Inspected) -> Result<Applied, Break> {
+        let is_replaced = Some(&*live.uid) != self.recorded.uid();
+        // If our entry in `managedFields` differs, the watch would miss the next change.
+        let has_our_fields = live.fields.as_ref() == self.recorded.hashes().map(|hashes| &hashes.fields);
+        self.is_suspect |= is_replaced;
+        self.has_owners = self.force && self.has_owners(&live);
+        match (difference, self.desired.settings.drift) {
+            (Ok(None), _) if self.has_owners && !is_replaced => {
+                self.note_drift("it had an owner reference".into())?;
+                return self.update(live.uid).await;
+            }
+            (Ok(None), Drift::Repair) if has_our_fields && !is_replaced => return Ok(Applied::Unchanged),
+            (Ok(None), Drift::Report | Drift::Ignore) if is_replaced && self.ownership(&live) == Ownership::Ours => {
+                return Ok(Applied::Written { uid: live.uid, fields: self.recorded_fields() });
+            }
+            (Ok(None), Drift::Report | Drift::Ignore) => return Ok(Applied::Unchanged),
+            _ if is_replaced => {
+                self.note_drift("it was replaced by another object".into())?;
+                return self.read_and_update().await;
+            }
+            // An admission policy now refuses what was applied before. The object is still correct.
+            (Err(_), _) if has_our_fields && !self.is_suspect => return Ok(Applied::Unchanged),
+            (_, Drift::Ignore) => return Ok(Applied::NotRepaired),
+            (Err(refusal), Drift::Report) => return Err(Break::Fail(refusal)),
+            // It is unknown whether the object differs. A write shows that.
+            (Err(_), Drift::Repair) if has_our_fields => {}
+            (Ok(None), Drift::Repair) => {
+                self.is_suspect = false;
+                self.note_drift(drift::phrase(self.desired, &live, None))?;
+                return self.update(live.uid).await;
+            }
+            (difference, _) => {
+                self.note_drift(drift::phrase(self.desired, &live, difference.ok().flatten().as_ref()))?
+            }
+        }
+        if self.desired.exact {
+            self.replace(live.uid, self.recorded_fields()).await
+        } else {
+            self.update(live.uid).await
+        }
+    }
+
+    /// Another client changed the object. That is a failure unless the class repairs drift.
+    fn note_drift(&mut self, what: String) -> Result<(), Break> {
+        if !self.repairs() {
+            let drift = self.desired.settings.drift;
+            return Err(fail(Reason::Drifted, format!("{what}; not repaired, because the class has drift: {drift:?}")));
+        }
+        self.findings.drift = Some(what);
+        Ok(())
+    }
+
+    /// The live object. If there is none, the next attempt creates it.
+    async fn read(&mut self) -> Result<LiveObject, Break> {
+        match self.pass.send(Step::Read(self.desired.reference())).await? {
+            Outcome::Read(Some(live)) => Ok(*live),
+            Outcome::Read(None) => Err(Break::Retry(Attempt::Create)),
+            other => Err(Break::Fail(other.into_refusal())),
+        }
+    }
+
+    fn apply_step(&self, precondition: Precondition) -> Step {
+        let (object, manifest) = (self.desired.reference(), self.desired.manifest.clone());
+        Step::Apply { object, manifest, precondition, force: self.force }
+    }
+
+    fn repairs(&self) -> bool {
+        self.desired.settings.drift == Drift::Repair
+    }
+
+    fn recorded_fields(&self) -> String {
+        self.recorded.hashes().map(|hashes| hashes.fields.clone()).unwrap_or_default()
+    }
+
+    fn has_owners(&self, live: &LiveObject) -> bool {
+        self.desired.rank().is_exact() && !live.owners.is_empty()
+    }
+
+    fn namespace_uid(&self) -> &str {
+        self.pass.intent().namespace().map_or("", |namespace| &namespace.uid)
+    }
+
+    fn ownership(&self, live: &LiveObject) -> Ownership {
+        live.ownership(&self.desired.identity, &self.pass.situation.observed.name, self.namespace_uid())
+    }
+}
+
+fn ensure_not_being_deleted(live: &LiveObject) -> Result<(), Break> {
+    if live.deleting_since.is_none() {
+        return Ok(());
+    }
+    let finalizers =
+        (!live.finalizers.is_empty()).then(|| format!(" and waits for the finalizers {}", live.finalizers.join(", ")));
+    let message = format!("it is being deleted{}; it will be recreated afterwards", finalizers.unwrap_or_default());
+    Err(fail(Reason::ApplyFailed, message))
+}
+
+fn fail(reason: Reason, message: String) -> Break {
+    Break::Fail(Refusal { reason, message })
+}

@@ -1,0 +1,60 @@
+//! Where a pass sends its requests.
+
+use super::{Pass, Stop};
+use crate::api::NamespaceClassBinding;
+use crate::plan::{Outcome, Situation, Step};
+
+/// What a pass needs from outside: the API server and the pace of removals, or a model of them.
+pub trait Cluster {
+    /// Executes a step.
+    fn send(&mut self, step: &Step) -> impl Future<Output = Outcome>;
+
+    /// Checks with the API server what the pass began with: the namespace, its binding and its classes. `binding` is the last one
+    /// that the pass has written or observed. A reconcile calls this at most once.
+    fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> impl Future<Output = Confirmation>;
+}
+
+/// Whether a pass may take something away.
+#[derive(Debug)]
+pub enum Confirmation {
+    /// Yes, because it began with the true situation.
+    Confirmed,
+    /// No, because this is the true situation.
+    Changed(Box<Situation>),
+    /// No, because the API server could not be asked.
+    Unknown,
+}
+
+impl<C: Cluster> Pass<'_, C> {
+    /// Sends a request. The pass ends if the answer shows that it is out of date.
+    pub(super) async fn send(&mut self, step: Step) -> Result<Outcome, Stop> {
+        match self.send_even_if_outdated(step).await? {
+            Outcome::Stale => Err(Stop::Outdated),
+            outcome => Ok(outcome),
+        }
+    }
+
+    /// Sends a request. If that takes something away, the situation is confirmed first.
+    pub(super) async fn send_even_if_outdated(&mut self, step: Step) -> Result<Outcome, Stop> {
+        if step.takes_away() || self.records.ends_exception(self.intent()) {
+            self.confirm().await?;
+        }
+        Ok(match self.cluster.send(&step).await {
+            // The cluster has tried again as often as it wants to.
+            Outcome::Busy { refusal, .. } => Outcome::Refused(refusal),
+            outcome => outcome,
+        })
+    }
+
+    /// Ends the pass unless the API server confirms the situation.
+    pub(super) async fn confirm(&mut self) -> Result<(), Stop> {
+        if std::mem::replace(&mut self.is_confirmed, true) {
+            return Ok(());
+        }
+        match self.cluster.confirm(self.progress.binding.as_deref()).await {
+            Confirmation::Confirmed => Ok(()),
+            Confirmation::Changed(live) => Err(Stop::PlanAgain(live)),
+            Confirmation::Unknown => Err(Stop::Outdated),
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! What a pass reads before it decides, and the problems that it knows then.
+
+use std::collections::BTreeMap;
+
+use super::{Pass, Stop, namespace};
+use crate::api::Host;
+use crate::identity::ObjectIdentity;
+use crate::plan::live::host;
+use crate::plan::record::compare::must_read;
+use crate::plan::{
+    Cluster, Failure, Intent, LiveObject, ObjectRef, Outcome, Ownership, Refusal, Situation, Step, Waiting,
+};
+use crate::reason::Reason;
+
+/// The most unrecorded objects that one pass reads. A message names fewer.
+const MOST_UNRECORDED: usize = 10;
+
+/// Each object that was read: as it is, absent, or why that is unknown.
+pub(crate) type Found = BTreeMap<ObjectIdentity, Result<Option<LiveObject>, Refusal>>;
+
+/// Reads the hosts of fields, and the objects that may have our marks without a record. At rest there are none of these.
+pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Stop> {
+    let (situation, observed, intent) = (pass.situation, &pass.situation.observed, pass.intent());
+    let is_needed = |host: &Host| {
+        must_read(*host, observed, intent)
+            || (*host == Host::Namespace && namespace::label_is_in_doubt(observed, intent))
+    };
+    let hosts: Vec<_> =
+        Host::ALL.into_iter().filter(is_needed).map(|host| host::object(host, &observed.name)).collect();
+    let (unrecorded, mut found) = (unrecorded(situation, intent), Found::new());
+    for object in hosts.iter().chain(&unrecorded) {
+        found.insert(object.identity.clone(), read_one(pass, object.clone()).await?);
+    }
+    for ObjectRef { identity, .. } in &unrecorded {
+        if matches!(&found[identity], Ok(Some(live)) if live.ownership(identity, &observed.name, "") == Ownership::Ours)
+        {
+            let message =
+                "it has the operator's marks, but is not in the class; it is kept, because it may be restored data";
+            pass.fail(Some(identity), Reason::Unrecorded, message.to_owned());
+        }
+    }
+    pass.progress.report.failures.extend(known_problems(pass.intent()));
+    Ok(found)
+}
+
+/// An object as it is, nothing if it is absent, or why that is unknown.
+pub(super) async fn read_one(
+    pass: &mut Pass<'_, impl Cluster>,
+    object: ObjectRef,
+) -> Result<Result<Option<LiveObject>, Refusal>, Stop> {
+    Ok(match pass.send(Step::Read(object)).await? {
+        Outcome::Read(live) => Ok(live.map(|live| *live)),
+        other => Err(other.into_refusal()),
+    })
+}
+
+/// Whether the result of a read of this object must have [`LiveObject::whole`].
+pub fn is_read_whole(object: &ObjectIdentity) -> bool {
+    Host::of(object).is_some() || is_quota(object)
+}
+
+pub(super) fn is_quota(object: &ObjectIdentity) -> bool {
+    object.group.is_empty() && object.kind == "ResourceQuota"
+}
+
+/// The objects that a watch saw with our marks, although neither the binding nor the class has them. They are never deleted.
+fn unrecorded(situation: &Situation, intent: &Intent) -> Vec<ObjectRef> {
+    let Some(rendering) = intent.rendering().filter(|rendering| rendering.partial.is_none()) else { return Vec::new() };
+    let is_known = |object: &ObjectIdentity| {
+        situation.exceptions.covers_object(object)
+            || situation.observed.status().is_some_and(|status| status.inventory.iter().any(|entry| entry.is(object)))
+            || rendering.has(object)
+            || rendering.waiting.iter().any(|item| item.is_named(object))
+    };
+    situation.unrecorded.iter().filter(|object| !is_known(&object.identity)).take(MOST_UNRECORDED).cloned().collect()
+}
+
+/// Why the class, or items of it, cannot be applied.
+fn known_problems(intent: &Intent) -> Vec<Failure> {
+    let problem = |reason, message: &String| Failure { object: None, reason, message: message.clone() };
+    match intent {
+        Intent::Hold(_, reason, message) => vec![problem(*reason, message)],
+        Intent::Damaged(message) => vec![problem(Reason::InventoryCorrupted, message)],
+        Intent::Converge(goal) => {
+            let of_class = goal.rendering.partial.iter().map(|message| problem(Reason::ClassInvalid, message));
+            of_class
+                .chain(goal.rendering.waiting.iter().chain(&goal.rendering.left_out).map(Waiting::failure))
+                .collect()
+        }
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,58 @@
+//! Asks whether it is the turn of the namespace for a large removal, and records that this removal has begun (class.md C47).
+
+use super::{Pass, Stop, binding};
+use crate::api::{conditions, get_condition};
+use crate::plan::status::binding::with_records;
+use crate::plan::{Cluster, Intent, Outcome, Step};
+use crate::reason::Reason;
+
+/// The right of a pass to a large removal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Turn {
+    /// It has none: it removes little or nothing, or it waits.
+    None,
+    /// The pace has given it the turn.
+    Granted,
+    /// An earlier pass had the turn, and this one finishes its removal.
+    Continued,
+}
+
+/// If the namespace must wait, that becomes an obstacle, and the caller plans again.
+pub(super) async fn ask(pass: &mut Pass<'_, impl Cluster>) -> Result<Turn, Stop> {
+    let observed = &pass.situation.observed;
+    if pass.records.removal_is_announced(observed.status()) {
+        return Ok(Turn::Continued);
+    }
+    let Some(class) = pass.records.paced_class(observed, pass.intent()) else { return Ok(Turn::None) };
+    let Outcome::Wait(time) = pass.send(Step::AskPace { class }).await? else { return Ok(Turn::Granted) };
+    (pass.progress.turn, pass.obstacles.must_wait) = (Some(time), true);
+    if let Intent::Leave(namespace, departure) = pass.intent().clone() {
+        // Until then, the objects are repaired as during `optOutDelay`.
+        pass.progress.intent = Intent::Depart(namespace, departure);
+    }
+    Ok(Turn::None)
+}
+
+/// Stores that the removal has begun, unless the binding says so already. After a crash, the rest then needs no second turn.
+pub(super) async fn announce(pass: &mut Pass<'_, impl Cluster>, turn: Turn) -> Result<(), Stop> {
+    let is_needed = turn == Turn::Granted && pass.records.removes_several();
+    let Some(stored) = pass.progress.binding.as_ref().filter(|_| is_needed) else { return Ok(()) };
+    let ready = stored.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
+    // It is not written again and again for a removal that the API server keeps refusing.
+    let refusals = [Reason::DeleteFailed, Reason::Forbidden, Reason::KindUnreachable].map(Reason::as_str);
+    if pass.records.removal_is_announced(stored.status.as_ref())
+        || ready.is_some_and(|it| refusals.contains(&&*it.reason))
+    {
+        return Ok(());
+    }
+    let announced = with_records(stored, pass.intent(), &pass.records);
+    binding::store(pass, Step::WriteBinding(announced.into())).await
+}
+
+/// A removal that has deleted nothing has not begun. Otherwise all namespaces could go at once when the API server accepts
+/// deletions again.
+pub(super) fn give_back_if_unused<C>(pass: &mut Pass<'_, C>, turn: Turn) {
+    if !pass.progress.has_deleted && turn != Turn::Continued {
+        pass.records.set_removal_begun(false);
+    }
+}

@@ -1,0 +1,166 @@
+//! Compares the fields that a class defines with their records and with their hosts: the namespace and its `ServiceAccount` `default`.
+
+use std::collections::BTreeMap;
+
+use super::field::FieldRecord;
+use super::locks;
+use crate::api::{Adoption, Drift, FieldEntry, FieldId, Host};
+use crate::class::ItemSettings;
+use crate::names::FIELD_MANAGER;
+use crate::plan::live::host;
+use crate::plan::pass::look::Found;
+use crate::plan::{Intent, LiveObject, Observed, Refusal};
+use crate::reason::Reason;
+
+/// The hosts of fields in one pass.
+#[derive(Debug, Default)]
+pub(crate) struct Hosts {
+    /// Those that were read. Only these can be written.
+    pub(crate) live: BTreeMap<Host, LiveObject>,
+    /// Why fields are not as the class says.
+    pub(crate) problems: Vec<(Host, Refusal)>,
+}
+
+/// A field of a class.
+struct WantedField {
+    entry: FieldEntry,
+    adopts: bool,
+    drift: Drift,
+}
+
+/// Whether a host must be read. The watch of namespaces has their labels, so labels that are right need no request.
+pub(crate) fn must_read(host: Host, observed: &Observed, intent: &Intent) -> bool {
+    let Some(namespace) = intent.namespace().filter(|_| observed.allows_writes(intent)) else { return false };
+    let wanted = wanted(host, observed, intent);
+    let entries = observed.status().map_or(&[][..], |status| &status.fields);
+    let recorded: Vec<&FieldEntry> = entries.iter().filter(|entry| entry.id.kind == host).collect();
+    let Some(applied) = namespace.metadata.as_ref().filter(|_| host == Host::Namespace) else {
+        return !(wanted.is_empty() && recorded.is_empty());
+    };
+    let is_right = |(field, entry): (&WantedField, &&FieldEntry)| {
+        field.entry == FieldEntry { found: false, ..FieldEntry::clone(entry) }
+            && entry.id.field == "labels"
+            && applied.labels.get(&entry.id.key) == Some(&entry.value)
+    };
+    wanted.len() != recorded.len()
+        || !wanted.iter().zip(&recorded).all(is_right)
+        || applied.hash != locks::hash(recorded)
+}
+
+/// Records the fields of the class, and marks those that must be set and those that are stale.
+pub(super) fn with_hosts(records: &mut Vec<FieldRecord>, observed: &Observed, intent: &Intent, found: &Found) -> Hosts {
+    let mut hosts = Hosts::default();
+    for host in Host::ALL.into_iter().filter(|host| !found.is_empty() && must_read(*host, observed, intent)) {
+        let wanted = wanted(host, observed, intent);
+        match found.get(&host.identity(&observed.name)) {
+            Some(Ok(Some(live))) => {
+                if host == Host::Namespace {
+                    let wanted: Vec<&FieldEntry> = wanted.iter().map(|field| &field.entry).collect();
+                    let recovered = locks::recover(&live.whole, records, &wanted);
+                    records.extend(recovered.iter().map(|entry| FieldRecord::read(entry, &observed.name)));
+                }
+                let is_stale = |id: &FieldId| id.kind == host && !wanted.iter().any(|field| field.entry.id == *id);
+                records.iter_mut().filter(|record| is_stale(&record.id)).for_each(|record| mark_stale(record, live));
+                let problems = wanted.iter().filter_map(|field| compare(records, field, live, &observed.name));
+                hosts.problems.extend(problems.map(|problem| (host, problem)));
+                hosts.live.insert(host, live.clone());
+            }
+            Some(Err(refusal)) => hosts.problems.push((host, refusal.clone())),
+            Some(Ok(None)) | None => {
+                records.retain(|record| record.id.kind != host);
+                let absent = Refusal { reason: Reason::Applying, message: "Kubernetes has not created it yet".into() };
+                hosts.problems.extend((!wanted.is_empty()).then_some((host, absent)));
+            }
+        }
+    }
+    records.sort_by(|a, b| a.id.cmp(&b.id));
+    hosts
+}
+
+fn mark_stale(record: &mut FieldRecord, live: &LiveObject) {
+    record.lifecycle.is_stale = true;
+    match host::value(&live.whole, &record.id) {
+        // It is the value of this revision or of the one before.
+        Some(value) if record.is_pending => (record.value, record.is_pending) = (value, false),
+        // A key is locked for as long as it is recorded.
+        None if record.id.kind == Host::Namespace => record.must_be_set = true,
+        _ => {}
+    }
+}
+
+/// Replaces the record of a field of the class. Returns why the field cannot get its value.
+fn compare(
+    records: &mut Vec<FieldRecord>,
+    wanted: &WantedField,
+    live: &LiveObject,
+    namespace: &str,
+) -> Option<Refusal> {
+    let (id, mut record) = (&wanted.entry.id, FieldRecord::read(&wanted.entry, namespace));
+    let before = records.iter().position(|record| record.id == *id).map(|at| records.swap_remove(at));
+    let (value, mut problem) = (host::value(&live.whole, id), None);
+    match before {
+        _ if value.as_ref() == Some(&record.value) => {
+            record.was_found = !wanted.adopts && before.is_none_or(|before| before.was_found);
+        }
+        None if value.is_some() && !wanted.adopts => return Some(conflict(live, id)),
+        // The class is as it was, so another client changed the field.
+        Some(before) if !before.is_pending && before.value == record.value => match (id.kind, wanted.drift) {
+            // Only trusted users can do that, and two controllers could undo each other's changes forever.
+            (Host::Namespace, _) if value.is_some() => problem = Some(conflict(live, id)),
+            (Host::Namespace, _) | (_, Drift::Repair) => record.must_be_set = true,
+            (_, Drift::Report) => {
+                let message =
+                    format!("{} was changed; not repaired, because the class has drift: Report", host::path(id));
+                problem = Some(Refusal { reason: Reason::Drifted, message });
+            }
+            (_, Drift::Ignore) => {}
+        },
+        _ => (record.is_pending, record.must_be_set) = (true, true),
+    }
+    records.push(record);
+    problem
+}
+
+fn conflict(live: &LiveObject, id: &FieldId) -> Refusal {
+    let owners = host::owners(live, id);
+    let owner = match owners.iter().find(|owner| **owner != FIELD_MANAGER) {
+        Some(owner) => format!("{owner:?}"),
+        None if owners.is_empty() => "another client".to_owned(),
+        // If only we own it, admission has changed one of our writes.
+        None => "an admission webhook or policy".to_owned(),
+    };
+    Refusal { reason: Reason::ApplyConflict, message: format!("{owner} owns {}", host::path(id)) }
+}
+
+/// The fields that the class defines on a host. There are none unless the class is applied.
+fn wanted(host: Host, observed: &Observed, intent: &Intent) -> Vec<WantedField> {
+    let Intent::Converge(goal) = intent else { return Vec::new() };
+    let rendering = &goal.rendering;
+    let (fields, from, settings) = match (host, &rendering.account) {
+        (Host::Namespace, _) if !rendering.namespace_metadata.is_empty() => {
+            let settings = ItemSettings { adoption: goal.facts.adoption, ..ItemSettings::default() };
+            (host::fields(host, &rendering.namespace_metadata.manifest(&observed.name)), None, settings)
+        }
+        (Host::ServiceAccount, Some(account)) => {
+            let mut settings = account.settings;
+            // An earlier release adopted the whole account, so its fields are ours.
+            if observed
+                .status()
+                .is_some_and(|it| it.inventory.iter().any(|e| e.is_default_account() && !e.uid.is_empty()))
+            {
+                settings.adoption = Adoption::Adopt;
+            }
+            (host::fields(host, &account.manifest), rendering.included.get(&account.identity), settings)
+        }
+        _ => return Vec::new(),
+    };
+    let field = |(id, value)| {
+        let (from, settings) =
+            rendering.included_keys.get(&id).map_or((from, settings), |(from, it)| (Some(from), *it));
+        let (from, on_delete) = (from.cloned().unwrap_or_default(), settings.on_delete);
+        let entry = FieldEntry { on_delete, from, ..FieldEntry::new(id, value) };
+        WantedField { entry, adopts: settings.adoption == Adoption::Adopt, drift: settings.drift }
+    };
+    // An item with a wrong field is reported when it is rendered, and is not in the rendering.
+    fields.unwrap_or_default().into_iter().map(field).collect()
+}

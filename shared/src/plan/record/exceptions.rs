@@ -1,0 +1,100 @@
+//! The records of exceptions. The binding records an exception before its object is released, because only that record allows a
+//! later pass to take the object back (class.md C77).
+
+use super::Records;
+use super::lifecycle::{Lifecycle, Removal};
+use crate::api::ExceptionState::{Active, Ending, Ignored, NoMatch};
+use crate::api::{BindingStatus, Exception, Host};
+use crate::identity::ObjectIdentity;
+use crate::plan::input::exceptions::{Exceptions, names, names_object, released};
+use crate::plan::live::host;
+use crate::plan::{Desired, Intent, Situation, Waiting};
+
+/// The most exceptions without effect that a binding records, and the most characters of each.
+const MOST_UNUSED: usize = 50;
+const LONGEST_UNUSED: usize = 320;
+
+impl Records {
+    /// Marks the records that are exceptions, and records the exceptions themselves. While writes are stopped, those stay as they are.
+    pub(super) fn note_exceptions(&mut self, situation: &Situation, intent: &Intent) {
+        let allows_writes = situation.observed.allows_writes(intent);
+        let mark = |object: &ObjectIdentity, lifecycle: &mut Lifecycle| {
+            lifecycle.is_exception = situation.exceptions.covers_object(object);
+            if lifecycle.is_exception && allows_writes {
+                lifecycle.removal = Removal::None;
+            }
+        };
+        self.objects.iter_mut().for_each(|object| mark(&object.identity, &mut object.lifecycle));
+        for field in self.fields.iter_mut().filter(|field| field.id.kind == Host::ServiceAccount) {
+            mark(&field.host, &mut field.lifecycle);
+        }
+        if allows_writes {
+            self.exceptions = self.current_exceptions(situation, intent);
+        }
+    }
+
+    fn current_exceptions(&self, situation: &Situation, intent: &Intent) -> Vec<Exception> {
+        let (Exceptions { entries, is_claimed }, status) = (&situation.exceptions, situation.observed.status());
+        let account = status.is_some_and(BindingStatus::has_account_fields).then(|| Host::ServiceAccount.identity(""));
+        let in_class = intent.rendering().map_or(&[][..], |rendering| &rendering.excepted);
+        let is_active = |entry: &str| {
+            // Without the whole class, what was released and what is released now counts.
+            let was_ours = || {
+                let mut recorded = self.objects.iter().map(|object| &object.identity).chain(&account);
+                released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
+            };
+            let is_in_class = in_class.iter().any(|(kind, name)| names(entry, kind, name));
+            !is_claimed && (is_in_class || (!knows_class(intent) && was_ours()))
+        };
+        let (active, unused): (Vec<&str>, Vec<&str>) =
+            entries.iter().map(String::as_str).partition(|entry| is_active(entry));
+        let ended = released(status).filter(|entry| *is_claimed || !entries.contains(*entry));
+        let unused = unused.into_iter().take(MOST_UNUSED).map(|entry| Exception {
+            object: entry.chars().take(LONGEST_UNUSED).collect(),
+            state: if *is_claimed { Ignored } else { NoMatch },
+        });
+        let all = active.into_iter().map(|entry| (entry, Active)).chain(ended.map(|entry| (entry, Ending)));
+        all.map(|(entry, state)| Exception { object: entry.to_owned(), state }).chain(unused).collect()
+    }
+
+    /// The exceptions to store now: without the ended ones whose objects are ours again.
+    pub(super) fn open_exceptions(&self, intent: &Intent) -> Vec<Exception> {
+        let is_ours =
+            |desired: &Desired| self.object(&desired.identity).is_some_and(|object| object.state.hashes().is_some());
+        let is_set = |account: &Desired| {
+            self.fields.iter().any(|field| field.id.kind == Host::ServiceAccount && !field.is_pending)
+                || host::fields(Host::ServiceAccount, &account.manifest).is_ok_and(|fields| fields.is_empty())
+        };
+        let is_open = |exception: &&Exception| {
+            let (Some(rendering), Ending) = (intent.rendering(), exception.state) else { return true };
+            let is_named = |desired: &&Desired| names_object(&exception.object, &desired.identity);
+            let objects = rendering.desired.iter().filter(is_named).map(is_ours);
+            let fields = rendering.account.iter().filter(is_named).map(is_set);
+            let waits =
+                |item: &Waiting| item.name.as_ref().is_some_and(|name| names(&exception.object, &item.kind, name));
+            let is_done = objects.chain(fields).reduce(|all, one| all && one).unwrap_or(knows_class(intent));
+            !is_done || rendering.waiting.iter().any(waits)
+        };
+        self.exceptions.iter().filter(is_open).cloned().collect()
+    }
+
+    /// Whether there is an exception that `stored` lacks.
+    pub(super) fn begins_exception(&self, stored: Option<&BindingStatus>) -> bool {
+        let is_new = |exception: &Exception| !released(stored).any(|entry| entry == exception.object);
+        self.exceptions.iter().any(|exception| exception.state == Active && is_new(exception))
+    }
+
+    /// Whether the pass may take an object back, and so overwrite what others have made of it.
+    pub(crate) fn ends_exception(&self, intent: &Intent) -> bool {
+        intent.rendering().is_some() && self.exceptions.iter().any(|exception| exception.state == Ending)
+    }
+}
+
+/// Whether all objects of the class are known by kind and name.
+fn knows_class(intent: &Intent) -> bool {
+    intent.rendering().is_some_and(|rendering| {
+        rendering.partial.is_none()
+            && rendering.unserved.is_empty()
+            && rendering.waiting.iter().all(|item| item.name.is_some())
+    })
+}

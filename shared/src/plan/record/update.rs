@@ -1,0 +1,149 @@
+//! Brings the records up to date before a pass sends its first write.
+
+use super::Records;
+use super::compare::{self, Hosts};
+use super::fate::{Fate, Obstacles, Recorded};
+use super::lifecycle::{Lifecycle, Removal, Retention};
+use super::object::{ObjectRecord, State};
+use crate::api::{Host, OnDelete};
+use crate::plan::pass::look::Found;
+use crate::plan::{Convergence, Intent, Observed, Situation};
+use crate::reason::Reason;
+
+impl Records {
+    /// The records with what the class adds, and each with its fate. Also returns the hosts of fields that were read.
+    pub(crate) fn plan(situation: &Situation, intent: &Intent, found: &Found, obstacles: Obstacles) -> (Self, Hosts) {
+        let observed = &situation.observed;
+        let mut records = Self::read(observed, intent);
+        records.forget_deleted_namespace(intent);
+        let hosts = compare::with_hosts(&mut records.fields, observed, intent, found);
+        records.note_exceptions(situation, intent);
+        if !matches!(intent, Intent::Rebuild(..)) {
+            records.remember_what_classes_say(situation, intent);
+        }
+        if let Intent::Converge(goal) = intent {
+            records.add_objects_of(goal);
+        }
+        records.decide(observed, intent, obstacles);
+        if let Intent::Converge(goal) = intent {
+            records.remember_class_of_stale(observed, goal);
+        }
+        if intent.namespace().is_some() {
+            // If the pass stops after a deletion, and the object is wanted again, the next pass must not believe that it exists.
+            records
+                .objects
+                .iter_mut()
+                .filter(|object| object.lifecycle.fate().leaves())
+                .for_each(|object| object.state.doubt());
+        }
+        (records, hosts)
+    }
+
+    /// What was in a deleted namespace is gone. If there is a new one with its name, a backup may have brought it back.
+    fn forget_deleted_namespace(&mut self, intent: &Intent) {
+        match intent {
+            Intent::Collect => {
+                self.objects.retain(|object| object.identity.namespace.is_none());
+                self.fields.clear();
+            }
+            Intent::Renew(namespace) => {
+                for object in self.objects.iter_mut().filter(|object| object.identity.namespace.is_some()) {
+                    object.state = if object.state.was_created() { State::MayBeRestored } else { State::Reserved };
+                }
+                self.fields.retain(|field| field.id.kind == Host::ServiceAccount || namespace.metadata.is_some());
+                self.fields.iter_mut().for_each(|field| field.is_pending = true);
+                self.exceptions.clear();
+            }
+            _ => {}
+        }
+    }
+
+    /// Records what the classes and the keys of the namespace say now, because a later pass may not be able to find it out.
+    fn remember_what_classes_say(&mut self, situation: &Situation, intent: &Intent) {
+        let is_released =
+            |object: &ObjectRecord| object.lifecycle.is_exception && situation.observed.allows_writes(intent);
+        for object in self.objects.iter_mut().filter(|object| !is_released(object)) {
+            object.has_new_role |= situation.regranted.contains(&object.identity);
+            let mut is_withdrawn = false;
+            if let Some(rendering) = intent.rendering() {
+                object.is_revoked = rendering.lacks_element_of(object);
+                is_withdrawn = object.is_revoked || rendering.lacks_key_of(&object.identity);
+            }
+            let retention = &mut object.lifecycle.retention;
+            if is_withdrawn {
+                // No class can keep access that was withdrawn. Only the annotation of its item can.
+                if !matches!(retention, Retention::Fixed(_)) {
+                    *retention = Retention::Fixed(OnDelete::Delete);
+                }
+            } else if situation.spared.contains(&object.identity) {
+                retention.record(OnDelete::Orphan, situation.observed.bound_class());
+            }
+        }
+        for field in self.fields.iter_mut().filter(|field| field.lifecycle.is_stale) {
+            if situation.spared_fields.contains(&field.id) {
+                field.lifecycle.retention.record(OnDelete::Orphan, None);
+            }
+        }
+    }
+
+    /// Adds the new objects of the class. The recorded objects that it does not have are stale.
+    fn add_objects_of(&mut self, goal: &Convergence) {
+        let rendering = &goal.rendering;
+        for desired in &rendering.desired {
+            if self.object(&desired.identity).is_none() {
+                self.objects.push(ObjectRecord::new(&desired.reference()));
+            }
+        }
+        self.objects.sort_by(|a, b| a.identity.cmp(&b.identity));
+        for object in &mut self.objects {
+            match rendering.desired.iter().find(|desired| desired.identity == object.identity) {
+                Some(desired) => {
+                    let included = rendering.included.get(&desired.identity).cloned();
+                    let retention = Retention::new(desired.settings.on_delete, included);
+                    object.lifecycle = Lifecycle { retention, ..Lifecycle::default() };
+                }
+                None => object.lifecycle.is_stale = true,
+            }
+            // The objects of a kind that is not served may be gone when it is served again.
+            if rendering
+                .waiting
+                .iter()
+                .any(|item| item.reason == Reason::KindNotFound && item.may_give(&object.identity))
+            {
+                object.state.doubt();
+            }
+        }
+    }
+
+    /// Records the `onDelete` and the pace of what is stale. In the next pass, the binding no longer names the class that it is from.
+    fn remember_class_of_stale(&mut self, observed: &Observed, goal: &Convergence) {
+        if goal.rendering.partial.is_some() {
+            return;
+        }
+        let bound = observed.bound_class().unwrap_or(&goal.class);
+        // What an edit takes out of a class with `Orphan` is deleted, so that class is not asked again.
+        let asked_again = (bound != goal.class || goal.facts.on_delete == OnDelete::Delete).then_some(bound);
+        let remember = |lifecycle: &mut Lifecycle, rule: OnDelete| {
+            lifecycle.retention.record(rule, asked_again);
+            if lifecycle.fate() == Fate::Wait && lifecycle.removal.class().is_none() {
+                lifecycle.removal = Removal::Waiting(bound.to_owned());
+            }
+        };
+        for object in
+            self.objects.iter_mut().filter(|object| object.lifecycle.is_stale && !object.lifecycle.is_exception)
+        {
+            // What stays for an item that cannot be applied is not the new class's yet, so `Orphan` of the old one still holds.
+            let inherits_orphan = goal.departing == OnDelete::Orphan && object.lifecycle.retention.rule().is_none();
+            if object.lifecycle.fate() != Fate::Keep || inherits_orphan {
+                let rule = Recorded::Object(object).on_delete(goal.departing);
+                remember(&mut object.lifecycle, rule);
+            }
+        }
+        for field in
+            self.fields.iter_mut().filter(|field| field.lifecycle.is_stale && field.lifecycle.fate() != Fate::Keep)
+        {
+            let rule = Recorded::Field(field).on_delete(goal.departing);
+            remember(&mut field.lifecycle, rule);
+        }
+    }
+}

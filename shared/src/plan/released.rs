@@ -1,0 +1,208 @@
+//! Names of earlier releases, for programs that were written against them. The product does not use this file.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Waker};
+
+use super::record::fate::Recorded;
+use super::record::object::ObjectRecord;
+use super::{
+    Cluster, Confirmation, Failure, Intent, Outcome, Paces, Progress, Rendering, Report, Situation, Step, Waiting,
+};
+use crate::api::{InventoryEntry, NamespaceClassBinding, OnDelete};
+
+pub use super::as_last_applied as protection;
+pub use crate::class_pass::rollout;
+
+/// The status and the finalizer of a class; see [`crate::class_pass::status`].
+pub mod class_status {
+    pub use crate::class_pass::status::{FinalizerFacts as Protection, *};
+}
+
+/// A pass as a state machine: execute each [`Self::next_step`], and [record](Self::record) its outcome. For each step, it runs the
+/// pass again with the outcomes so far. New code calls [`reconcile`](super::reconcile).
+#[derive(Clone, Debug)]
+pub struct Pass {
+    situation: Situation,
+    replay: Replay,
+    progress: Progress,
+}
+
+/// Answers with the recorded outcomes, and never answers the request after them.
+#[derive(Clone, Debug, Default)]
+struct Replay {
+    outcomes: Vec<Outcome>,
+    answered: usize,
+    unanswered: Option<Step>,
+    /// How many requests came before the pass asked for a confirmation.
+    confirmed_after: Option<usize>,
+}
+
+impl Cluster for Replay {
+    async fn send(&mut self, step: &Step) -> Outcome {
+        let Some(outcome) = self.outcomes.get(self.answered).cloned() else {
+            self.unanswered = Some(step.clone());
+            return std::future::pending().await;
+        };
+        self.answered += 1;
+        outcome
+    }
+
+    async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {
+        self.confirmed_after = Some(self.answered);
+        Confirmation::Confirmed
+    }
+}
+
+impl Pass {
+    /// Begins a pass from a [`Situation`], or only from what was [observed](super::Observed).
+    pub fn begin(situation: impl Into<Situation>) -> Self {
+        let situation = situation.into();
+        let mut pass = Self { progress: Progress::new(&situation), situation, replay: Replay::default() };
+        pass.replay();
+        pass
+    }
+
+    fn replay(&mut self) {
+        self.replay = Replay { outcomes: std::mem::take(&mut self.replay.outcomes), ..Replay::default() };
+        self.progress = Progress::new(&self.situation);
+        let pass = pin!(super::pass::run(&mut self.replay, &self.situation, &mut self.progress, false));
+        // Whether it has ended or waits for an answer, the replay and the progress have all that it did.
+        let _ = pass.poll(&mut Context::from_waker(Waker::noop()));
+    }
+
+    /// The next request, or nothing when the pass is over.
+    pub fn next_step(&mut self) -> Option<Step> {
+        self.replay.unanswered.clone()
+    }
+
+    /// Records the outcome of the last step.
+    pub fn record(&mut self, outcome: Outcome) {
+        self.replay.outcomes.push(outcome);
+        self.replay();
+    }
+
+    /// Whether the caller must [confirm](crate::wanted::Basis) what the pass began with, before it executes the next step.
+    pub fn takes_away(&self, step: &Step) -> bool {
+        step.takes_away() || self.replay.confirmed_after == Some(self.replay.answered)
+    }
+
+    /// What the pass has done so far.
+    pub fn progress(&self) -> &Progress {
+        &self.progress
+    }
+
+    /// See [`Progress::intent`].
+    pub fn intent(&self) -> &Intent {
+        self.progress.intent()
+    }
+
+    /// See [`Progress::report`].
+    pub fn report(&self) -> Report {
+        self.progress.report()
+    }
+
+    /// See [`Progress::binding`].
+    pub fn binding(&self) -> Option<&Arc<NamespaceClassBinding>> {
+        self.progress.binding()
+    }
+
+    /// See [`Progress::has_ended`].
+    pub fn has_ended(&self) -> bool {
+        self.progress.has_ended()
+    }
+
+    /// See [`Progress::waits_for_turn`].
+    pub fn waits_for_turn(&self) -> bool {
+        self.progress.waits_for_turn()
+    }
+
+    /// Whether the API server accepted a deletion, even if finalizers still keep the object.
+    pub fn has_deleted(&self) -> bool {
+        self.progress.has_deleted
+    }
+}
+
+impl Paces {
+    /// See [`Self::reconciled`].
+    pub fn pass_ended(&mut self, namespace: &str, pass: &Pass) -> Option<String> {
+        self.reconciled(namespace, pass.progress())
+    }
+}
+
+impl Rendering {
+    /// Whether this entry is a withdrawn grant, which is removed immediately.
+    pub fn withdraws(&self, entry: &InventoryEntry) -> bool {
+        self.lacks_element_of(&ObjectRecord::read(entry)) || self.lacks_key_of(&entry.identity())
+    }
+}
+
+impl Waiting {
+    /// Whether the object of this entry must be kept because of this item.
+    pub fn keeps(&self, entry: &InventoryEntry) -> bool {
+        self.may_give(&entry.identity())
+    }
+}
+
+impl InventoryEntry {
+    /// Whether the object is deleted or stays when it leaves a class with this `onDelete`.
+    pub fn on_delete(&self, class: OnDelete) -> OnDelete {
+        Recorded::Object(&ObjectRecord::read(self)).on_delete(class)
+    }
+
+    /// Records a successful apply.
+    pub fn record_applied(&mut self, version: &str, uid: String, rendered: &str, fields: &str) {
+        version.clone_into(&mut self.version);
+        self.uid = uid;
+        (self.renewed, self.recreate) = (false, false);
+        self.applied = format!("{rendered}-{fields}");
+    }
+}
+
+/// The message of `Ready` or of an event, without what `known` and their remedies say. Nothing if that is all of it.
+pub fn without_failures(message: &str, known: &[Failure]) -> Option<String> {
+    let (causes, remedy) = message.split_at(message.rfind(". Remedy: ").unwrap_or(message.len()));
+    let counted = causes.strip_suffix(" more").and_then(|it| it.rsplit_once(" and "));
+    let (named, more) =
+        counted.and_then(|(named, more)| Some((named, more.parse().ok()?))).unwrap_or((causes, 0_usize));
+    let (mut rest, mut unnamed) = (format!("; {named}; "), 0);
+    for phrase in known.iter().map(|failure| format!("; {}; ", failure.phrase())) {
+        unnamed += usize::from(!rest.contains(&phrase));
+        rest = rest.replacen(&phrase, "; ", 1);
+    }
+    let rest = rest.strip_prefix("; ")?.strip_suffix("; ");
+    let rest = match (rest, more.saturating_sub(unnamed)) {
+        (rest, 0) => rest?.to_owned(),
+        (Some(rest), more) => format!("{rest} and {more} more"),
+        (None, more) => format!("{more} more than those below"),
+    };
+    let has_remedy = known.iter().any(|failure| remedy.contains(failure.reason.remedy()));
+    Some(format!("{rest}{}", if has_remedy { "" } else { remedy }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::status::report::ready;
+    use crate::reason::Reason;
+
+    #[test]
+    fn c81_a_message_loses_only_the_failures_that_are_known() {
+        let failure = |reason, message: &str| Failure { object: None, reason, message: message.to_owned() };
+        let message = |failures: &[Failure]| ready(failures, &[], 0, "std").message;
+        let [copy, longer] = ["no source", "no source; or no key"].map(|text| failure(Reason::SourceNotFound, text));
+        let (forbidden, known) = (failure(Reason::Forbidden, "no right"), [copy.clone()]);
+        let many = vec![copy.clone(); 5];
+        assert_eq!(without_failures(&message(&known), &known), None);
+        assert_eq!(without_failures(&message(&many), &many), None);
+        let hidden = message(&[&many[..], std::slice::from_ref(&forbidden)].concat());
+        assert!(hidden.starts_with("no source; no right; no source and 3 more. Remedy"), "{hidden}");
+        assert_eq!(without_failures(&hidden, &many).as_deref(), Some("no right"));
+        assert_eq!(without_failures(&hidden, &many[1..]).as_deref(), Some("no right and 1 more"));
+        assert_eq!(without_failures(&message(&known), &[]), Some(message(&known)));
+        assert_eq!(without_failures(&message(&known), &[longer]).as_deref(), Some("no source"));
+        let [first, last] = [[forbidden.clone(), copy.clone()], [copy, forbidden.clone()]].map(|all| message(&all));
+        assert_eq!(without_failures(&first, &known), Some(message(&[forbidden])));
+        assert_eq!(without_failures(&last, &known).as_deref(), Some("no right"));
+    }
+}

@@ -1,0 +1,287 @@
+//! Builds the bindings that a pass writes: ahead of its changes, and at the end.
+
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+
+use super::{report, waiting};
+use crate::api::conditions::{IN_SCOPE, READY};
+use crate::api::{
+    Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, get_condition, set_condition,
+};
+use crate::identity::ObjectIdentity;
+use crate::plan::record::Records;
+use crate::plan::{Convergence, Departure, Failure, Intent, NamespaceState, Observed, Progress};
+use crate::reason::{Reason, Remark};
+use crate::scope::Verdict;
+use crate::text::{first_few, with_remedy};
+
+/// The binding with the old and the new objects, which is written before anything is applied.
+pub(crate) fn applying(
+    observed: &Observed,
+    stored: Option<&NamespaceClassBinding>,
+    goal: &Convergence,
+    intent: &Intent,
+    records: &Records,
+) -> NamespaceClassBinding {
+    let mut binding = stored.cloned().unwrap_or_else(|| fresh(observed));
+    binding.spec.class_name.clone_from(&goal.class);
+    let status = binding.status.get_or_insert_default();
+    status.observed_namespace_uid.clone_from(&goal.namespace.uid);
+    status.requested_class.clone_from(&goal.class);
+    status.on_delete = goal.facts.on_delete;
+    status.values.clone_from(&goal.rendering.values);
+    if observed.bound_class() != Some(&goal.class) {
+        // It is a revision of the other class.
+        status.revision = None;
+    }
+    status.switching = goal.namespace.protected && observed.is_switching();
+    records.write(intent, status);
+    // A new binding has no conditions yet, which means Unknown and saves the API server a third of the work. If another
+    // client keeps deleting an object, the condition that says so stays.
+    if stored.is_some() && observed.contested.is_empty() {
+        let message = format!("the objects of NamespaceClass {} are being applied", goal.class);
+        set(status, READY, None, Reason::Applying.as_str(), message, observed.now);
+        note_scope(observed, status);
+    }
+    binding
+}
+
+/// The stored binding with other records, and nothing else changed.
+pub(crate) fn with_records(
+    stored: &NamespaceClassBinding,
+    intent: &Intent,
+    records: &Records,
+) -> NamespaceClassBinding {
+    let mut binding = stored.clone();
+    records.write(intent, binding.status.get_or_insert_default());
+    binding
+}
+
+/// The result of a pass.
+#[derive(Clone, Copy)]
+pub(crate) struct End<'a> {
+    pub(crate) progress: &'a Progress,
+    pub(crate) records: &'a Records,
+    /// Whether the namespace still has the label `nsclass.io/protected` for the guardrails of another class.
+    pub(crate) is_switching: bool,
+    /// Old guardrails that are kept until the new ones are applied.
+    pub(crate) kept: &'a [ObjectIdentity],
+}
+
+/// The binding at the end of a pass, or nothing if there is none and none is needed.
+pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClassBinding> {
+    let Progress { intent, binding: stored, turn, .. } = end.progress;
+    let mut binding = match (intent, stored.as_deref()) {
+        (Intent::OutOfScope(_), Some(stored)) => return Some(given_up(observed, stored)),
+        (Intent::Adopt(_), Some(stored)) => return Some(adopted(observed, stored)),
+        (_, Some(stored)) => stored.clone(),
+        (Intent::Hold(..) | Intent::Converge(_), None) => fresh(observed),
+        (_, None) => return None,
+    };
+    let status = binding.status.get_or_insert_default();
+    if let Intent::Converge(goal) = intent {
+        binding.spec.class_name.clone_from(&goal.class);
+        status.switching = end.is_switching;
+    }
+    status.requested_class = observed.requested.as_ref().map(|(name, _)| name.clone()).unwrap_or_default();
+    if !matches!(intent, Intent::Damaged(_)) {
+        end.records.write(intent, status);
+    }
+    note_intent(status, observed, end.progress);
+    note_ready(status, &binding.spec.class_name, observed, end);
+    note_scope(observed, status);
+    waiting::note(&mut binding, end.records, *turn, observed.now);
+    Some(binding)
+}
+
+/// The binding of a namespace that left the scope. It has no instance, so that another instance can take it over. A pending
+/// removal starts again from the beginning after that.
+fn given_up(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceClassBinding {
+    let mut binding = stored.clone();
+    binding.spec.instance.clear();
+    let status = binding.status.get_or_insert_default();
+    status.objects_go = None;
+    let kept = "existing objects are kept, but neither repaired nor deleted";
+    let cause = format!("outside the scope of instance {}: {kept}", observed.instance);
+    let message = with_remedy(&cause, Reason::OutOfScope.remedy());
+    set(status, IN_SCOPE, Some(false), Remark::OutOfScope.as_str(), message.clone(), observed.now);
+    // The objects are no longer checked.
+    set(status, READY, None, Reason::OutOfScope.as_str(), message, observed.now);
+    waiting::clear(status);
+    binding
+}
+
+/// Takes over a binding without an instance. Its resourceVersion ensures that only one instance succeeds.
+fn adopted(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceClassBinding {
+    let mut binding = stored.clone();
+    binding.spec.instance.clone_from(&observed.instance);
+    note_scope(observed, binding.status.get_or_insert_default());
+    binding
+}
+
+fn note_scope(observed: &Observed, status: &mut BindingStatus) {
+    if observed.scope == Verdict::InScope {
+        let message = format!("the namespace is in the scope of instance {}", observed.instance);
+        set(status, IN_SCOPE, Some(true), Remark::InScope.as_str(), message, observed.now);
+    }
+}
+
+fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end: End<'_>) {
+    let End { progress: Progress { intent, turn, report, .. }, records, kept, .. } = end;
+    let failures: Vec<Failure> =
+        report.failures.iter().cloned().chain(seen(observed, records, &report.failures)).collect();
+    let mut ready = match quiet_verdict(intent, class, *turn).filter(|_| failures.is_empty()) {
+        Some((reason, cause)) => Assessment {
+            status: Some(false),
+            reason: reason.to_string(),
+            message: with_remedy(&cause, reason.remedy()),
+        },
+        None => {
+            let of_class = records.objects.iter().filter(|object| object.lifecycle.removal.class().is_none());
+            report::ready(&failures, kept, of_class.count(), class)
+        }
+    };
+    if ready.status == Some(true) && !status.exceptions.is_empty() {
+        ready.message = format!("{}; exceptions: {}", ready.message, first_few(&status.exceptions, ", "));
+    }
+    status.failing_since = match ready.status {
+        Some(true) => None,
+        Some(false) => status.failing_since.or(status.revision),
+        None => status.failing_since,
+    };
+    // Until all watches have listed their kinds, it is unknown whether what they had found is over.
+    if !(ready.status == Some(true) && observed.coverage.partial && is_doubtful(status)) {
+        status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
+        set(status, READY, ready.status, &ready.reason, ready.message, observed.now);
+    }
+}
+
+/// Sets a condition, without `observedGeneration`. A binding has no status subresource, so each write of its status raises its
+/// generation, and the value would always be one behind. `status.observedClassGeneration` is that of the applied class.
+pub(super) fn set(
+    status: &mut BindingStatus,
+    kind: &str,
+    is_true: Option<bool>,
+    reason: &str,
+    message: String,
+    now: Timestamp,
+) {
+    let assessment = Assessment { status: is_true, reason: reason.to_owned(), message };
+    set_condition(&mut status.conditions, kind, &assessment, None, now);
+}
+
+/// Whether the final binding only says that the objects of the stored one are applied. If such a write is lost, the next
+/// pass finds the same objects, and at most applies them once more.
+pub(crate) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceClassBinding) -> bool {
+    let (Some(before), Some(after)) = (&stored.status, &settled.status) else { return false };
+    stored.spec == settled.spec
+        && before.requested_class == after.requested_class
+        && before.on_delete == after.on_delete
+        && before.objects_go == after.objects_go
+        && before.observed_namespace_uid == after.observed_namespace_uid
+        && before.values == after.values
+        && before.exceptions == after.exceptions
+        && before.switching == after.switching
+        && before.fields.iter().map(|it| FieldEntry { pending: false, ..it.clone() }).eq(after.fields.iter().cloned())
+        && before.inventory.iter().map(|entry| &entry.class).eq(after.inventory.iter().map(|entry| &entry.class))
+        && get_condition(&after.conditions, READY).is_some_and(|ready| ready.status == "True")
+}
+
+/// Failures that the watches found: objects that are changed repeatedly, and objects whose kind cannot be watched.
+fn seen<'a>(
+    observed: &'a Observed,
+    records: &'a Records,
+    failures: &'a [Failure],
+) -> impl Iterator<Item = Failure> + 'a {
+    let is_reported = |failure: &Failure| {
+        failures.iter().any(|other| other.object == failure.object || other.phrase() == failure.phrase())
+    };
+    let contested = observed.contested.iter().filter(|(object, _)| records.object(object).is_some());
+    let contested = contested.map(|(object, what)| {
+        Failure::of(object, Reason::Drifted, format!("{what} repeatedly; it is repaired each time"))
+    });
+    let unreachable = records
+        .objects
+        .iter()
+        .map(|object| &object.identity)
+        .filter(|object| observed.coverage.unreachable.contains(&object.group_kind()));
+    let unreachable = unreachable.map(|object| Failure::of(object, Reason::KindUnreachable, report::UNWATCHED.into()));
+    contested.chain(unreachable).filter(move |failure| !is_reported(failure))
+}
+
+/// Whether the binding reports a failure whose end only a watch can detect.
+pub fn is_doubtful(status: &BindingStatus) -> bool {
+    let said = get_condition(&status.conditions, READY).map(|ready| ready.reason.as_str());
+    [Reason::Drifted, Reason::KindUnreachable, Reason::Unrecorded].iter().any(|reason| said == Some(reason.as_str()))
+}
+
+fn note_intent(status: &mut BindingStatus, observed: &Observed, progress: &Progress) {
+    match &progress.intent {
+        Intent::Converge(goal) => {
+            status.observed_namespace_uid.clone_from(&goal.namespace.uid);
+            status.on_delete = goal.facts.on_delete;
+            status.observed_class_generation = Some(goal.facts.generation);
+            status.revision = goal.facts.revision;
+            status.values.clone_from(&goal.rendering.values);
+            status.objects_go = None;
+        }
+        Intent::Hold(namespace, ..) => {
+            status.observed_namespace_uid.clone_from(&namespace.uid);
+            status.objects_go = None;
+        }
+        // Until all objects of the previous namespace are deleted, the inventory keeps its UID.
+        Intent::Renew(namespace) if progress.report.failures.is_empty() => {
+            status.observed_namespace_uid.clone_from(&namespace.uid)
+        }
+        Intent::Depart(_, departure) => {
+            status.objects_go = Some(departure.gone.clone());
+            status.on_delete = departure.on_delete;
+        }
+        Intent::Rebuild(..) => {
+            if let (NamespaceState::Present(facts), true) =
+                (&observed.namespace, status.observed_namespace_uid.is_empty())
+            {
+                status.observed_namespace_uid.clone_from(&facts.uid);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Why the binding is not ready although nothing failed.
+fn quiet_verdict(intent: &Intent, class: &str, turn: Option<Timestamp>) -> Option<(Reason, String)> {
+    match intent {
+        Intent::Renew(_) => {
+            Some((Reason::NamespaceTerminating, "the namespace was recreated; applying its class again".into()))
+        }
+        Intent::Rebuild(_, why) => Some((Reason::InventoryCorrupted, why.clone())),
+        Intent::Terminate(_) => Some((Reason::NamespaceTerminating, "the namespace is being deleted".into())),
+        Intent::Depart(_, Departure { gone, on_delete }) => {
+            let why = if gone.class_deleted {
+                format!("NamespaceClass {class} was deleted at {}", gone.since.0)
+            } else {
+                format!("the namespace lost its label nsclass.io/name at {}", gone.since.0)
+            };
+            let what = match on_delete {
+                OnDelete::Delete => "will be deleted",
+                OnDelete::Orphan => "will be kept and no longer managed",
+            };
+            let at = turn.unwrap_or(gone.at.0);
+            Some((Reason::OptingOut, format!("{why}; the objects of NamespaceClass {class} {what} at {at}")))
+        }
+        _ => None,
+    }
+}
+
+fn fresh(observed: &Observed) -> NamespaceClassBinding {
+    NamespaceClassBinding {
+        metadata: ObjectMeta { name: Some(observed.name.clone()), ..ObjectMeta::default() },
+        spec: BindingSpec {
+            namespace_name: observed.name.clone(),
+            class_name: String::new(),
+            instance: observed.instance.clone(),
+            ..BindingSpec::default()
+        },
+        status: None,
+    }
+}

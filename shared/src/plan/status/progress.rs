@@ -1,0 +1,124 @@
+//! What a pass has done so far.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+
+use crate::api::{BindingStatus, NamespaceClassBinding};
+use crate::identity::ObjectIdentity;
+use crate::plan::record::Records;
+use crate::plan::{Decision, Fate, Intent, Report, Requeue, Situation};
+use crate::reason::Reason;
+
+/// What a pass has done. It is complete also if the pass ended early, because the pace must know whether a removal has begun.
+#[derive(Clone, Debug)]
+pub struct Progress {
+    pub(crate) intent: Intent,
+    /// The last known binding on the server.
+    pub(crate) binding: Option<Arc<NamespaceClassBinding>>,
+    /// Its `requeue` is `Rest` unless the way in which the pass ended decides.
+    pub(crate) report: Report,
+    /// When it is the turn of the namespace, if it waits for that.
+    pub(crate) turn: Option<Timestamp>,
+    /// Whether the API server accepted a deletion, even if finalizers still keep the object.
+    pub(crate) has_deleted: bool,
+    is_aborted: bool,
+    decisions: BTreeMap<ObjectIdentity, Decision>,
+}
+
+impl Progress {
+    /// Before the first request.
+    pub(crate) fn new(situation: &Situation) -> Self {
+        let (failures, notes, refused, created, deleted, repairs, cleared) = Default::default();
+        Self {
+            intent: situation.intent(),
+            binding: situation.observed.binding.clone(),
+            report: Report {
+                failures,
+                notes,
+                refused,
+                lost: false,
+                requeue: Requeue::Rest,
+                created,
+                deleted,
+                repairs,
+                cleared,
+            },
+            turn: None,
+            has_deleted: false,
+            is_aborted: false,
+            decisions: BTreeMap::new(),
+        }
+    }
+
+    /// The purpose of the pass.
+    pub fn intent(&self) -> &Intent {
+        &self.intent
+    }
+
+    /// The last binding that was observed, written or deferred.
+    pub fn binding(&self) -> Option<&Arc<NamespaceClassBinding>> {
+        self.binding.as_ref()
+    }
+
+    /// Whether the pass ran to its end. It is aborted if the observed state was outdated.
+    pub fn has_ended(&self) -> bool {
+        !self.is_aborted
+    }
+
+    /// Whether a large removal waits for the turn of the namespace.
+    pub fn waits_for_turn(&self) -> bool {
+        self.turn.is_some()
+    }
+
+    /// The fates of the recorded objects that the class does not have, or that leave it.
+    pub fn decisions(&self) -> &BTreeMap<ObjectIdentity, Decision> {
+        &self.decisions
+    }
+
+    /// What has failed and changed, and when to reconcile again.
+    pub fn report(&self) -> Report {
+        let mut report = self.report.clone();
+        let is_retried = report.failures.iter().any(|it| it.reason.is_retried() || it.reason == Reason::Applying);
+        report.requeue = match &self.intent {
+            _ if report.requeue != Requeue::Rest => report.requeue,
+            Intent::Depart(_, departure) => Requeue::At(self.turn.unwrap_or(departure.gone.at.0)),
+            _ if is_retried => Requeue::Backoff,
+            _ => self.turn.map_or(Requeue::Rest, Requeue::At),
+        };
+        // It is no problem that Kubernetes needs more time.
+        report.failures.retain(|failure| failure.reason != Reason::Applying);
+        report
+    }
+
+    /// Whether the pass deleted something, or the binding says that the next pass may.
+    pub(crate) fn removal_has_begun(&self) -> bool {
+        let status = self.binding.as_ref().and_then(|binding| binding.status.as_ref());
+        self.has_deleted || status.is_some_and(BindingStatus::is_removing)
+    }
+
+    pub(crate) fn note_fates(&mut self, records: &Records) {
+        for object in records.objects.iter().filter(|it| it.lifecycle.is_stale || it.lifecycle.fate() != Fate::Keep) {
+            self.decisions.insert(object.identity.clone(), object.lifecycle.decision);
+        }
+    }
+
+    /// A pass that only prepares the binding is followed by another at once.
+    pub(crate) fn note_result_stored(&mut self) {
+        let only_prepares = matches!(self.intent, Intent::Renew(_) | Intent::Rebuild(..) | Intent::Adopt(_));
+        if only_prepares && self.report.failures.is_empty() {
+            self.report.requeue = Requeue::Now;
+        }
+    }
+
+    /// The next pass comes after a pause, because the watch that delivers the current state can be broken.
+    pub(crate) fn abort(&mut self) {
+        self.is_aborted = true;
+        self.retry_later();
+    }
+
+    pub(crate) fn retry_later(&mut self) {
+        self.report.requeue = Requeue::Backoff;
+    }
+}

@@ -1,0 +1,132 @@
+//! The report of a pass: the condition `Ready`, and when to reconcile again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+
+use crate::plan::Refused;
+use crate::{
+    api::Assessment,
+    identity::ObjectIdentity,
+    reason::Reason,
+    text::{few, first_few, with_remedy},
+};
+
+/// A problem with an object or the whole namespace.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// The object, unless the message names it or the problem concerns the whole namespace.
+    pub object: Option<ObjectIdentity>,
+    /// The reason.
+    pub reason: Reason,
+    /// The message, without the name of the object.
+    pub message: String,
+}
+
+/// The message for objects whose aggregated API server is unavailable.
+pub const UNREACHABLE: &str = "the API server of this kind does not respond";
+
+/// The message for objects whose watch keeps failing.
+pub(crate) const UNWATCHED: &str = "its state is unknown, because the watch of its kind keeps failing";
+
+impl Failure {
+    /// A problem with one object.
+    pub fn of(object: &ObjectIdentity, reason: Reason, message: String) -> Self {
+        Self { object: Some(object.clone()), reason, message }
+    }
+
+    /// The message with the name of the object.
+    pub fn phrase(&self) -> String {
+        match &self.object {
+            Some(object) => format!("{}: {}", object.readable(), self.message),
+            None => self.message.clone(),
+        }
+    }
+}
+
+/// When to reconcile a namespace again without an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Requeue {
+    /// Only periodically.
+    Rest,
+    /// Immediately, because the pass changed its own input.
+    Now,
+    /// With exponential backoff.
+    Backoff,
+    /// At this time.
+    At(Timestamp),
+}
+
+/// A change by another client that was detected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Repair {
+    /// The object.
+    pub object: ObjectIdentity,
+    /// The description of the change, without the name of the object.
+    pub what: String,
+    /// Whether it was undone. If not, there is a failure too.
+    pub done: bool,
+}
+
+/// The result of a pass.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Report {
+    /// All problems.
+    pub failures: Vec<Failure>,
+    /// Information for users that needs no action, such as entries that were removed from the inventory.
+    pub notes: Vec<String>,
+    /// Manifests that the API server refused permanently. The next pass needs them in [`crate::plan::Observed::refused`].
+    pub refused: BTreeMap<ObjectIdentity, Refused>,
+    /// Whether objects of ours existed without a binding. There can be more, so the controller searches for them before
+    /// the next pass (class.md C45).
+    pub lost: bool,
+    /// When to reconcile again.
+    pub requeue: Requeue,
+    /// Objects that were created for the first time.
+    pub created: Vec<ObjectIdentity>,
+    /// Objects that were deleted.
+    pub deleted: Vec<ObjectIdentity>,
+    /// Changes by others that this pass undid or tried to undo.
+    pub repairs: Vec<Repair>,
+    /// Suspects that are now as desired.
+    pub cleared: Vec<ObjectIdentity>,
+}
+
+/// The condition `Ready`. The first failure determines the reason and the remedy, and the message names the first few.
+/// The status is `Unknown` if the only problem is an unreachable API server, or that Kubernetes needs more time.
+pub(crate) fn ready(failures: &[Failure], kept: &[ObjectIdentity], objects: usize, class: &str) -> Assessment {
+    let is_known = |failure: &&Failure| !matches!(failure.reason, Reason::KindUnreachable | Reason::Applying);
+    let Some(first) = failures.iter().find(is_known).or(failures.first()) else {
+        return Assessment {
+            status: Some(true),
+            reason: Reason::BindingRecorded.to_string(),
+            message: if objects == 1 {
+                format!("1 object of NamespaceClass {class} is applied")
+            } else {
+                format!("{objects} objects of NamespaceClass {class} are applied")
+            },
+        };
+    };
+    let mut parts = vec![causes(failures)];
+    if !kept.is_empty() {
+        let names = first_few(kept.iter().map(ObjectIdentity::readable), ", ");
+        parts.push(format!("old guardrails are kept until the new ones are applied: {names}"));
+    }
+    let mut message = with_remedy(&parts.join("; "), first.reason.remedy());
+    if first.reason.is_retried() {
+        message.push_str(" The operator retries at least once a minute, and immediately when the namespace changes.");
+    }
+    Assessment { status: if is_known(&first) { Some(false) } else { None }, reason: first.reason.to_string(), message }
+}
+
+/// The message that the condition `Ready` has if these failures are all that is wrong.
+pub fn failure_message(failures: &[Failure]) -> Option<String> {
+    (!failures.is_empty()).then(|| ready(failures, &[], 0, "").message)
+}
+
+/// The first few failures. One of each reason comes first, because many of one reason must not hide another.
+fn causes(failures: &[Failure]) -> String {
+    let mut reasons = BTreeSet::new();
+    let (firsts, others): (Vec<_>, Vec<_>) = failures.iter().partition(|it| reasons.insert(it.reason.as_str()));
+    few(firsts.into_iter().chain(others).map(Failure::phrase), reasons.len().max(3), "; ")
+}

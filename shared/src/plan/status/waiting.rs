@@ -1,0 +1,74 @@
+//! What a binding says about a removal that waits for its turn: the condition `RemovalsWaiting`, and `status.waitsUntil`.
+
+use jiff::Timestamp;
+
+use super::binding::set;
+use crate::api::{BindingStatus, NamespaceClassBinding, conditions, get_condition};
+use crate::plan::live::host;
+use crate::plan::record::Records;
+use crate::plan::record::lifecycle::Lifecycle;
+use crate::reason::Remark;
+use crate::text::{first_few, with_remedy};
+
+/// Comes before the time in the message. Releases without `status.waitsUntil` read the time from there, also after a rollback.
+const UNTIL: &str = "; the removal waits until ";
+
+/// Says what waits, and until when. Without a `turn`, nothing does.
+pub(super) fn note(binding: &mut NamespaceClassBinding, records: &Records, turn: Option<Timestamp>, now: Timestamp) {
+    let Some(turn) = turn.and_then(|turn| Timestamp::from_second(turn.as_second()).ok()) else {
+        return clear(binding.status.get_or_insert_default());
+    };
+    let class = binding.losing_class().to_owned();
+    let status = binding.status.get_or_insert_default();
+    let waits = |lifecycle: &Lifecycle| status.objects_go.is_some() || lifecycle.removal.class().is_some();
+    let objects = records.objects.iter().filter(|object| waits(&object.lifecycle));
+    let fields = records.fields.iter().filter(|field| waits(&field.lifecycle));
+    let fields = fields.map(|field| format!("{} {}", host::readable(field.id.kind), host::path(&field.id)));
+    let what = first_few(objects.map(|object| object.identity.readable()).chain(fields).collect::<Vec<_>>(), ", ");
+    let cause = format!("NamespaceClass {class} gave the namespace {what}{UNTIL}{turn}");
+    let (reason, message) = (Remark::RemovalsPaced.as_str(), with_remedy(&cause, Remark::RemovalsPaced.remedy()));
+    set(status, conditions::REMOVALS_WAITING, Some(true), reason, message, now);
+    status.set_waits_until(Some(turn));
+}
+
+pub(super) fn clear(status: &mut BindingStatus) {
+    status.conditions.retain(|condition| condition.type_ != conditions::REMOVALS_WAITING);
+    status.set_waits_until(None);
+}
+
+/// The time that a binding has announced.
+pub(crate) fn announced_turn(binding: &NamespaceClassBinding) -> Option<Timestamp> {
+    let status = binding.status.as_ref()?;
+    let waiting = get_condition(&status.conditions, conditions::REMOVALS_WAITING)?;
+    // An earlier release does not write the field. After a rollback, it leaves the time of an earlier removal there.
+    let stored = status.waits_until().filter(|turn| *turn >= waiting.last_transition_time.0);
+    stored.or_else(|| waiting.message.rsplit_once(UNTIL)?.1.split('.').next()?.parse().ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn turn(waits_until: &Value, message: &str) -> Option<String> {
+        let waiting = json!({
+            "type": "RemovalsWaiting", "status": "True", "reason": "RemovalsPaced", "message": message,
+            "lastTransitionTime": "2027-01-01T10:00:00Z",
+        });
+        let status = json!({ "waitsUntil": waits_until, "conditions": [waiting] });
+        let binding = json!({ "metadata": {}, "spec": { "namespaceName": "pay" }, "status": status });
+        announced_turn(&serde_json::from_value(binding).unwrap()).map(|turn| turn.to_string())
+    }
+
+    #[test]
+    fn c47_the_turn_is_read_from_its_field_and_only_for_earlier_releases_from_the_message() {
+        let (eleven, noon) = ("2027-01-01T11:00:00Z", "2027-01-01T12:00:00Z");
+        let message =
+            format!("NamespaceClass std gave the namespace Role a; the removal waits until {noon}. Remedy: wait.");
+        assert_eq!(turn(&json!(eleven), "any other words").as_deref(), Some(eleven));
+        assert_eq!(turn(&json!(eleven), &message).as_deref(), Some(eleven));
+        assert_eq!(turn(&Value::Null, &message).as_deref(), Some(noon));
+        assert_eq!(turn(&json!("2026-01-01T00:00:00Z"), &message).as_deref(), Some(noon));
+    }
+}
