@@ -1599,6 +1599,11 @@ spec:
                 description: The variables and values that the last successful rendering
                   used.
                 type: object
+              waitsUntil:
+                description: 'Set while a large removal waits for the turn of this
+                  namespace: when that comes. A new leader keeps this time.'
+                format: date-time
+                type: string
             type: object
         required:
         - spec

@@ -1,7 +1,7 @@
 //! The controller. It watches namespaces, classes and bindings, and applies to each namespace the objects of its class.
 //!
 //! ```text
-//! watch ──keys──▶ queues ──▶ namespace: observe → plan (pure, nsclass_shared::plan) → execute ──▶ api
+//! watch ──keys──▶ queues ──▶ namespace: observe → nsclass_shared::plan::reconcile → cluster ────▶ api
 //!   │                   └──▶ class: finalizer, revisions, status ───────────────────────────────▶ api
 //!   └──▶ state (namespaces, classes, bindings, drift), which both reconciles read
 //! ```
@@ -11,12 +11,12 @@ mod api;
 pub mod certs;
 mod claims;
 mod class;
+mod compatibility;
 pub mod leader;
 pub mod licence;
 pub mod metrics;
 mod namespace;
 mod process;
-mod released;
 mod state;
 #[cfg(test)]
 mod testing;

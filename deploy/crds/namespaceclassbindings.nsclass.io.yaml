@@ -183,3 +183,7 @@ spec:
                 type: object
                 additionalProperties:
                   type: string
+              waitsUntil:
+                description: "Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time."
+                type: string
+                format: date-time

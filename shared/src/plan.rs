@@ -15,20 +15,20 @@
 //! A pass can stop before or after any request, because the process dies. Nothing in memory is needed then: the next pass starts
 //! from the binding. These invariants make that safe, and `tests/histories/tests/histories/crashes.rs` checks them:
 //! - An object is in the stored inventory before it is created, and leaves it only after it is gone or released.
-//! - Before an object is deleted, its entry forgets what was applied. A pass that wants the object again then looks whether it exists.
-//! - Each delete has a UID as precondition, and is only for an object whose marks name the object itself.
+//! - Before an object is removed, its entry forgets what was applied. A pass that wants the object again then looks whether it exists.
+//! - Each delete has a UID as precondition. It is only for an object whose marks name the object itself, or for one that has taken the
+//!   name of a guardrail, grant or copy of ours and cannot be overwritten.
 //! - In the desired state there are no requests. A pass that is interrupted and repeated has the result of an uninterrupted one.
 
+mod compatibility;
 mod input;
 mod live;
-#[doc(hidden)]
-pub mod old;
 pub mod pace;
 mod pass;
 pub(crate) mod record;
-mod released;
 mod status;
 
+pub use compatibility::*;
 pub use input::exceptions::Exceptions;
 pub use input::intent::{Convergence, Departure, Intent, intent};
 pub use input::observed::{
@@ -49,7 +49,6 @@ pub use pass::look::is_read_whole;
 pub use pass::reconcile;
 pub use pass::step::{Inspected, ObjectRef, Outcome, Precondition, Refusal, Step};
 pub use record::fate::{Decision, Fate};
-pub use released::*;
 pub use status::binding::is_doubtful;
 pub use status::progress::Progress;
 pub use status::report::{Failure, Repair, Report, Requeue, UNREACHABLE, failure_message};

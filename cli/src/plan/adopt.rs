@@ -96,7 +96,7 @@ impl Server {
         for desired in &rendering.desired {
             let object = ObjectRef { identity: desired.identity.clone(), version: desired.version.clone() };
             let Ok((api, resource)) = self.api(&object).await else { continue };
-            let is_managed = inventory.iter().any(|entry| entry.is(&desired.identity) && !entry.uid.is_empty());
+            let is_managed = inventory.iter().any(|entry| entry.is(&desired.identity) && entry.has_uid());
             let found = match ignore_not_found(with_managers(&self.client, &api, &desired.identity.name).await) {
                 // It is read only for the warning.
                 Err(_) if is_managed => None,

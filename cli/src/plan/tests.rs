@@ -152,8 +152,8 @@ fn c80_a_deleted_class_says_when_and_how_fast_its_objects_are_removed() {
     NamespaceClass team: 40 namespaces
 
     40 namespaces: ns-0, ns-1, ns-10 and 37 more; after 1m
-      ConfigMap about is deleted
-      NetworkPolicy allow-dns is deleted
+      ConfigMap about is deleted, because the namespace has no class any more
+      NetworkPolicy allow-dns is deleted, because the namespace has no class any more
 
     Removals: ConfigMap about from 40 namespaces, NetworkPolicy allow-dns from 40 namespaces
 
@@ -183,7 +183,7 @@ fn c80_a_changed_label_moves_a_namespace_to_another_class() {
         -  team: red
         +data: {}
       ConfigMap new is new
-      NetworkPolicy allow-dns is deleted
+      NetworkPolicy allow-dns is deleted, because the class of the namespace does not have it
 
     Removals: NetworkPolicy allow-dns from 1 namespace
 
@@ -473,7 +473,7 @@ fn c80_a_plan_shows_the_earlier_revision_of_a_namespace_that_joins_during_a_roll
     NamespaceClass team: 3 namespaces
 
     2 namespaces: ns-0, ns-1
-      ConfigMap old is deleted
+      ConfigMap old is deleted, because the class of the namespace does not have it
       NetworkPolicy allow-dns changes
            - ports:
         -    - port: 53
@@ -489,7 +489,7 @@ fn c80_a_plan_shows_the_earlier_revision_of_a_namespace_that_joins_during_a_roll
       NetworkPolicy allow-dns is new
 
     When the rollout arrives:
-      ConfigMap old is deleted
+      ConfigMap old is deleted, because the class of the namespace does not have it
       NetworkPolicy allow-dns changes, as above
 
     Removals: ConfigMap old from 3 namespaces

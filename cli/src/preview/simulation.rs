@@ -166,7 +166,7 @@ impl<'a> Simulation<'a> {
     /// The object as the binding records it.
     fn recorded(&self, object: &ObjectIdentity) -> Option<LiveObject> {
         let status = self.binding()?.status.as_ref()?;
-        let entry = status.inventory.iter().find(|entry| entry.is(object) && !entry.uid.is_empty())?;
+        let entry = status.inventory.iter().find(|entry| entry.is(object) && entry.has_uid())?;
         let annotations = [
             (OBJECT_ANNOTATION.to_owned(), object.to_string()),
             (OWNER_UID_ANNOTATION.to_owned(), status.observed_namespace_uid.clone()),

@@ -108,7 +108,7 @@ async fn ensure_enforced(context: &Context, binding: &NamespaceClassBinding) -> 
             .is_some_and(|it| it.status == "True" || it.reason == Reason::Applying.as_str())
     });
     for entry in ready.map_or(&[][..], |status| &status.inventory) {
-        if entry.group_kind().is("", "ResourceQuota") && !entry.uid.is_empty() {
+        if entry.group_kind().is("", "ResourceQuota") && entry.has_uid() {
             let quota: ResourceQuota = in_scope(context.scoped().get(&entry.namespace, &entry.name).await?)?;
             let is_enforced = quota.spec.and_then(|it| it.hard) == quota.status.and_then(|it| it.hard);
             ensure!(

@@ -134,8 +134,8 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
     let kinds = classes::kinds_of(pass.last(), &context.kinds).await?;
     let mut leader = leader(context, name);
     if pass.needs_checkpoint() {
-        let place = &settings.config.operator_namespace;
-        leader.checkpoint = context.classes.revisions.checkpoint(place, name, pass.last().revision).await?;
+        let namespace = &settings.config.operator_namespace;
+        leader.checkpoint = context.classes.revisions.checkpoint(namespace, name, pass.last().revision).await?;
     }
     let outcome = pass.outcome(&kinds, &leader, now());
     write(context, written, &class, &pass, outcome).await?;
@@ -194,8 +194,8 @@ async fn write(
     let checked = lock(&written.revisions).get(&name).filter(|(kept, _)| *kept == wanted).map(|(_, at)| *at);
     let mut next_check = checked.map(|at| at + REVISIONS_EVERY).filter(|next| *next > Instant::now());
     if next_check.is_none() {
-        let place = &context.settings().config.operator_namespace;
-        context.classes.revisions.keep(place, &name, &outcome.revisions, || pass.specs()).await?;
+        let namespace = &context.settings().config.operator_namespace;
+        context.classes.revisions.keep(namespace, &name, &outcome.revisions, || pass.specs()).await?;
         lock(&written.revisions).insert(name.clone(), (wanted, Instant::now()));
         next_check = Some(Instant::now() + REVISIONS_EVERY);
     }

@@ -70,7 +70,7 @@ pub(super) async fn observe(
 ) -> Result<Situation, ObserveError> {
     let (settings, Basis { namespace, binding, .. }) = (context.settings(), basis);
     let inventory = binding.as_deref().and_then(|b| b.status.as_ref()).map_or(&[][..], |status| &status.inventory);
-    for entry in inventory.iter().filter(|entry| check_all && !entry.uid.is_empty()) {
+    for entry in inventory.iter().filter(|entry| check_all && entry.has_uid()) {
         drift.suspects.entry(entry.identity()).or_default();
     }
     let (classes, has_suspects) = (&context.classes, !drift.suspects.is_empty());

@@ -51,10 +51,15 @@ impl Revisions {
     ///
     /// # Errors
     /// A request failed.
-    pub async fn get(&self, place: &str, class: &str, revision: Revision) -> Result<Option<Arc<Parts>>, kube::Error> {
+    pub async fn get(
+        &self,
+        namespace: &str,
+        class: &str,
+        revision: Revision,
+    ) -> Result<Option<Arc<Parts>>, kube::Error> {
         let mut known = self.known(class, revision);
         if known.is_none() {
-            let found = self.api(place).get_opt(&revision.object_name(class)).await?;
+            let found = self.api(namespace).get_opt(&revision.object_name(class)).await?;
             if let Some(Value::Object(specs)) = found.and_then(|found| found.data).map(|data| data.0) {
                 known = Some(self.remember(class, revision, specs));
             }
@@ -65,37 +70,37 @@ impl Revisions {
     /// How far the rollout of a revision had come.
     pub(crate) async fn checkpoint(
         &self,
-        place: &str,
+        namespace: &str,
         class: &str,
         revision: Revision,
     ) -> Result<Option<Checkpoint>, kube::Error> {
-        let found = self.api(place).get_metadata_opt(&revision.object_name(class)).await?;
+        let found = self.api(namespace).get_metadata_opt(&revision.object_name(class)).await?;
         Ok(found.and_then(|found| serde_json::from_str(found.annotations().get(CHECKPOINT_ANNOTATION)?).ok()))
     }
 
     /// Makes sure that the revisions of a class are stored. `specs` gives those of the last one.
     pub(crate) async fn keep(
         &self,
-        place: &str,
+        namespace: &str,
         class: &str,
         kept: &KeptRevisions,
         specs: impl FnOnce() -> BTreeMap<String, Value>,
     ) -> Result<(), kube::Error> {
-        let api = self.api(place);
+        let api = self.api(namespace);
         let stored = api.list_metadata(&of_class(class)).await?.items;
         let find = |revision: Revision| stored.iter().find(|it| it.name_any() == revision.object_name(class));
         let missing = kept.used.iter().filter(|revision| find(**revision).is_none() && Some(**revision) != kept.last);
         let missing: Vec<_> = missing.filter_map(|revision| Some((*revision, self.known(class, *revision)?))).collect();
         for (revision, known) in &missing {
             tracing::warn!(class, %revision, "a revision in use was deleted; recording it again");
-            self.record(place, class, *revision, &known.specs.clone().into_iter().collect(), &kept.used).await?;
+            self.record(namespace, class, *revision, &known.specs.clone().into_iter().collect(), &kept.used).await?;
         }
         if let Some(known) = lock(&self.known).get_mut(class) {
             known.retain(|revision, _| kept.used.contains(revision) || kept.last == Some(*revision));
         }
         let Some(last) = kept.last else { return Ok(()) };
         if kept.is_new || !missing.is_empty() || find(last).is_none() {
-            self.record(place, class, last, &specs(), &kept.used).await?;
+            self.record(namespace, class, last, &specs(), &kept.used).await?;
         } else if self.known(class, last).is_none() {
             self.remember(class, last, specs().into_iter().collect());
         }
@@ -103,7 +108,7 @@ impl Revisions {
         let has = find(last).and_then(|found| found.annotations().get(CHECKPOINT_ANNOTATION));
         if has != wanted.as_ref() && (wanted.is_some() || kept.is_rolled_out) {
             let patch = json!({ "metadata": { "annotations": { CHECKPOINT_ANNOTATION: wanted } } });
-            self.amend(place, &last.object_name(class), patch).await?;
+            self.amend(namespace, &last.object_name(class), patch).await?;
         }
         Ok(())
     }
@@ -114,27 +119,27 @@ impl Revisions {
     /// A request failed.
     pub async fn record(
         &self,
-        place: &str,
+        namespace: &str,
         class: &str,
         revision: Revision,
         specs: &BTreeMap<String, Value>,
         used: &BTreeSet<Revision>,
     ) -> Result<(), kube::Error> {
-        let (api, name) = (self.api(place), revision.object_name(class));
+        let (api, name) = (self.api(namespace), revision.object_name(class));
         let mut all = api.list(&of_class(class)).await?.items;
         all.sort_by_key(|other| other.revision);
         let last = all.last().map_or(0, |last| last.revision);
         match all.iter().find(|other| other.name_any() == name) {
             Some(found) if found.revision == last => {}
             // An earlier revision is the last one again.
-            Some(_) => self.amend(place, &name, json!({ "revision": last + 1 })).await?,
+            Some(_) => self.amend(namespace, &name, json!({ "revision": last + 1 })).await?,
             None => {
                 let mut new = ControllerRevision { revision: last + 1, ..ControllerRevision::default() };
                 new.metadata.name = Some(name.clone());
                 let labels = [(REVISION_LABEL, class), (MANAGED_BY_LABEL, "nsclass")];
                 new.metadata.labels = Some(labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
                 new.data = Some(RawExtension(json!(specs)));
-                self.create(place, &new).await?;
+                self.create(namespace, &new).await?;
             }
         }
         self.remember(class, revision, specs.clone().into_iter().collect());
@@ -151,17 +156,17 @@ impl Revisions {
 
     /// The API server compares `data` byte by byte after it has encoded it again for a patch. So this escapes what its
     /// encoder escapes.
-    async fn create(&self, place: &str, revision: &ControllerRevision) -> Result<(), kube::Error> {
+    async fn create(&self, namespace: &str, revision: &ControllerRevision) -> Result<(), kube::Error> {
         let text = serde_json::to_string(revision).map_err(kube::Error::SerdeError)?;
         let body = escaped(&text, |letter| matches!(letter, '&' | '<' | '>' | '\u{2028}' | '\u{2029}'));
-        let request = Request::new(self.api(place).resource_url()).create(&PostParams::default(), body.into());
+        let request = Request::new(self.api(namespace).resource_url()).create(&PostParams::default(), body.into());
         self.client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
     }
 
     /// Patches the revision that the class has now. One that was stored without escapes refuses that, and is created
     /// again. If that is interrupted, the class has all that is needed to record it.
-    async fn amend(&self, place: &str, name: &str, patch: Value) -> Result<(), kube::Error> {
-        let (api, patch) = (self.api(place), Patch::Merge(patch));
+    async fn amend(&self, namespace: &str, name: &str, patch: Value) -> Result<(), kube::Error> {
+        let (api, patch) = (self.api(namespace), Patch::Merge(patch));
         match api.patch_metadata(name, &params(), &patch).await {
             Err(kube::Error::Api(status)) if status.code == 422 && status.message.contains("field is immutable") => {}
             answer => return answer.map(drop),
@@ -169,7 +174,7 @@ impl Revisions {
         let mut again = api.get(name).await?;
         api.delete(name, &DeleteParams::default()).await?;
         (again.metadata.resource_version, again.metadata.uid) = (None, None);
-        self.create(place, &again).await?;
+        self.create(namespace, &again).await?;
         api.patch_metadata(name, &params(), &patch).await.map(drop)
     }
 

@@ -380,7 +380,7 @@ impl InventoryEntry {
 
     /// Whether the object is known to exist, or may have been restored.
     pub fn was_created(&self) -> bool {
-        !self.uid.is_empty() || self.renewed
+        self.has_uid() || self.renewed
     }
 
     /// Whether it is the `ServiceAccount` `default`, which an earlier release could adopt. It is never deleted.
@@ -388,9 +388,14 @@ impl InventoryEntry {
         self.group.is_empty() && self.kind == "ServiceAccount" && self.name == "default"
     }
 
+    /// Whether the object existed when the operator last saw it.
+    pub fn has_uid(&self) -> bool {
+        !self.uid.is_empty()
+    }
+
     /// Whether the last apply is known to have succeeded, and nothing has been begun since.
     pub fn is_applied(&self) -> bool {
-        !self.uid.is_empty() && !self.applied.is_empty()
+        self.has_uid() && !self.applied.is_empty()
     }
 
     /// The class at whose pace the object waits to be removed.

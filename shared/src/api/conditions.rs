@@ -14,6 +14,10 @@ pub const NAMESPACES_SELECTED: &str = "NamespacesSelected";
 pub const ROLLED_OUT: &str = "RolledOut";
 /// Of a class or a binding: large removals wait for their turn.
 pub const REMOVALS_WAITING: &str = "RemovalsWaiting";
+/// Of a class: some of its namespaces need a licence.
+pub const LICENCE_REQUIRED: &str = "LicenceRequired";
+/// Of a class, followed by a dot and the name of an instance: some of its namespaces belong to another one.
+pub const OTHER_INSTANCE: &str = "OtherInstance";
 /// Of a binding: whether this instance of the operator manages the namespace.
 pub const IN_SCOPE: &str = "InScope";
 /// Of write-back: whether the specification is valid.

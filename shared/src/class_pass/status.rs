@@ -81,11 +81,11 @@ pub fn class_status(
         (conditions::ROLLED_OUT.to_owned(), rolled_out, progress.is_some()),
         (conditions::REMOVALS_WAITING.to_owned(), removals(class.name, class.removals), class.removals.is_some()),
         (
-            format!("OtherInstance.{}", class.instance),
+            format!("{}.{}", conditions::OTHER_INSTANCE, class.instance),
             other_instance(class.instance, class.elsewhere),
             !class.elsewhere.is_empty(),
         ),
-        ("LicenceRequired".to_owned(), licence_required(&unlicensed), !unlicensed.is_empty()),
+        (conditions::LICENCE_REQUIRED.to_owned(), licence_required(&unlicensed), !unlicensed.is_empty()),
     ];
     for (kind, verdict, is_news) in conditions {
         if is_news || get_condition(&status.conditions, &kind).is_some() {

@@ -46,7 +46,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
         hosts = pass.plan(&found);
     }
 
-    // Record first, so that a crash leaves nothing that the binding does not know.
+    // Record first, so that a crash leaves nothing that the binding does not know. That includes what this pass may remove.
     pass.records.set_removal_begun(true);
     binding::write_ahead(pass).await?;
     namespace::add_finalizer(pass).await?;
@@ -54,7 +54,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     // Guardrails, fields, other objects, and grants last.
     apply::all(pass, Rank::Restriction).await?;
     guardrails::keep_old_if_new_failed(pass);
-    turn::announce(pass, turn).await?;
+    turn::store_as_begun(pass, turn).await?;
     fields::write(pass, &mut hosts).await?;
     let allows_access = guardrails::allow_access(pass).await?;
     apply::all(pass, Rank::Plain).await?;
@@ -98,20 +98,8 @@ struct Pass<'a, C> {
     progress: &'a mut Progress,
 }
 
-pub(super) async fn run(
-    cluster: &mut impl Cluster,
-    situation: &Situation,
-    progress: &mut Progress,
-    is_confirmed: bool,
-) -> Option<Box<Situation>> {
-    let mut recorder = super::old::Recorder(cluster, Vec::new(), false);
-    let live = run_new(&mut recorder, situation, progress, is_confirmed).await;
-    super::old::compare(situation, &recorder.1, is_confirmed, recorder.2, progress);
-    live
-}
-
 /// Runs one pass. Returns the true situation if the cluster does not confirm this one.
-async fn run_new(
+pub(super) async fn run(
     cluster: &mut impl Cluster,
     situation: &Situation,
     progress: &mut Progress,

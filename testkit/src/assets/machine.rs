@@ -34,9 +34,11 @@ pub(super) struct Found {
 struct Offer<'a> {
     source: &'static str,
     version: String,
-    /// Puts the programs into a directory.
-    fetch: Box<dyn Fn(&str, &Path) -> Result<()> + 'a>,
+    fetch: Fetch<'a>,
 }
+
+/// Puts the programs of a version into a directory.
+type Fetch<'a> = Box<dyn Fn(&str, &Path) -> Result<()> + 'a>;
 
 impl Machine {
     /// Read from the environment of this process.

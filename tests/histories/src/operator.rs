@@ -7,7 +7,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
-use kube::api::{ApiResource, DynamicObject};
+use kube::core::{ApiResource, DynamicObject};
 use nsclass_shared::api::{Host, NamespaceClass, NamespaceClassBinding, Revision};
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::class::selection::Selecting;
@@ -222,36 +222,6 @@ impl Operator {
         }
         let used = basis(self, cached.unwrap_or(self));
         let situation = self.observe(name, &used, &classes);
-        for _ in 0..1 {
-            let seed = std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), 0);
-            let (mut situation, bit) = (situation.clone(), |at: u8| (seed >> at) % 2 == 0);
-            let observed = &mut situation.observed;
-            (situation.guardrails_first, observed.mark_protected) = (bit(1), bit(2));
-            observed.unlicensed = (seed % 512 < 16).then(|| "no licence".into());
-            if bit(3) {
-                let inventory = observed.status().into_iter().flat_map(|it| &it.inventory);
-                observed.suspects = inventory
-                    .map(|it| (it.identity(), Suspect { seen: bit(4), waits: bit(5) && bit(6) && bit(7) }))
-                    .collect();
-            }
-            if let Some((_, nsclass_shared::plan::ClassState::Accepted(_, rendering))) = &mut observed.requested
-                && bit(10)
-            {
-                use nsclass_shared::api::{Drift, Immutable};
-                let rendering = Arc::make_mut(rendering);
-                for desired in rendering.desired.iter_mut().chain(&mut rendering.account) {
-                    desired.settings.drift = if bit(11) {
-                        Drift::Repair
-                    } else if bit(12) {
-                        Drift::Report
-                    } else {
-                        Drift::Ignore
-                    };
-                    desired.settings.immutable = if bit(13) { Immutable::Recreate } else { desired.settings.immutable };
-                }
-            }
-            at_once(reconcile(&mut Faulty(self.servers[name].clone(), seed, self.now), &situation));
-        }
         let mut cluster = InMemory { operator: self, name, used, classes, requests, has_old_caches: cached.is_some() };
         let pass = at_once(reconcile(&mut cluster, &situation)).unwrap();
         self.paces.reconciled(name, &pass);
@@ -346,77 +316,5 @@ impl Cluster for InMemory<'_> {
         }
         assert!(self.has_old_caches, "{} is planned twice, although the caches are right", self.name);
         Confirmation::Changed(self.operator.observe(self.name, &live, &self.classes).into())
-    }
-}
-
-/// For the comparison with the previous core: a copy of the server that refuses some requests.
-struct Faulty(Server, u64, Timestamp);
-
-impl Cluster for Faulty {
-    async fn send(&mut self, step: &Step) -> Outcome {
-        use nsclass_shared::plan::Refusal;
-        use nsclass_shared::reason::Reason::*;
-        // Invented answers break the invariants that the server checks.
-        self.0.objects.values_mut().for_each(|object| object.is_restored = true);
-        self.1 = self.1.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let refused = |reason| Outcome::Refused(Refusal { reason, message: "no".into() });
-        let writes_object = step.object().is_some() && !matches!(step, Step::Read(_));
-        match ((self.1 >> 33) % 48, step) {
-            (dice, Step::AskPace { .. }) if dice % 2 == 0 => Outcome::Done,
-            (_, Step::AskPace { .. }) => Outcome::Wait(self.2 + jiff::SignedDuration::from_mins(3)),
-            (0, _) => Outcome::Stale,
-            (1, _) => refused(Forbidden),
-            (2, _) => refused(ApplyFailed),
-            (3, _) if writes_object => refused(InvalidManifest),
-            (4 | 5, _) if writes_object => refused(AdmissionChanged),
-            (6 | 7, _) if writes_object => refused(ImmutableField),
-            (8..=10, _) if writes_object => Outcome::PreconditionFailed,
-            (11, Step::Read(_) | Step::Inspect { .. }) if Host::of(&step.object().unwrap().identity).is_none() => {
-                self.0.objects.remove(&step.object().unwrap().identity);
-                self.0.answer(step)
-            }
-            (_, Step::Delete { object, .. })
-                if self.0.objects.get(&object.identity).is_some_and(|it| !it.is_marked()) =>
-            {
-                refused(Forbidden)
-            }
-            (15..=30, Step::Read(object)) if object.identity.kind != "Namespace" => match self.0.answer(step) {
-                Outcome::Read(Some(mut live)) => {
-                    match (self.1 >> 45) % 12 {
-                        0 => live.owners.push("Pod/a".into()),
-                        1 => live.finalizers.push("a/b".into()),
-                        2 => (live.finalizers, live.deleting_since) = (vec!["a/b".into()], Some(self.2)),
-                        3 => live.uid.push('x'),
-                        _ => {}
-                    }
-                    Outcome::Read(Some(live))
-                }
-                other => other,
-            },
-            (15..=30, Step::Inspect { .. }) => match self.0.answer(step) {
-                Outcome::Inspected(mut seen) => {
-                    let bit = |at: u8| (self.1 >> at) % 4 == 0;
-                    seen.live.owners.extend(bit(44).then(|| "Pod/a".to_owned()));
-                    seen.live.uid.extend(bit(46).then_some('x'));
-                    seen.live.fields = seen.live.fields.filter(|_| !bit(48));
-                    if bit(50) {
-                        seen.difference = Err(Refusal { reason: AdmissionDenied, message: "no".into() });
-                    } else if bit(52) {
-                        seen.difference = Ok(Some(json!({ "f:spec": {} })));
-                    }
-                    Outcome::Inspected(seen)
-                }
-                other => other,
-            },
-            (_, Step::Replace { object, .. }) if step.as_patch().is_some() && Host::of(&object.identity).is_none() => {
-                Outcome::Done
-            }
-            (11..=14, Step::Delete { .. }) => refused(AdmissionDenied),
-            _ => self.0.answer(step),
-        }
-    }
-
-    async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {
-        Confirmation::Confirmed
     }
 }

@@ -1,6 +1,9 @@
 //! `nsclass explain` names each cause, once, and the word that a typo may mean (class.md C81).
 
 use anyhow::{Result, ensure};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::Api;
+use kube::api::{Patch, PatchParams};
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{ControlPlane, Identity, Options, Program, World, eventually};
 use serde_json::json;
@@ -87,4 +90,44 @@ async fn c81_a_namespace_without_a_binding_is_told_why() -> Result<()> {
         &[&world.name("std"), "out of the operator's scope", "allowReserved"],
     )?;
     says(&explained(&cp, &[&world.name("pay")], 1).await?, &["has not begun", "nsclass check"])
+}
+
+#[tokio::test]
+async fn c81_a_namespace_that_a_selector_cannot_label_is_told_why() -> Result<()> {
+    let world = Stage::open("c81-selected").await?;
+    let (name, key) = (world.name("pay"), "var.nsclass.io/refused");
+    world.namespace("pay").label(key, &name).create().await?;
+    let rule = json!({ "apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["namespaces"], "resourceNames": [name] });
+    let policy = json!({
+        "matchConstraints": { "resourceRules": [rule] },
+        "validations": [{ "expression": "false", "message": "this namespace is frozen" }],
+    });
+    let binding = json!({ "policyName": name, "validationActions": ["Deny"] });
+    for (kind, spec) in [("ValidatingAdmissionPolicy", policy), ("ValidatingAdmissionPolicyBinding", binding)] {
+        let object = json!({ "apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": { "name": name }, "spec": spec });
+        world.cp.apply_yaml(&object.to_string()).await?;
+    }
+    eventually("the policy is in force", async || {
+        let (dry, change) = (PatchParams::default().dry_run(), json!({ "metadata": { "labels": { "a": "b" } } }));
+        let changed = Api::<Namespace>::all(world.cp.admin()).patch(&name, &dry, &Patch::Merge(change)).await;
+        ensure!(changed.is_err(), "not yet");
+        Ok(())
+    })
+    .await?;
+    world.class("std", json!({ "namespaceSelector": { "matchLabels": { key: name } } })).await?;
+    eventually("the refusal is said", async || {
+        says(&explained(world.cp, &[&name], 1).await?, &["selects it, but", "this namespace is frozen"])
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c81_an_object_that_stays_without_its_class_is_told_why() -> Result<()> {
+    let world = Stage::open("c81-kept").await?;
+    world.class("std", items(&[config_map("a", &json!({}))])).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    world.ready("pay", "std").await?;
+    world.join("pay", "sdt").await?;
+    world.not_ready("pay", "ClassNotFound").await?;
+    says(&explained(world.cp, &[&world.name("pay")], 1).await?, &["it is kept, because no class can be applied now"])
 }

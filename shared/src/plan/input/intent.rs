@@ -32,11 +32,11 @@ pub enum Intent {
     Terminate(NamespaceFacts),
     /// The namespace was deleted and recreated. Delete the cluster-scoped objects of the previous one first.
     Renew(NamespaceFacts),
-    /// Delete or release all objects, then delete the binding.
+    /// Leave the class now: delete or release all objects, then delete the binding.
     Leave(NamespaceFacts, Departure),
-    /// Wait with the removal, because the label or the class was deleted only recently.
+    /// Wait to [leave](Self::Leave), because `optOutDelay` has not passed or it is not the turn of the namespace. Objects are repaired.
     Depart(NamespaceFacts, Departure),
-    /// Keep all objects as they are, and report the reason.
+    /// The class cannot be applied. Keep the objects, repair them to what was applied last, and report the reason.
     Hold(NamespaceFacts, Reason, String),
     /// Wait until the class has our finalizer.
     AwaitProtection,
@@ -88,6 +88,8 @@ impl Intent {
         match self {
             Self::Converge(goal) => goal.departing,
             Self::Leave(_, departure) => departure.on_delete,
+            // The cluster-scoped objects of a deleted namespace go whatever its class says, or a new namespace with that name would
+            // inherit them.
             _ => OnDelete::Delete,
         }
     }

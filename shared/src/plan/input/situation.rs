@@ -12,7 +12,8 @@ use crate::plan::{Exceptions, Intent, ObjectRef, Observed};
 pub struct Situation {
     /// The namespace, its binding and its class.
     pub observed: Observed,
-    /// Recorded objects that must not be deleted now, whatever their record says (class.md C51).
+    /// Recorded objects whose class says `Orphan` by now, or that a class copies. They are not deleted, unless they are withdrawn grants
+    /// (class.md C51).
     pub spared: BTreeSet<ObjectIdentity>,
     /// The same for fields.
     pub spared_fields: BTreeSet<FieldId>,
@@ -54,11 +55,8 @@ impl Observed {
     /// Whether the pass may change the objects and fields of a namespace that stays. It may not while the namespace is suspended or
     /// waits for a licence, except to let it leave its class.
     pub(crate) fn allows_writes(&self, intent: &Intent) -> bool {
-        intent.namespace().is_some() && (!self.rests() || matches!(intent, Intent::Leave(..)))
-    }
-
-    pub(crate) fn rests(&self) -> bool {
-        self.suspended.is_some() || self.unlicensed.is_some()
+        let is_stopped = self.suspended.is_some() || self.unlicensed.is_some();
+        intent.namespace().is_some() && (!is_stopped || matches!(intent, Intent::Leave(..)))
     }
 
     /// Whether the namespace is on its way from one class to another.

@@ -54,7 +54,7 @@ impl Records {
 
     /// Whether `stored` says of everything that the pass deletes in its turn that its removal has begun. What is left of an
     /// interrupted removal can look larger than the whole did, and the namespace would wait although it has lost something.
-    pub(crate) fn removal_is_announced(&self, stored: Option<&BindingStatus>) -> bool {
+    pub(crate) fn removal_has_begun_in(&self, stored: Option<&BindingStatus>) -> bool {
         let Some(BindingStatus { inventory, fields, .. }) = stored else { return false };
         let objects =
             self.paced_objects().map(|object| inventory.iter().any(|entry| entry.going && entry.is(&object.identity)));

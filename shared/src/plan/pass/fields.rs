@@ -50,17 +50,19 @@ async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: 
         pass.send_even_if_outdated(Step::patch(object, &live.uid, patch)).await?
     };
     let stored = match outcome {
-        Outcome::Read(Some(stored)) => Some(stored.whole),
-        Outcome::Done | Outcome::Applied { .. } => None,
-        Outcome::Refused(refusal) => return Ok(fail(pass, host, refusal)),
-        _ => {
-            let message = "another client changed it at the same time".to_owned();
-            return Ok(fail(pass, host, Refusal { reason: Reason::Applying, message }));
-        }
+        Outcome::Read(Some(stored)) => Ok(Some(stored.whole)),
+        Outcome::Done | Outcome::Applied { .. } => Ok(None),
+        Outcome::Refused(refusal) => Err(refusal),
+        _ => Err(Refusal { reason: Reason::Applying, message: "another client changed it at the same time".into() }),
     };
-    record_written(pass, host, stored.as_ref());
-    live.whole = stored.unwrap_or(live.whole);
-    hosts.live.insert(host, live);
+    match stored {
+        Ok(stored) => {
+            record_written(pass, host, stored.as_ref());
+            live.whole = stored.unwrap_or(live.whole);
+            hosts.live.insert(host, live);
+        }
+        Err(refusal) => fail(pass, host, refusal),
+    }
     Ok(())
 }
 

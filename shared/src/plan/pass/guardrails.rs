@@ -6,7 +6,7 @@ use super::{Pass, Stop, apply};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::record::fate::Obstacles;
-use crate::plan::{Cluster, Failure, LiveObject, ObjectRef, Waiting};
+use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Waiting};
 use crate::reason::Reason;
 
 /// What a pass knows about the guardrails.
@@ -57,7 +57,7 @@ pub(super) async fn allow_access(pass: &mut Pass<'_, impl Cluster>) -> Result<bo
 pub(super) async fn work(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, Stop> {
     if !pass.guardrails.are_lacking && !std::mem::replace(&mut pass.guardrails.has_read_quotas, true) {
         let desired = pass.intent().rendering().into_iter().flat_map(|rendering| &rendering.desired);
-        let quotas: Vec<ObjectRef> = desired.filter(|it| is_quota(&it.identity)).map(|it| it.reference()).collect();
+        let quotas: Vec<ObjectRef> = desired.filter(|it| is_quota(&it.identity)).map(Desired::reference).collect();
         for quota in quotas {
             let (reason, message) = match read_one(pass, quota.clone()).await? {
                 Ok(Some(live)) if is_enforced(&live) => continue,

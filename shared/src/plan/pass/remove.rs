@@ -46,7 +46,9 @@ fn unrecorded_exceptions<C>(pass: &Pass<'_, C>) -> Vec<ObjectRecord> {
     let Pass { situation, .. } = pass;
     let restored = situation.unrecorded.iter().filter(|object| situation.exceptions.covers_object(&object.identity));
     let mut restored: Vec<ObjectRecord> = restored.map(ObjectRecord::new).collect();
-    restored.iter_mut().for_each(|object| object.lifecycle.is_exception = true);
+    for object in &mut restored {
+        object.lifecycle.is_exception = true;
+    }
     if situation.observed.allows_writes(pass.intent()) { restored } else { Vec::new() }
 }
 

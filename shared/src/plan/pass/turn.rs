@@ -20,7 +20,7 @@ pub(super) enum Turn {
 /// If the namespace must wait, that becomes an obstacle, and the caller plans again.
 pub(super) async fn ask(pass: &mut Pass<'_, impl Cluster>) -> Result<Turn, Stop> {
     let observed = &pass.situation.observed;
-    if pass.records.removal_is_announced(observed.status()) {
+    if pass.records.removal_has_begun_in(observed.status()) {
         return Ok(Turn::Continued);
     }
     let Some(class) = pass.records.paced_class(observed, pass.intent()) else { return Ok(Turn::None) };
@@ -34,23 +34,23 @@ pub(super) async fn ask(pass: &mut Pass<'_, impl Cluster>) -> Result<Turn, Stop>
 }
 
 /// Stores that the removal has begun, unless the binding says so already. After a crash, the rest then needs no second turn.
-pub(super) async fn announce(pass: &mut Pass<'_, impl Cluster>, turn: Turn) -> Result<(), Stop> {
+pub(super) async fn store_as_begun(pass: &mut Pass<'_, impl Cluster>, turn: Turn) -> Result<(), Stop> {
     let is_needed = turn == Turn::Granted && pass.records.removes_several();
     let Some(stored) = pass.progress.binding.as_ref().filter(|_| is_needed) else { return Ok(()) };
     let ready = stored.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
     // It is not written again and again for a removal that the API server keeps refusing.
     let refusals = [Reason::DeleteFailed, Reason::Forbidden, Reason::KindUnreachable].map(Reason::as_str);
-    if pass.records.removal_is_announced(stored.status.as_ref())
+    if pass.records.removal_has_begun_in(stored.status.as_ref())
         || ready.is_some_and(|it| refusals.contains(&&*it.reason))
     {
         return Ok(());
     }
-    let announced = with_records(stored, pass.intent(), &pass.records);
-    binding::store(pass, Step::WriteBinding(announced.into())).await
+    let begun = with_records(stored, pass.intent(), &pass.records);
+    binding::store(pass, Step::WriteBinding(begun.into())).await
 }
 
-/// A removal that has deleted nothing has not begun. Otherwise all namespaces could go at once when the API server accepts
-/// deletions again.
+/// Undoes the record that a removal has begun, if this pass made it and then deleted nothing. Otherwise all namespaces could go at
+/// once when the API server accepts deletions again.
 pub(super) fn give_back_if_unused<C>(pass: &mut Pass<'_, C>, turn: Turn) {
     if !pass.progress.has_deleted && turn != Turn::Continued {
         pass.records.set_removal_begun(false);

@@ -144,10 +144,7 @@ fn wanted(host: Host, observed: &Observed, intent: &Intent) -> Vec<WantedField> 
         (Host::ServiceAccount, Some(account)) => {
             let mut settings = account.settings;
             // An earlier release adopted the whole account, so its fields are ours.
-            if observed
-                .status()
-                .is_some_and(|it| it.inventory.iter().any(|e| e.is_default_account() && !e.uid.is_empty()))
-            {
+            if observed.status().is_some_and(|it| it.inventory.iter().any(|e| e.is_default_account() && e.has_uid())) {
                 settings.adoption = Adoption::Adopt;
             }
             (host::fields(host, &account.manifest), rendering.included.get(&account.identity), settings)

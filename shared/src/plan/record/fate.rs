@@ -1,7 +1,10 @@
 //! Decides what happens to each recorded object and field: it is kept, released or deleted. A new rule about that goes into [`RULES`].
 //!
-//! The rules read only the record and the situation. Just before a deletion, `pass/remove.rs` also checks the live object: it must
-//! still have our marks and the recorded UID.
+//! The rules read only the record and the situation. A rule that needs the live object goes into `remove_live` in `pass/remove.rs`,
+//! which checks just before a deletion that the object still has our marks and the recorded UID.
+//!
+//! One deletion is not decided here, because the object comes back at once: `delete_to_recreate` in `pass/apply/object.rs` replaces
+//! an object in which an immutable field must change.
 
 use wildmatch::WildMatch;
 
@@ -32,11 +35,15 @@ pub enum Fate {
     DeleteInTurn,
 }
 
-/// The first rule that applies decides. Each has its condition, its fate, and the reason for people.
-const RULES: [(fn(&Case<'_>) -> bool, Fate, &str); 18] = [
+/// A condition, the fate if it holds, and the reason for people.
+type Rule = (fn(&Case<'_>) -> bool, Fate, &'static str);
+
+/// The first rule that applies decides. So only what stands below `waits_for_turn` can wait.
+const RULES: &[Rule] = &[
     (goes_with_its_namespace, Keep, "Kubernetes deletes it with its namespace"),
     (writes_are_stopped, Keep, "the operator writes nothing in this namespace now"),
     (is_exception, Release, "it is an exception"),
+    (waits_to_leave, Keep, "the namespace is leaving its class, and the time for that has not come"),
     (class_is_not_applied, Keep, "no class can be applied now"),
     (is_in_class, Keep, "its class has it"),
     (is_withdrawn_but_orphaned, Release, "the namespace no longer asks for this access, and its item says Orphan"),
@@ -46,7 +53,7 @@ const RULES: [(fn(&Case<'_>) -> bool, Fate, &str); 18] = [
     (waits_for_turn, Wait, "many namespaces are losing objects, and this one waits for its turn"),
     (replacement_is_missing, Keep, "old guardrails stay until the new ones are applied"),
     (was_found, Release, "it was there before its class"),
-    (keeps_its_data, Release, "it holds data"),
+    (is_orphaned_volume_claim, Release, "it holds data, and its item does not say onDelete: Delete"),
     (is_orphaned, Release, "onDelete: Orphan applies to it, or a class copies it"),
     (namespace_is_deleted, DeleteNow, "its namespace is deleted"),
     (guards_remaining_access, Keep, "guardrails stay until the old grants are gone"),
@@ -130,10 +137,15 @@ fn is_exception(case: &Case<'_>) -> bool {
     case.record.lifecycle().is_exception
 }
 
-/// The class is missing or invalid, only its guardrails are known, or `optOutDelay` has not passed.
+/// `optOutDelay` has not passed, or it has and the namespace waits for its turn.
+fn waits_to_leave(case: &Case<'_>) -> bool {
+    matches!(case.intent, Intent::Depart(..))
+}
+
+/// The class is missing or invalid, or only its guardrails are known.
 fn class_is_not_applied(case: &Case<'_>) -> bool {
     let is_partial = case.intent.rendering().is_some_and(|rendering| rendering.partial.is_some());
-    is_partial || matches!(case.intent, Intent::Hold(..) | Intent::Depart(..))
+    is_partial || matches!(case.intent, Intent::Hold(..))
 }
 
 fn is_in_class(case: &Case<'_>) -> bool {
@@ -144,7 +156,8 @@ fn is_withdrawn_but_orphaned(case: &Case<'_>) -> bool {
     is_withdrawn(case) && is_orphaned(case)
 }
 
-/// A trusted user has taken the element of a grant out of its list, or has removed a guarded key that the grant needs.
+/// A grant can depend on labels and annotations of the namespace that only trusted users may set, the guarded keys. It is withdrawn
+/// if such a key is removed, or if the key lists groups, with one grant for each, and its group has left the list.
 fn is_withdrawn(case: &Case<'_>) -> bool {
     let (Recorded::Object(object), Some(rendering)) = (case.record, case.intent.rendering()) else { return false };
     object.is_revoked || (rendering.lacks_key_of(&object.identity) && !item_cannot_be_applied(case))
@@ -171,10 +184,12 @@ fn was_found(case: &Case<'_>) -> bool {
     matches!(case.record, Recorded::Field(field) if field.was_found)
 }
 
-fn keeps_its_data(case: &Case<'_>) -> bool {
+/// The next rule would release it too. This one has the better reason.
+fn is_orphaned_volume_claim(case: &Case<'_>) -> bool {
     case.record.is_volume_claim() && is_orphaned(case)
 }
 
+/// See [`Recorded::on_delete`].
 fn is_orphaned(case: &Case<'_>) -> bool {
     case.record.on_delete(case.intent.on_delete()) == OnDelete::Orphan
 }
@@ -200,6 +215,9 @@ pub(crate) enum Recorded<'a> {
 
 impl<'a> Recorded<'a> {
     /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the class.
+    ///
+    /// `update.rs` records it: `Delete` for a withdrawn grant, unless its item has an annotation; else `Orphan` for what is
+    /// [spared](crate::plan::Situation::spared); else the annotation of the item, or what the class said when the object left it.
     pub(crate) fn on_delete(self, of_class: OnDelete) -> OnDelete {
         match self.lifecycle().retention.rule() {
             _ if self.is_default_account() => OnDelete::Orphan,
@@ -277,5 +295,16 @@ impl Waiting {
     pub(crate) fn may_give(&self, object: &ObjectIdentity) -> bool {
         self.kind.is(&object.group, &object.kind)
             && self.name.as_ref().is_none_or(|name| *name == object.name && !self.withdrawn)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rule_that_deletes_in_turn_stands_below_the_one_that_waits() {
+        let first = |fate| RULES.iter().position(|rule| rule.1 == fate).unwrap();
+        assert!(first(Wait) < first(DeleteInTurn));
     }
 }

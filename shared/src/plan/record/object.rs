@@ -151,3 +151,44 @@ impl ObjectRecord {
         is_deleted && self.rank() == Rank::Grant && self.state.was_created()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn entry(fields: &Value) -> InventoryEntry {
+        let mut entry = fields.clone();
+        for (key, value) in [("version", "v1"), ("kind", "ConfigMap"), ("namespace", "pay"), ("name", "a")] {
+            entry[key] = value.into();
+        }
+        serde_json::from_value(entry).unwrap()
+    }
+
+    #[test]
+    fn each_stored_form_has_its_state_and_is_written_back_unchanged() {
+        let (uid, hashes) = (|| "u".to_owned(), || Hashes { manifest: "m".into(), fields: "f".into() });
+        let states = [
+            (json!({}), State::Reserved),
+            (json!({ "renewed": true }), State::MayBeRestored),
+            (json!({ "applied": "m-f" }), State::Recreating(hashes())),
+            (json!({ "uid": "u" }), State::Unverified { uid: uid() }),
+            (json!({ "uid": "u", "applied": "m-f" }), State::Applied { uid: uid(), hashes: hashes() }),
+        ];
+        let others = json!({
+            "onDelete": "Orphan", "from": "base", "going": true, "class": "team", "recreate": true, "revoked": true, "later": 1,
+        });
+        let others = others.as_object().unwrap();
+        for (fields, state) in states {
+            for chosen in 0..1 << others.len() {
+                let mut fields = fields.clone();
+                for (_, (key, value)) in others.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1) {
+                    fields[key] = value.clone();
+                }
+                let record = ObjectRecord::read(&entry(&fields));
+                assert_eq!((&record.state, record.write()), (&state, entry(&fields)));
+            }
+        }
+    }
+}

@@ -130,16 +130,11 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
     let End { progress: Progress { intent, turn, report, .. }, records, kept, .. } = end;
     let failures: Vec<Failure> =
         report.failures.iter().cloned().chain(seen(observed, records, &report.failures)).collect();
-    let mut ready = match quiet_verdict(intent, class, *turn).filter(|_| failures.is_empty()) {
-        Some((reason, cause)) => Assessment {
-            status: Some(false),
-            reason: reason.to_string(),
-            message: with_remedy(&cause, reason.remedy()),
-        },
-        None => {
-            let of_class = records.objects.iter().filter(|object| object.lifecycle.removal.class().is_none());
-            report::ready(&failures, kept, of_class.count(), class)
-        }
+    let mut ready = if let Some((reason, cause)) = quiet_verdict(intent, class, *turn).filter(|_| failures.is_empty()) {
+        Assessment { status: Some(false), reason: reason.to_string(), message: with_remedy(&cause, reason.remedy()) }
+    } else {
+        let of_class = records.objects.iter().filter(|object| object.lifecycle.removal.class().is_none());
+        report::ready(&failures, kept, of_class.count(), class)
     };
     if ready.status == Some(true) && !status.exceptions.is_empty() {
         ready.message = format!("{}; exceptions: {}", ready.message, first_few(&status.exceptions, ", "));
@@ -231,7 +226,7 @@ fn note_intent(status: &mut BindingStatus, observed: &Observed, progress: &Progr
         }
         // Until all objects of the previous namespace are deleted, the inventory keeps its UID.
         Intent::Renew(namespace) if progress.report.failures.is_empty() => {
-            status.observed_namespace_uid.clone_from(&namespace.uid)
+            status.observed_namespace_uid.clone_from(&namespace.uid);
         }
         Intent::Depart(_, departure) => {
             status.objects_go = Some(departure.gone.clone());

@@ -22,8 +22,4 @@ fn c36_c47_c51_c53_c61_c70_c72_c113_c114_the_promises_hold_in_every_history() {
         world.play(&Event::Delete("base"), Timing::default());
         world.play(&Event::Recreate { namespace: "n4", from_backup: false, with_binding: false }, Timing::default());
     });
-    use nsclass_shared::plan::old::*;
-    eprintln!(
-        "compared {PASSES:?} passes, {STEPS:?} steps; confirmed only by old {CONFIRMED_ONLY_BY_OLD:?}, new {CONFIRMED_ONLY_BY_NEW:?}"
-    );
 }

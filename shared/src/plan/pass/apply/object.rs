@@ -311,7 +311,7 @@ impl<C: Cluster> Object<'_, '_, C> {
                 return self.update(live.uid).await;
             }
             (difference, _) => {
-                self.note_drift(drift::phrase(self.desired, &live, difference.ok().flatten().as_ref()))?
+                self.note_drift(drift::phrase(self.desired, &live, difference.ok().flatten().as_ref()))?;
             }
         }
         if self.desired.exact {
