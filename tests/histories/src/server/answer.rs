@@ -71,7 +71,9 @@ impl Server {
                     server.patch(&object.identity, manifest);
                     let account = &server.host(Host::ServiceAccount).unwrap().json;
                     assert_eq!(account["imagePullSecrets"][0]["name"], THEIRS, "an entry of others was lost");
-                    Outcome::Done
+                    // The controller gives the pass a patched host as it was stored.
+                    let stored = Host::of(&object.identity).and_then(|host| server.host(host));
+                    stored.map_or(Outcome::Done, |it| Outcome::Read(Some(it.live(&object.identity).into())))
                 })
             }
             Step::Replace { object, uid, manifest } => self.change(&object.identity, uid, |server| {

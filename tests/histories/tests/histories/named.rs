@@ -50,6 +50,18 @@ fn c47_a_new_leader_finishes_the_large_removals_that_have_begun() {
 }
 
 #[test]
+fn c47_the_level_goes_also_if_an_interrupted_pass_had_removed_it_after_its_grant() {
+    for cut in 0..12 {
+        let mut world = world(spec(&[Map, Grant, Level]));
+        play(&mut world, [Event::Write("one", spec(&[Map]))]);
+        assert_ne!(having(&world, Level), [""; 0]);
+        world.play(&Event::Later(60), Timing { cut: Some(cut), killed: true, ..Timing::default() });
+        play(&mut world, [Event::Later(60)]);
+        assert_eq!(having(&world, Level), [""; 0], "interrupted after {cut} requests");
+    }
+}
+
+#[test]
 fn c69_a_grant_goes_with_its_element_after_the_namespace_nearly_left_a_class_that_orphans() {
     let mut world = world(Spec { orphans: true, ..spec(&[UserA]) });
     play(&mut world, [Event::Label(vec!["n4"], CLASS, None), Event::Suspend("one", true)]);
