@@ -8,7 +8,7 @@ use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{ControlPlane, Identity, Options, Program, World, eventually};
 use serde_json::json;
 
-use super::classes::stage::{Stage, config_map, items, says};
+use super::classes::stage::{Stage, class_says, config_map, items, says};
 
 async fn explained(cp: &ControlPlane, arguments: &[&str], code: i32) -> Result<String> {
     let kubeconfig = cp.kubeconfig(&format!("explain-{}", arguments[0]), &Identity::Admin)?;
@@ -114,20 +114,21 @@ async fn c81_a_namespace_that_a_selector_cannot_label_is_told_why() -> Result<()
         Ok(())
     })
     .await?;
-    world.class("std", json!({ "namespaceSelector": { "matchLabels": { key: name } } })).await?;
-    eventually("the refusal is said", async || {
-        says(&explained(world.cp, &[&name], 1).await?, &["selects it, but", "this namespace is frozen"])
-    })
-    .await
+    let selector = json!({ "matchLabels": { key: name } });
+    world.class("std", json!({ "namespaceSelector": selector, "resources": [config_map("a", &json!({}))] })).await?;
+    class_says(&world, "std", |status| says(&format!("{:?}", status.conditions), &["SelectionRefused"])).await?;
+    says(&explained(world.cp, &[&name], 1).await?, &["selects it, but", "this namespace is frozen"])
 }
 
 #[tokio::test]
-async fn c81_an_object_that_stays_without_its_class_is_told_why() -> Result<()> {
+async fn c81_an_object_that_outlives_its_item_has_the_reason() -> Result<()> {
     let world = Stage::open("c81-kept").await?;
     world.class("std", items(&[config_map("a", &json!({}))])).await?;
     world.namespace("pay").of_class("std").create().await?;
     world.ready("pay", "std").await?;
-    world.join("pay", "sdt").await?;
-    world.not_ready("pay", "ClassNotFound").await?;
-    says(&explained(world.cp, &[&world.name("pay")], 1).await?, &["it is kept, because no class can be applied now"])
+    world
+        .class("std", items(&[json!({ "apiVersion": "v1", "kind": "ConfgMap", "metadata": { "name": "a" } })]))
+        .await?;
+    world.not_ready("pay", "KindNotFound").await?;
+    says(&explained(world.cp, &[&world.name("pay")], 1).await?, &["it is kept, because an item that cannot be applied"])
 }
