@@ -13,7 +13,7 @@ use nsclass_shared::class::schema::nearest;
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
-use nsclass_shared::plan::{Decision, Held, LiveObject, ObjectRef, Ownership, Waiting, altered};
+use nsclass_shared::plan::{Decision, Fate, Held, LiveObject, ObjectRef, Ownership, Waiting, altered};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
@@ -145,7 +145,8 @@ impl Found {
             }
         }
         let because = decision.map(|decision| format!(", because {}", decision.reason())).unwrap_or_default();
-        if let Some(class) = self.waits_with() {
+        let stays = decision.is_some_and(|decision| decision.fate() == Fate::Release);
+        if let Some(class) = self.waits_with().filter(|_| !stays) {
             states.push(format!(
                 "it waits to be removed with NamespaceClass {class}{because}. To remove it now: nsclass allow-removals \
                  --namespace {namespace} --for 10m"

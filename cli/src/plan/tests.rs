@@ -152,8 +152,8 @@ fn c80_a_deleted_class_says_when_and_how_fast_its_objects_are_removed() {
     NamespaceClass team: 40 namespaces
 
     40 namespaces: ns-0, ns-1, ns-10 and 37 more; after 1m
-      ConfigMap about is deleted, because the namespace has no class any more
-      NetworkPolicy allow-dns is deleted, because the namespace has no class any more
+      ConfigMap about is deleted, because its class is deleted
+      NetworkPolicy allow-dns is deleted, because its class is deleted
 
     Removals: ConfigMap about from 40 namespaces, NetworkPolicy allow-dns from 40 namespaces
 

@@ -48,15 +48,16 @@ const RULES: &[Rule] = &[
     (is_in_class, Keep, "its class has it"),
     (is_withdrawn_but_orphaned, Release, "the namespace no longer asks for this access, and its item says Orphan"),
     (is_withdrawn, DeleteNow, "the namespace no longer asks for this access"),
-    (item_cannot_be_applied, Keep, "an item that cannot be applied now may be its own, or replace it"),
+    (item_cannot_be_applied, Keep, "it may belong to an item that cannot be applied now"),
     (is_default_account, Release, "the service account default is never deleted"),
     (waits_for_turn, Wait, "many namespaces are losing objects, and this one waits for its turn"),
     (replacement_is_missing, Keep, "old guardrails stay until the new ones are applied"),
     (was_found, Release, "it was there before its class"),
-    (is_orphaned_volume_claim, Release, "it holds data, and its item does not say onDelete: Delete"),
+    (is_orphaned_volume_claim, Release, "it holds data, and its item has no nsclass.io/on-delete: Delete"),
     (is_orphaned, Release, "onDelete: Orphan applies to it, or a class copies it"),
     (namespace_is_deleted, DeleteNow, "its namespace is deleted"),
     (guards_remaining_access, Keep, "guardrails stay until the old grants are gone"),
+    (class_is_deleted, DeleteInTurn, "its class is deleted"),
     (namespace_leaves_class, DeleteInTurn, "the namespace has no class any more"),
     (|_| true, DeleteInTurn, "the class of the namespace does not have it"),
 ];
@@ -200,6 +201,10 @@ fn namespace_is_deleted(case: &Case<'_>) -> bool {
 
 fn guards_remaining_access(case: &Case<'_>) -> bool {
     case.obstacles.access_remains && case.record.rank() == Rank::Restriction
+}
+
+fn class_is_deleted(case: &Case<'_>) -> bool {
+    matches!(case.intent, Intent::Leave(_, departure) if departure.gone.class_deleted)
 }
 
 fn namespace_leaves_class(case: &Case<'_>) -> bool {

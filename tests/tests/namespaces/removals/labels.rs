@@ -1,14 +1,15 @@
 //! The class label of many namespaces is changed at once (class.md C47).
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use futures::future::try_join_all;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use kube::api::{ListParams, Patch, PatchParams};
 use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
-use nsclass_testkit::{Operator, World, eventually, holds_for};
+use nsclass_testkit::{Identity, Operator, World, eventually, holds_for};
 use serde_json::json;
 
+use crate::namespaces::plan::nsclass;
 use crate::namespaces::removals::{allow_removals, class, fill, having, settles_at, waiting};
 
 #[tokio::test]
@@ -21,7 +22,11 @@ async fn c47_removals_are_limited_when_many_namespaces_lose_their_label() -> Res
     let left = settles_at(&world, &names, "a", 6).await?;
     waiting(&world, 6).await?;
     let message = world.not_ready(&left[0], "OptingOut").await?;
-    ensure!(message.contains("will be deleted at"), "{message}");
+    let status = world.binding(&left[0]).await?.and_then(|binding| binding.status);
+    let turn = status.and_then(|status| status.waits_until()).context("no status.waitsUntil")?;
+    ensure!(message.contains(&format!("will be deleted at {turn}")), "{message}");
+    let (_, said) = nsclass(cp, &Identity::Admin, &["explain", &world.name(&left[0])]).await?;
+    ensure!(said.contains(&format!("The objects are removed at {turn:.0}")), "{said}");
 
     // Two are labelled again and keep all objects. For one, an annotation lifts the limit.
     for name in &left[..2] {
