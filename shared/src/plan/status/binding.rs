@@ -262,7 +262,7 @@ fn quiet_verdict(intent: &Intent, class: &str, turn: Option<Timestamp>) -> Optio
                 OnDelete::Orphan => "will be kept and no longer managed",
             };
             let at = turn.unwrap_or(gone.at.0);
-            Some((Reason::OptingOut, format!("{why}; the objects of NamespaceClass {class} {what} at {at}")))
+            Some((Reason::OptingOut, format!("{why}; the objects of NamespaceClass {class} {what} at {at:.0}")))
         }
         _ => None,
     }
