@@ -1,6 +1,7 @@
 //! The modules of a crate must not have circular imports, at any level.
 //!
 //! Only siblings are compared. An import in a submodule counts for each module above it, and a module may use its parent.
+//! A module `compatibility` does not count: it offers moved names at their released paths, and the product does not use it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -44,7 +45,10 @@ fn read(directory: &Path, parent: &[String], sources: &mut Sources) {
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().to_str().unwrap();
-        if name.ends_with("tests") || ["laws", "enumeration", "testing", "lib", "main", "bin"].contains(&name) {
+        if name.ends_with("tests")
+            || ["laws", "enumeration", "testing", "lib", "main", "bin"].contains(&name)
+            || name == "compatibility"
+        {
             continue;
         }
         let module = [parent, &[name.to_owned()]].concat();
