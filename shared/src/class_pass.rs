@@ -5,9 +5,7 @@
 //! ```
 //! The finalizer comes first and needs no discovery, so that a class can be deleted while an API server is away.
 
-pub mod rollout;
 pub mod status;
-mod summary;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,12 +16,12 @@ use kube::core::DynamicObject;
 
 use crate::api::{ClassStatus, NamespaceClassBinding, Revision};
 use crate::class::selection::Selecting;
-use crate::class_pass::rollout::{Checkpoint, RolloutState, Wait};
 use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, class_status};
 use crate::config::Settings;
 use crate::kinds::Kinds;
 use crate::plan::pace::Waits;
 use crate::reason::{Reason, Remark};
+use crate::rollout::{Checkpoint, RolloutState, Wait};
 use crate::scope::Snapshot;
 use crate::wanted::{Catalog, ParsedClass, has_finalizer};
 use usage::Usage;

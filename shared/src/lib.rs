@@ -19,6 +19,7 @@ pub mod mutex;
 pub mod names;
 pub mod plan;
 pub mod reason;
+pub mod rollout;
 #[cfg(feature = "runtime")]
 pub mod runtime;
 pub mod scope;

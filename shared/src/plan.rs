@@ -1,7 +1,7 @@
 //! The reconcile of a namespace. It is deterministic: it has no I/O and no clock of its own, and sends its requests to a
 //! [`Cluster`]. The controller, `nsclass plan` and the histories each implement that trait, and call [`reconcile`].
 //!
-//! Read `pass.rs` first, which has the order of things, and then `record/fate.rs`, which says when something is deleted.
+//! Read `pass.rs` first, which has the order of things, and then `record/rules.rs`, which says when something is deleted.
 //!
 //! | folder | its part |
 //! | --- | --- |

@@ -10,6 +10,7 @@ mod remedy;
 pub(crate) use compare::{order, same};
 pub(crate) use excerpt::excerpt;
 pub use few::{and_more, counted, few, first_few};
+pub(crate) use hex::hash_of_text;
 pub use hex::hex;
 pub use plain::without_debug;
 pub use remedy::{before_remedy, with_remedy};

@@ -15,11 +15,12 @@ use nsclass_shared::api::conditions;
 use nsclass_shared::{
     api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition},
     backoff::random,
+    class_pass::status::FinalizerChange,
     class_pass::{Caches, ClassOutcome, ClassPass, KeptRevisions, Leader},
-    class_pass::{rollout::Checkpoint, status::FinalizerChange},
     mutex::lock,
     names,
     reason::{Reason, Remark},
+    rollout::Checkpoint,
     runtime::sentence,
     wanted::Basis,
 };

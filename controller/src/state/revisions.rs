@@ -17,10 +17,10 @@ use nsclass_shared::{
     api::Revision,
     class::copy::Source,
     class_pass::KeptRevisions,
-    class_pass::rollout::Checkpoint,
     json::escaped,
     mutex::lock,
     names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, FROM_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
+    rollout::Checkpoint,
     runtime::Unscoped,
     wanted::{Parts, parse_revision},
 };

@@ -6,10 +6,10 @@ use jiff::Timestamp;
 
 use crate::api::conditions;
 use crate::api::{Assessment, ClassStatus, NamespaceCounts, RolloutProgress, get_condition, set_condition};
-use crate::class_pass::rollout::{RolloutState, Wait};
-pub use crate::class_pass::summary::NamespaceSummary;
 use crate::plan::pace::Waits;
 use crate::reason::{Reason, Remark};
+pub use crate::rollout::summary::NamespaceSummary;
+use crate::rollout::{RolloutState, Wait};
 use crate::text::{first_few, with_remedy};
 
 /// The current state of a class, without its namespaces.

@@ -4,15 +4,15 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
-use super::record::fate::Recorded;
 use super::record::object::ObjectRecord;
+use super::record::rules::Recorded;
 use super::{
     Cluster, Confirmation, Failure, Intent, Outcome, Paces, Progress, Rendering, Report, Situation, Step, Waiting,
 };
 use crate::api::{InventoryEntry, NamespaceClassBinding, OnDelete};
 
 pub use super::as_last_applied as protection;
-pub use crate::class_pass::rollout;
+pub use crate::rollout;
 
 /// The status and the finalizer of a class; see [`crate::class_pass::status`].
 pub mod class_status {

@@ -12,14 +12,13 @@ pub(crate) mod step;
 mod turn;
 
 use super::record::Records;
-use super::record::compare::Hosts;
-use super::record::fate::Obstacles;
+use super::record::compare::{Found, Hosts};
+use super::record::rules::Obstacles;
 use super::{Cluster, Failure, Intent, NamespaceState, Progress, Situation};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::reason::Reason;
 use guardrails::Guardrails;
-use look::Found;
 
 /// Reconciles a namespace, and returns what was done.
 ///
@@ -139,6 +138,11 @@ impl<C> Pass<'_, C> {
             self.records.decide(&self.situation.observed, &self.progress.intent, obstacles);
             self.progress.note_fates(&self.records);
         }
+    }
+
+    /// Whether the label was given for the guardrails of an earlier class, and those of the new one do not work.
+    fn has_label_of_other_class(&self) -> bool {
+        self.has_label && self.guardrails.are_lacking && self.situation.observed.is_switching()
     }
 
     /// Reports a problem with an object, or with the whole namespace.

@@ -10,6 +10,7 @@ pub(crate) mod field;
 pub(crate) mod lifecycle;
 pub(crate) mod locks;
 pub(crate) mod object;
+pub(crate) mod rules;
 mod update;
 
 use crate::api::{BindingStatus, Exception};

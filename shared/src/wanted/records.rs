@@ -16,7 +16,7 @@ use crate::plan::record::object::ObjectRecord;
 use crate::plan::{ClassState, Desired, Situation};
 
 /// Finds what must not be deleted now: the source of a copy, and what its item or its class orphans. A rollout does not delay this.
-/// The pass records `Orphan` for these, and `plan/record/fate.rs` then releases them (class.md C51).
+/// The pass records `Orphan` for these, and `plan/record/rules.rs` then releases them (class.md C51).
 pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: &Settings, target: Target<'_>) {
     let Situation { observed, spared, spared_fields, .. } = situation;
     let (Some(status), Some(bound)) = (observed.status(), target.bound()) else { return };

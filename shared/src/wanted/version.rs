@@ -15,12 +15,12 @@ use crate::class::rank::Rank;
 use crate::class::render::{Rendered, RenderedObject};
 use crate::class::variables::Variables;
 use crate::class::{CompiledClass, CompiledItem};
-use crate::class_pass::rollout::RolloutState;
 use crate::config::Settings;
 use crate::identity::Gvk;
 use crate::kinds::Kinds;
 use crate::plan::marks::Owner;
 use crate::plan::{ClassFacts, ClassState, Desired, Rendering, as_last_applied, rendering};
+use crate::rollout::RolloutState;
 use crate::scope::WatchedNamespace;
 
 /// Finds a revision of a class, or nothing if it was deleted. A caller that reads revisions on demand fails here, reads the

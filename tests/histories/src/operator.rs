@@ -11,7 +11,6 @@ use kube::core::{ApiResource, DynamicObject};
 use nsclass_shared::api::{Host, NamespaceClass, NamespaceClassBinding, Revision};
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::class::selection::Selecting;
-use nsclass_shared::class_pass::rollout::Checkpoint;
 use nsclass_shared::class_pass::status::FinalizerChange;
 use nsclass_shared::class_pass::{Caches, ClassPass, Leader};
 use nsclass_shared::config::{Config, Settings};
@@ -21,6 +20,7 @@ use nsclass_shared::names::{CLASS_LABEL, FINALIZER, RENDERED_ANNOTATION, SELECTE
 use nsclass_shared::plan::{
     Cluster, Confirmation, ObjectRef, Outcome, Paces, Progress, Search, Situation, Step, Suspect, damage, reconcile,
 };
+use nsclass_shared::rollout::Checkpoint;
 use nsclass_shared::scope::{Index, Snapshot, Verdict, WatchedNamespace};
 use nsclass_shared::wanted::{Basis, Catalog, Lookups, ParsedClass, Subject, Wanted, parse_revision, selecting};
 use serde_json::{Value, json};

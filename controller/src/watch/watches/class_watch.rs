@@ -5,9 +5,9 @@ use std::collections::{HashMap, HashSet};
 use kube::{ResourceExt, api::DynamicObject, runtime::watcher::Event};
 use nsclass_shared::{
     api::{ClassStatus, RolloutProgress},
-    class_pass::rollout::RolloutState,
     names,
     plan::is_suspended,
+    rollout::RolloutState,
     wanted::is_starting,
 };
 

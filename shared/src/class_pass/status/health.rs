@@ -2,8 +2,8 @@
 
 use super::{ClassNow, NamespaceSummary};
 use crate::api::Assessment;
-use crate::class_pass::rollout::Wait;
 use crate::reason::Remark;
+use crate::rollout::Wait;
 use crate::text::first_few;
 
 pub(super) struct Health {

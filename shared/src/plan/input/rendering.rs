@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::{Map, Value};
-use sha2::{Digest, Sha256};
 
 use crate::plan::{Desired, Rendering, UNREACHABLE, Waiting, live::host};
 use crate::{
@@ -19,7 +18,7 @@ use crate::{
     names,
     plan::marks::{self, Owner},
     reason::Reason,
-    text::hex,
+    text::hash_of_text,
 };
 
 /// The most bytes of the message about the elements that are left out of one object.
@@ -143,11 +142,6 @@ fn encode_string_data(secret: &mut Value) {
 pub fn short_hash(value: &Value) -> String {
     // invariant: a value can always be written as JSON.
     hash_of_text(&serde_json::to_string(value).unwrap_or_default())
-}
-
-/// The same for a value that is already JSON text.
-pub(crate) fn hash_of_text(text: &str) -> String {
-    hex(&Sha256::digest(text), 8)
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Writes the binding: ahead of the changes that need a record, and at the end.
 
-use super::{Pass, Stop, namespace};
+use super::{Pass, Stop};
 use crate::plan::status::binding::{self as status, End};
 use crate::plan::{Cluster, Intent, NamespaceState, Outcome, Step};
 
@@ -32,7 +32,7 @@ pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<()
     let end = End {
         progress,
         records: &pass.records,
-        is_switching: namespace::has_label_of_other_class(pass),
+        is_switching: pass.has_label_of_other_class(),
         kept: &pass.guardrails.kept,
     };
     let step = match (status::settled(observed, end), progress.binding.as_deref()) {

@@ -6,10 +6,10 @@ use super::{Pass, Stop};
 use crate::api::Host;
 use crate::plan::live::host;
 use crate::plan::record::compare::Hosts;
-use crate::plan::record::fate::Obstacles;
 use crate::plan::record::field::FieldRecord;
 use crate::plan::record::locks;
 use crate::plan::record::object::ObjectRecord;
+use crate::plan::record::rules::Obstacles;
 use crate::plan::{Cluster, Fate, Outcome, Refusal, Step, admission_changed};
 use crate::reason::Reason;
 

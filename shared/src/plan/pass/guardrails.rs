@@ -5,7 +5,7 @@ use super::look::{is_quota, read_one};
 use super::{Pass, Stop, apply};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
-use crate::plan::record::fate::Obstacles;
+use crate::plan::record::rules::Obstacles;
 use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Waiting};
 use crate::reason::Reason;
 

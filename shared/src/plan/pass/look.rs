@@ -1,29 +1,23 @@
 //! What a pass reads before it decides, and the problems that it knows then.
 
-use std::collections::BTreeMap;
-
-use super::{Pass, Stop, namespace};
+use super::{Pass, Stop};
 use crate::api::Host;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::host;
-use crate::plan::record::compare::must_read;
+use crate::plan::record::compare::{Found, must_read};
 use crate::plan::{
-    Cluster, Failure, Intent, LiveObject, ObjectRef, Outcome, Ownership, Refusal, Situation, Step, Waiting,
+    Cluster, Failure, Intent, LiveObject, ObjectRef, Observed, Outcome, Ownership, Refusal, Situation, Step, Waiting,
 };
 use crate::reason::Reason;
 
 /// The most unrecorded objects that one pass reads. A message names fewer.
 const MOST_UNRECORDED: usize = 10;
 
-/// Each object that was read: as it is, absent, or why that is unknown.
-pub(crate) type Found = BTreeMap<ObjectIdentity, Result<Option<LiveObject>, Refusal>>;
-
 /// Reads the hosts of fields, and the objects that may have our marks without a record. At rest there are none of these.
 pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Stop> {
     let (situation, observed, intent) = (pass.situation, &pass.situation.observed, pass.intent());
     let is_needed = |host: &Host| {
-        must_read(*host, observed, intent)
-            || (*host == Host::Namespace && namespace::label_is_in_doubt(observed, intent))
+        must_read(*host, observed, intent) || (*host == Host::Namespace && label_is_in_doubt(observed, intent))
     };
     let hosts: Vec<_> =
         Host::ALL.into_iter().filter(is_needed).map(|host| host::object(host, &observed.name)).collect();
@@ -41,6 +35,14 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
     }
     pass.progress.report.failures.extend(known_problems(pass.intent()));
     Ok(found)
+}
+
+/// Whether only the namespace's field managers can tell a restored label `nsclass.io/protected` from a lost binding.
+pub(super) fn label_is_in_doubt(observed: &Observed, intent: &Intent) -> bool {
+    observed.mark_protected
+        && observed.suspended.is_none()
+        && observed.bound_class().is_none()
+        && intent.namespace().is_some_and(|namespace| namespace.protected)
 }
 
 /// An object as it is, nothing if it is absent, or why that is unknown.

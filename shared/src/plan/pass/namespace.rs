@@ -4,13 +4,14 @@
 //! exist, and a policy admits pods only then. Without it, running workloads cannot be restarted, so no edit, upgrade or lost binding
 //! removes it (class.md C67).
 
-use super::look::Found;
+use super::look::label_is_in_doubt;
 use super::{Pass, Stop, guardrails};
 use crate::api::{FieldId, Host};
 use crate::config::NamespaceFinalizer;
 use crate::names::{FIELD_MANAGER, PROTECTED_LABEL};
 use crate::plan::live::host;
-use crate::plan::{Cluster, Intent, NamespaceState, Observed, Outcome, Step};
+use crate::plan::record::compare::Found;
+use crate::plan::{Cluster, Intent, NamespaceState, Outcome, Step};
 use crate::reason::Reason;
 
 pub(super) async fn add_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
@@ -38,14 +39,6 @@ fn needs_finalizer<C>(pass: &Pass<'_, C>) -> bool {
         && pass.records.objects.iter().any(|object| object.identity.namespace.is_none())
 }
 
-/// Whether only the namespace's field managers can tell a restored label from a lost binding.
-pub(super) fn label_is_in_doubt(observed: &Observed, intent: &Intent) -> bool {
-    observed.mark_protected
-        && observed.suspended.is_none()
-        && observed.bound_class().is_none()
-        && intent.namespace().is_some_and(|namespace| namespace.protected)
-}
-
 /// Removes the label before anything else if it came from a backup, or if the namespace switches to a class that cannot be applied.
 pub(super) async fn remove_unearned_label(pass: &mut Pass<'_, impl Cluster>, found: &Found) -> Result<(), Stop> {
     let observed = &pass.situation.observed;
@@ -66,17 +59,12 @@ pub(super) async fn remove_unearned_label(pass: &mut Pass<'_, impl Cluster>, fou
 pub(super) async fn update_label(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let is_earned = match pass.intent() {
         Intent::Converge(_) if !pass.situation.observed.mark_protected => false,
-        Intent::Converge(_) if pass.has_label => !has_label_of_other_class(pass),
+        Intent::Converge(_) if pass.has_label => !pass.has_label_of_other_class(),
         Intent::Converge(_) => guardrails::work(pass).await?,
         Intent::Leave(..) => false,
         _ => return Ok(()),
     };
     set_label(pass, is_earned).await
-}
-
-/// Whether the label was given for the guardrails of an earlier class, and those of the new one do not work.
-pub(super) fn has_label_of_other_class<C>(pass: &Pass<'_, C>) -> bool {
-    pass.has_label && pass.guardrails.are_lacking && pass.situation.observed.is_switching()
 }
 
 async fn set_label(pass: &mut Pass<'_, impl Cluster>, protected: bool) -> Result<(), Stop> {

@@ -5,8 +5,8 @@ use serde_json::Value;
 
 use super::{Pass, Stop};
 use crate::class::rank::Rank;
-use crate::plan::record::fate::Obstacles;
 use crate::plan::record::object::ObjectRecord;
+use crate::plan::record::rules::Obstacles;
 use crate::plan::{Cluster, Fate, LiveObject, Outcome, Ownership, Refusal, Step};
 use crate::reason::Reason;
 

@@ -6,11 +6,14 @@ use super::field::FieldRecord;
 use super::locks;
 use crate::api::{Adoption, Drift, FieldEntry, FieldId, Host};
 use crate::class::ItemSettings;
+use crate::identity::ObjectIdentity;
 use crate::names::FIELD_MANAGER;
 use crate::plan::live::host;
-use crate::plan::pass::look::Found;
 use crate::plan::{Intent, LiveObject, Observed, Refusal};
 use crate::reason::Reason;
+
+/// Each object that was read: as it is, absent, or why that is unknown.
+pub(crate) type Found = BTreeMap<ObjectIdentity, Result<Option<LiveObject>, Refusal>>;
 
 /// The hosts of fields in one pass.
 #[derive(Debug, Default)]

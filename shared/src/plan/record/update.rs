@@ -1,12 +1,12 @@
 //! Brings the records up to date before a pass sends its first write.
 
 use super::Records;
-use super::compare::{self, Hosts};
-use super::fate::{Fate, Obstacles, Recorded};
+use super::compare::{self, Found, Hosts};
+use super::fate::Fate;
 use super::lifecycle::{Lifecycle, Removal, Retention};
 use super::object::{ObjectRecord, State};
+use super::rules::{Obstacles, Recorded};
 use crate::api::{Host, OnDelete};
-use crate::plan::pass::look::Found;
 use crate::plan::{Convergence, Intent, Observed, Situation};
 use crate::reason::Reason;
 

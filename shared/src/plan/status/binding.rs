@@ -3,11 +3,9 @@
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::{report, waiting};
+use super::{report, set, waiting};
 use crate::api::conditions::{IN_SCOPE, READY};
-use crate::api::{
-    Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, get_condition, set_condition,
-};
+use crate::api::{Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, get_condition};
 use crate::identity::ObjectIdentity;
 use crate::plan::record::Records;
 use crate::plan::{Convergence, Departure, Failure, Intent, NamespaceState, Observed, Progress};
@@ -149,20 +147,6 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
         status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
         set(status, READY, ready.status, &ready.reason, ready.message, observed.now);
     }
-}
-
-/// Sets a condition, without `observedGeneration`. A binding has no status subresource, so each write of its status raises its
-/// generation, and the value would always be one behind. `status.observedClassGeneration` is that of the applied class.
-pub(super) fn set(
-    status: &mut BindingStatus,
-    kind: &str,
-    is_true: Option<bool>,
-    reason: &str,
-    message: String,
-    now: Timestamp,
-) {
-    let assessment = Assessment { status: is_true, reason: reason.to_owned(), message };
-    set_condition(&mut status.conditions, kind, &assessment, None, now);
 }
 
 /// Whether the final binding only says that the objects of the stored one are applied. If such a write is lost, the next

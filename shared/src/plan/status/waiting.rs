@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use super::binding::set;
+use super::set;
 use crate::api::{BindingStatus, NamespaceClassBinding, conditions, get_condition};
 use crate::plan::live::host;
 use crate::plan::record::Records;

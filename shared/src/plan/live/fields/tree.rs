@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::plan::input::rendering::hash_of_text;
+use crate::text::hash_of_text;
 
 /// A field set as JSON text. As a parsed value it would take up to a hundred times the memory, and anybody who can
 /// change an object can make it large. It is therefore parsed only for comparisons.

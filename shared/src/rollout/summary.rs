@@ -55,7 +55,7 @@ impl NamespaceSummary {
     }
 
     /// Whether the operator has yet to apply this revision here, and will try without anybody's help.
-    pub(super) fn awaits(&self, revision: Option<Revision>) -> bool {
+    pub(crate) fn awaits(&self, revision: Option<Revision>) -> bool {
         let is_held =
             self.says(&[Reason::Suspended, Reason::OptingOut, Reason::LicenceRequired, Reason::InventoryCorrupted])
                 || self.reason == Remark::SelectionRefused.as_str();

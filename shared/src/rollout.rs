@@ -3,6 +3,8 @@
 //! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and after
 //! every restart.
 
+pub(crate) mod summary;
+
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,9 +14,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::summary::NamespaceSummary;
 use crate::api::{ClassStatus, Revision, Rollout, RolloutProgress};
 use crate::reason::Reason;
+use summary::NamespaceSummary;
 
 /// The state of a rollout in the status of a class.
 #[derive(Clone, Debug, Default, PartialEq)]

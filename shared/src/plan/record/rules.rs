@@ -1,0 +1,273 @@
+//! Decides what happens to each recorded object and field: it is kept, released or deleted. A new rule about that goes into [`RULES`].
+//!
+//! The rules read only the record and the situation. A rule that needs the live object goes into `remove_live` in `pass/remove.rs`,
+//! which checks just before a deletion that the object still has our marks and the recorded UID.
+//!
+//! One deletion is not decided here, because the object comes back at once: `delete_to_recreate` in `pass/apply/object.rs` replaces
+//! an object in which an immutable field must change.
+
+use wildmatch::WildMatch;
+
+use super::Records;
+use super::fate::{Decision, Fate};
+use super::field::FieldRecord;
+use super::lifecycle::Lifecycle;
+use super::object::ObjectRecord;
+use crate::api::{Host, OnDelete};
+use crate::class::rank::Rank;
+use crate::identity::{GroupKind, ObjectIdentity};
+use crate::plan::{Intent, Observed, Rendering, Waiting};
+use Fate::{DeleteInTurn, DeleteNow, Keep, Release, Wait};
+
+/// A condition, the fate if it holds, and the reason for people.
+type Rule = (fn(&Case<'_>) -> bool, Fate, &'static str);
+
+/// The first rule that applies decides. So only what stands below `waits_for_turn` can wait.
+const RULES: &[Rule] = &[
+    (goes_with_its_namespace, Keep, "Kubernetes deletes it with its namespace"),
+    (writes_are_stopped, Keep, "the operator writes nothing in this namespace now"),
+    (is_exception, Release, "it is an exception"),
+    (waits_to_leave, Keep, "the namespace is leaving its class, and the time for that has not come"),
+    (class_is_not_applied, Keep, "no class can be applied now"),
+    (is_in_class, Keep, "its class has it"),
+    (is_withdrawn_but_orphaned, Release, "the namespace no longer asks for this access, and its item says Orphan"),
+    (is_withdrawn, DeleteNow, "the namespace no longer asks for this access"),
+    (item_cannot_be_applied, Keep, "it may belong to an item that cannot be applied now"),
+    (is_default_account, Release, "the service account default is never deleted"),
+    (waits_for_turn, Wait, "many namespaces are losing objects, and this one waits for its turn"),
+    (replacement_is_missing, Keep, "old guardrails stay until the new ones are applied"),
+    (was_found, Release, "it was there before its class"),
+    (is_orphaned_volume_claim, Release, "it holds data, and its item has no nsclass.io/on-delete: Delete"),
+    (is_orphaned, Release, "onDelete: Orphan applies to it, or a class copies it"),
+    (namespace_is_deleted, DeleteNow, "its namespace is deleted"),
+    (guards_remaining_access, Keep, "guardrails stay until the old grants are gone"),
+    (class_is_deleted, DeleteInTurn, "its class is deleted"),
+    (namespace_leaves_class, DeleteInTurn, "the namespace has no class any more"),
+    (|_| true, DeleteInTurn, "the class of the namespace does not have it"),
+];
+
+/// What a pass finds out on its way that holds removals back. It decides all fates again when one of these changes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Obstacles {
+    /// It is not the turn of the namespace yet.
+    pub(crate) must_wait: bool,
+    /// A guardrail of the class could not be applied.
+    pub(crate) guardrail_failed: bool,
+    /// A grant that the pass deletes is still in effect.
+    pub(crate) access_remains: bool,
+}
+
+impl Records {
+    /// Gives each record its fate.
+    pub(crate) fn decide(&mut self, observed: &Observed, intent: &Intent, obstacles: Obstacles) {
+        let decide = |record: Recorded<'_>| {
+            let case = Case { record, observed, intent, obstacles };
+            let rule = RULES.iter().find(|(applies, ..)| applies(&case));
+            rule.map_or_else(Decision::default, |&(_, fate, reason)| Decision { fate, reason })
+        };
+        for object in &mut self.objects {
+            object.lifecycle.decision = decide(Recorded::Object(object));
+        }
+        for field in &mut self.fields {
+            field.lifecycle.decision = decide(Recorded::Field(field));
+        }
+    }
+}
+
+/// The input of a rule.
+struct Case<'a> {
+    record: Recorded<'a>,
+    observed: &'a Observed,
+    intent: &'a Intent,
+    obstacles: Obstacles,
+}
+
+fn goes_with_its_namespace(case: &Case<'_>) -> bool {
+    let is_cluster_scoped = matches!(case.record, Recorded::Object(object) if object.identity.namespace.is_none());
+    namespace_is_deleted(case) && !is_cluster_scoped
+}
+
+/// A suspension does not hold for a deleted namespace, because it would block that deletion.
+fn writes_are_stopped(case: &Case<'_>) -> bool {
+    !namespace_is_deleted(case) && !case.observed.allows_writes(case.intent)
+}
+
+fn is_exception(case: &Case<'_>) -> bool {
+    case.record.lifecycle().is_exception
+}
+
+/// `optOutDelay` has not passed, or it has and the namespace waits for its turn.
+fn waits_to_leave(case: &Case<'_>) -> bool {
+    matches!(case.intent, Intent::Depart(..))
+}
+
+/// The class is missing or invalid, or only its guardrails are known.
+fn class_is_not_applied(case: &Case<'_>) -> bool {
+    let is_partial = case.intent.rendering().is_some_and(|rendering| rendering.partial.is_some());
+    is_partial || matches!(case.intent, Intent::Hold(..))
+}
+
+fn is_in_class(case: &Case<'_>) -> bool {
+    matches!(case.intent, Intent::Converge(_)) && !case.record.lifecycle().is_stale
+}
+
+fn is_withdrawn_but_orphaned(case: &Case<'_>) -> bool {
+    is_withdrawn(case) && is_orphaned(case)
+}
+
+/// A grant can depend on labels and annotations of the namespace that only trusted users may set, the guarded keys. It is withdrawn
+/// if such a key is removed, or if the key lists groups, with one grant for each, and its group has left the list.
+fn is_withdrawn(case: &Case<'_>) -> bool {
+    let (Recorded::Object(object), Some(rendering)) = (case.record, case.intent.rendering()) else { return false };
+    object.is_revoked || (rendering.lacks_key_of(&object.identity) && !item_cannot_be_applied(case))
+}
+
+fn item_cannot_be_applied(case: &Case<'_>) -> bool {
+    case.intent.rendering().is_some_and(|rendering| rendering.may_still_have(case.record.object()))
+}
+
+/// An earlier release could adopt that account. Now a class only sets fields on it.
+fn is_default_account(case: &Case<'_>) -> bool {
+    case.record.is_default_account()
+}
+
+fn waits_for_turn(case: &Case<'_>) -> bool {
+    case.obstacles.must_wait
+}
+
+fn replacement_is_missing(case: &Case<'_>) -> bool {
+    case.obstacles.guardrail_failed && case.record.rank() == Rank::Restriction
+}
+
+fn was_found(case: &Case<'_>) -> bool {
+    matches!(case.record, Recorded::Field(field) if field.was_found)
+}
+
+/// The next rule would release it too. This one has the better reason.
+fn is_orphaned_volume_claim(case: &Case<'_>) -> bool {
+    case.record.is_volume_claim() && is_orphaned(case)
+}
+
+/// See [`Recorded::on_delete`].
+fn is_orphaned(case: &Case<'_>) -> bool {
+    case.record.on_delete(case.intent.on_delete()) == OnDelete::Orphan
+}
+
+fn namespace_is_deleted(case: &Case<'_>) -> bool {
+    matches!(case.intent, Intent::Collect | Intent::Terminate(_) | Intent::Renew(_))
+}
+
+fn guards_remaining_access(case: &Case<'_>) -> bool {
+    case.obstacles.access_remains && case.record.rank() == Rank::Restriction
+}
+
+fn class_is_deleted(case: &Case<'_>) -> bool {
+    matches!(case.intent, Intent::Leave(_, departure) if departure.gone.class_deleted)
+}
+
+fn namespace_leaves_class(case: &Case<'_>) -> bool {
+    matches!(case.intent, Intent::Leave(..))
+}
+
+/// An object or a field.
+#[derive(Clone, Copy)]
+pub(crate) enum Recorded<'a> {
+    Object(&'a ObjectRecord),
+    Field(&'a FieldRecord),
+}
+
+impl<'a> Recorded<'a> {
+    /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the class.
+    ///
+    /// `update.rs` records it: `Delete` for a withdrawn grant, unless its item has an annotation; else `Orphan` for what is
+    /// [spared](crate::plan::Situation::spared); else the annotation of the item, or what the class said when the object left it.
+    pub(crate) fn on_delete(self, of_class: OnDelete) -> OnDelete {
+        match self.lifecycle().retention.rule() {
+            _ if self.is_default_account() => OnDelete::Orphan,
+            Some(recorded) => recorded,
+            None if self.is_volume_claim() => OnDelete::Orphan,
+            None => of_class,
+        }
+    }
+
+    /// The object itself, or the one that has the field.
+    fn object(self) -> &'a ObjectIdentity {
+        match self {
+            Self::Object(object) => &object.identity,
+            Self::Field(field) => &field.host,
+        }
+    }
+
+    fn lifecycle(self) -> &'a Lifecycle {
+        match self {
+            Self::Object(object) => &object.lifecycle,
+            Self::Field(field) => &field.lifecycle,
+        }
+    }
+
+    fn rank(self) -> Rank {
+        match self {
+            Self::Object(object) => object.rank(),
+            Self::Field(field) => field.rank(),
+        }
+    }
+
+    fn is_default_account(self) -> bool {
+        matches!(self, Self::Object(object) if Host::of(&object.identity) == Some(Host::ServiceAccount))
+    }
+
+    fn is_volume_claim(self) -> bool {
+        self.object().group.is_empty() && self.object().kind == "PersistentVolumeClaim"
+    }
+}
+
+impl Rendering {
+    /// Whether an item that cannot be applied now may be that of this object, or may be meant to replace it.
+    pub(crate) fn may_still_have(&self, object: &ObjectIdentity) -> bool {
+        let is_grant = Rank::of(&object.group, &object.kind) == Rank::Grant;
+        let is_its_item = |item: &Waiting| item.may_give(object) && (item.name.is_some() || !is_grant);
+        // An item with this name and an unknown kind can be a typo. A grant stays only for what can be a typo of its own kind.
+        let may_be_typo = |item: &Waiting| {
+            let resembles = item.kind.group == object.group || item.kind.kind.eq_ignore_ascii_case(&object.kind);
+            self.unserved.contains(&item.kind)
+                && item.name.as_ref() == Some(&object.name)
+                && (!is_grant || (resembles && !item.withdrawn))
+        };
+        let matches = |(kind, pattern): &(GroupKind, String)| {
+            kind.is(&object.group, &object.kind) && WildMatch::new(pattern).matches(&object.name)
+        };
+        self.waiting.iter().any(|item| is_its_item(item) || may_be_typo(item))
+            || self.unnamed_grants.iter().any(matches)
+    }
+
+    /// Whether this is a grant whose item needs a guarded key that the namespace has lost.
+    pub(crate) fn lacks_key_of(&self, object: &ObjectIdentity) -> bool {
+        self.waiting.iter().any(|item| item.withdrawn && item.is_named(object))
+    }
+
+    /// Whether this is a grant whose element has left its list: now, or as an earlier pass has recorded.
+    pub(crate) fn lacks_element_of(&self, record: &ObjectRecord) -> bool {
+        let object = &record.identity;
+        let is_its = |(kind, name): &(GroupKind, String)| *name == object.name && kind.is(&object.group, &object.kind);
+        (record.is_revoked || self.revoked.iter().any(is_its)) && !self.has(object)
+    }
+}
+
+impl Waiting {
+    /// Whether this can be the item of an object. Without a name, it can be that of every object of its kind.
+    pub(crate) fn may_give(&self, object: &ObjectIdentity) -> bool {
+        self.kind.is(&object.group, &object.kind)
+            && self.name.as_ref().is_none_or(|name| *name == object.name && !self.withdrawn)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rule_that_deletes_in_turn_stands_below_the_one_that_waits() {
+        let first = |fate| RULES.iter().position(|rule| rule.1 == fate).unwrap();
+        assert!(first(Wait) < first(DeleteInTurn));
+    }
+}
