@@ -126,8 +126,12 @@ async fn f62_the_value_of_a_variable_stays_out_of_git_when_its_object_is_created
     })
     .await?;
     // The state is saved before each push. Without this one, the next leader could report another conflict.
-    stage.put("pay", "two", "later").await?;
-    stage.file_says(FILE, "later").await?;
+    stage.put("pay", "three", "later").await?;
+    eventually("another object is pushed", async || {
+        ensure!(stage.origin.files()?.values().any(|text| text.contains("later")));
+        Ok(())
+    })
+    .await?;
     operator.program().kill()?;
     stage.put("pay", "one", "canary").await?;
     let next = stage.operator().await?;
