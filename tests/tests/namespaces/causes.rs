@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use kube::api::{Patch, PatchParams};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_testkit::{ControlPlane, Identity, Options, Program, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, Program, World, eventually};
 use serde_json::json;
 
 use super::classes::stage::{Stage, class_says, config_map, items, says};
@@ -94,7 +94,10 @@ async fn c81_a_namespace_without_a_binding_is_told_why() -> Result<()> {
 
 #[tokio::test]
 async fn c81_a_namespace_that_a_selector_cannot_label_is_told_why() -> Result<()> {
-    let world = Stage::open("c81-selected").await?;
+    // One refusal shows in every class with a selector, so no other test may share this operator.
+    let cp = ControlPlane::start(Options::default()).await?;
+    let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
+    let world = World::new(&cp, "c81-selected");
     let (name, key) = (world.name("pay"), "var.nsclass.io/refused");
     world.namespace("pay").label(key, &name).create().await?;
     let rule = json!({ "apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["namespaces"], "resourceNames": [name] });
@@ -105,11 +108,11 @@ async fn c81_a_namespace_that_a_selector_cannot_label_is_told_why() -> Result<()
     let binding = json!({ "policyName": name, "validationActions": ["Deny"] });
     for (kind, spec) in [("ValidatingAdmissionPolicy", policy), ("ValidatingAdmissionPolicyBinding", binding)] {
         let object = json!({ "apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": { "name": name }, "spec": spec });
-        world.cp.apply_yaml(&object.to_string()).await?;
+        cp.apply_yaml(&object.to_string()).await?;
     }
     eventually("the policy is in force", async || {
         let (dry, change) = (PatchParams::default().dry_run(), json!({ "metadata": { "labels": { "a": "b" } } }));
-        let changed = Api::<Namespace>::all(world.cp.admin()).patch(&name, &dry, &Patch::Merge(change)).await;
+        let changed = Api::<Namespace>::all(cp.admin()).patch(&name, &dry, &Patch::Merge(change)).await;
         ensure!(changed.is_err(), "not yet");
         Ok(())
     })
@@ -117,7 +120,7 @@ async fn c81_a_namespace_that_a_selector_cannot_label_is_told_why() -> Result<()
     let selector = json!({ "matchLabels": { key: name } });
     world.class("std", json!({ "namespaceSelector": selector, "resources": [config_map("a", &json!({}))] })).await?;
     class_says(&world, "std", |status| says(&format!("{:?}", status.conditions), &["SelectionRefused"])).await?;
-    says(&explained(world.cp, &[&name], 1).await?, &["selects it, but", "this namespace is frozen"])
+    says(&explained(&cp, &[&name], 1).await?, &["selects it, but", "this namespace is frozen"])
 }
 
 #[tokio::test]
