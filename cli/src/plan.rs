@@ -37,7 +37,7 @@ use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
 use nsclass_shared::claims::is_home;
 use nsclass_shared::names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL};
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
-use nsclass_shared::wanted::{Catalog, suspension};
+use nsclass_shared::wanted::suspension;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -53,7 +53,6 @@ use check::Server;
 use effect::Comparison;
 use files::{Files, InvalidClasses};
 use report::{Groups, Report};
-use timing::WrongOrder;
 
 /// How many namespaces are checked at the same time.
 const CHECKED_AT_ONCE: usize = 16;
@@ -132,7 +131,7 @@ enum Format {
 enum FailOn {
     /// An object cannot be applied
     Blocked,
-    /// An object or a namespace is deleted, also if only a wrong order does that, or a namespace loses its Pod Security level
+    /// An object or a namespace is deleted, also if only a wrong order or the end of a suspension does that, or a namespace loses its Pod Security level
     Removals,
 }
 
@@ -153,8 +152,7 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
         FailOn::Blocked => any(effect::Effect::is_blocked).then_some("blocked namespaces"),
         FailOn::Removals => (report.removed_keys.contains_key(POD_SECURITY_LABEL)
             || !report.removals().is_empty()
-            || !report.expired.is_empty()
-            || !report.wrong_orders.is_empty()
+            || summary::other_removals(&report).next().is_some()
             || any(|it| it.paced.is_some()))
         .then_some("removals"),
     });
@@ -204,7 +202,8 @@ async fn plan(command: &Plan) -> Result<Report> {
         adopt::Found::default()
     };
     let (mut report, next) = compare(&cluster, &edit, &environment, &existing).map_err(|error| files.locate(error))?;
-    report.wrong_orders = wrong_orders(&cluster, &edit, &environment, &report, &next);
+    report.wrong_orders = timing::wrong_orders(&cluster, &edit, &environment, &report, &next);
+    report.removed_on_resume = timing::on_resume(&cluster, &edit, &environment, &report);
     report.blocked_items =
         items::check(&server.client, &*environment.kinds, &cluster.classes, &edit.changed, &mut report.notes).await;
     if command.adopt {
@@ -228,6 +227,7 @@ async fn plan(command: &Plan) -> Result<Report> {
 }
 
 /// The three lists.
+#[derive(Clone)]
 struct Cluster {
     classes: BTreeMap<String, DynamicObject>,
     namespaces: Vec<WatchedNamespace>,
@@ -235,7 +235,7 @@ struct Cluster {
 }
 
 /// A change of the cluster.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Edit {
     changed: BTreeMap<String, DynamicObject>,
     deleted: Vec<String>,
@@ -372,32 +372,6 @@ fn compare<'a>(
     let classes: BTreeSet<&str> = report.groups.iter().map(|group| group.effect.class.as_str()).collect();
     report.notes.extend(classes.into_iter().filter_map(|class| timing::delay(class, [&now, &next])));
     Ok((report, next))
-}
-
-/// Classes are stored one by one. This finds those that delete objects if they come first, which the whole change keeps.
-fn wrong_orders(
-    cluster: &Cluster,
-    edit: &Edit,
-    environment: &Environment,
-    report: &Report,
-    next: &Classes<'_>,
-) -> Vec<WrongOrder> {
-    let (now, existing) = (Classes::new(&cluster.classes, environment), ExistingObjects::new());
-    let revision =
-        |classes: &Classes<'_>, name: &str| Some(classes.catalog.parsed(&*classes.catalog.get(name)?).revision);
-    let edited: BTreeSet<String> =
-        edit.changed.keys().filter(|it| revision(&now, it) != revision(next, it)).cloned().collect();
-    let check = |class: &String| {
-        let after = Some(timing::related(class, &edited, [&now, next])).filter(|others| !others.is_empty())?;
-        let first = Edit { changed: [(class.clone(), edit.changed[class].clone())].into(), ..Edit::default() };
-        // If it is not valid on its own, its namespaces keep what they have.
-        let (alone, _) = compare(cluster, &first, environment, &existing).ok()?;
-        let removed = report.removals();
-        let objects: Vec<String> =
-            alone.removals().into_keys().filter(|it| !removed.contains_key(it)).map(str::to_owned).collect();
-        (!objects.is_empty()).then(|| WrongOrder { class: class.clone(), after, objects })
-    };
-    edited.iter().filter_map(check).collect()
 }
 
 #[cfg(test)]

@@ -22,6 +22,22 @@ const FLUX: &str = "kustomize-controller";
 /// The field manager of `kubectl apply` without `--server-side`.
 const CLIENT_SIDE: &str = "kubectl-client-side-apply";
 
+/// What we call the manager of the import where it has patched a key. Its applies do not remove such a key.
+const PATCHED: &str = "a patch under nsclass-import";
+
+/// The managers that never apply a manifest of the user.
+const NO_APPLIERS: [&str; 9] = [
+    FIELD_MANAGER,
+    COPY_MANAGER,
+    HAND_MANAGER,
+    PATCHED,
+    "kubectl-annotate",
+    "kubectl-create",
+    "kubectl-edit",
+    "kubectl-label",
+    "kubectl-patch",
+];
+
 /// The keys that Flux, Argo CD and Helm add to every manifest that they apply.
 const ADDED_BY_TOOLS: [&str; 8] = [
     "kustomize.toolkit.fluxcd.io/name",
@@ -89,8 +105,10 @@ impl Remark {
         }
         let (verb, name) =
             (if self.is_label { "label" } else { "annotate" }, namespaces.first().map_or("", String::as_str));
+        let of_kubectl = holders.split(" and ").all(|it| it.starts_with("kubectl"));
+        let unless = if of_kubectl { ", unless Flux applies the manifest" } else { "" };
         format!(
-            "{key} is not in the manifest of {names}, but stays, because it is held by {holders}. To remove it: \
+            "{key} is not in the manifest of {names}, but stays, because it is held by {holders}{unless}. To remove it: \
              kubectl {verb} namespace {name} {key}-"
         )
     }
@@ -142,8 +160,7 @@ fn appliers<'n>(live: &'n WatchedNamespace, last_applied: &Value, manifest: &Wat
         .for_each(|it| *counts.entry(it).or_default() += 1);
     // Every patch of an import has the class label.
     counts.retain(|it, _| {
-        ![FIELD_MANAGER, COPY_MANAGER].contains(it)
-            && (*it != IMPORT_MANAGER || manifest.labels().contains_key(CLASS_LABEL))
+        !NO_APPLIERS.contains(it) && (*it != IMPORT_MANAGER || manifest.labels().contains_key(CLASS_LABEL))
     });
     let rank = |(manager, count): (&&str, &usize)| (*count, *manager != IMPORT_MANAGER);
     let best = counts.iter().map(rank).max();
@@ -158,6 +175,13 @@ fn applied(
     guarded: &GuardedKeys,
     remarks: &mut Remarks,
 ) -> WatchedNamespace {
+    let live = &mut live.clone();
+    for entry in live.managed_fields_mut() {
+        if entry.manager.as_deref() == Some(IMPORT_MANAGER) && entry.operation.as_deref() == Some("Update") {
+            entry.manager = Some(PATCHED.to_owned());
+        }
+    }
+    let live = &*live;
     let last_applied =
         live.annotations().get(LAST_APPLIED).and_then(|it| serde_json::from_str(it).ok()).unwrap_or_default();
     let (appliers, client_side) =
@@ -188,8 +212,7 @@ fn applied(
         };
         let may_apply = |it: &&str| match *it {
             IMPORT_MANAGER => is_like_import,
-            COPY_MANAGER | HAND_MANAGER => false,
-            _ => decides,
+            other => decides && !NO_APPLIERS.contains(&other),
         };
         let unknown = holders.iter().copied().filter(|it| appliers.is_empty() && may_apply(it));
         let mut removing: Vec<&str> = appliers.iter().copied().chain(unknown).filter(removes).collect();
@@ -249,11 +272,27 @@ mod tests {
         ");
         insta::assert_snapshot!(plan(json!({ "new": "y" })), @r"
         var.nsclass.io/a
-        var.nsclass.io/c
         var.nsclass.io/a is shown as removed from pay. That is true only if the field manager kustomize-controller applies the manifest
-        var.nsclass.io/c is shown as removed from pay. That is true only if the field manager kubectl-label applies the manifest
         var.nsclass.io/b is not in the manifest of pay, but stays, because it is held by kustomize-controller and nsclass-import. To remove it: kubectl label namespace pay var.nsclass.io/b-
+        var.nsclass.io/c is not in the manifest of pay, but stays, because it is held by kubectl-label, unless Flux applies the manifest. To remove it: kubectl label namespace pay var.nsclass.io/c-
         ");
+    }
+
+    #[test]
+    fn c86_a_key_that_was_patched_or_created_stays_when_the_manifest_lacks_it() {
+        let namespace = |metadata: Value| serde_json::from_value(json!({ "metadata": metadata })).unwrap();
+        let key = "var.nsclass.io/admins";
+        let entry = |(manager, operation), key| json!({ "manager": manager, "operation": operation, "fieldsV1": { "f:metadata": { "f:labels": { format!("f:{key}"): {} } } } });
+        let (import, create) = ((IMPORT_MANAGER, "Apply"), ("kubectl-create", "Update"));
+        for (of_class, of_key, stays) in
+            [(import, import, false), (import, (IMPORT_MANAGER, "Update"), true), (create, create, true)]
+        {
+            let managers = [entry(of_class, CLASS_LABEL), entry(of_key, key)];
+            let live = namespace(json!({ "labels": { CLASS_LABEL: "std", key: "ann" }, "managedFields": managers }));
+            let manifest = namespace(json!({ "labels": { CLASS_LABEL: "std" } }));
+            let after = applied(&live, &manifest, &GuardedKeys::default(), &mut Remarks::new());
+            assert_eq!(after.labels().contains_key(key), stays, "{of_key:?}");
+        }
     }
 
     #[test]

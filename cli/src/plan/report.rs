@@ -45,10 +45,13 @@ pub(crate) struct Report {
     /// The labels and annotations that Namespace manifests can remove, each with its namespaces.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) removed_keys: BTreeMap<String, BTreeSet<String>>,
-    /// The claimed namespaces that are deleted, because their time has passed after the change, or comes earlier.
+    /// The claimed namespaces that are deleted, because they get a ttl, or their time has passed after the change or comes earlier.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) expired: BTreeSet<String>,
-    /// The classes that must not be applied first.
+    /// The objects that are deleted only when a suspension ends.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) removed_on_resume: Vec<String>,
+    /// The parts of the change that must not be applied first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) wrong_orders: Vec<WrongOrder>,
     /// What else to know.

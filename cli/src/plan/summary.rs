@@ -8,7 +8,7 @@ use nsclass_shared::text::{counted, first_few};
 use super::access::{Access, Direction};
 use super::effect::{Action, Change};
 use super::report::{Group, Report};
-use super::timing::WrongOrder;
+use super::timing::{NAMESPACES, WrongOrder};
 
 /// What happens to an object, after its name.
 pub(super) fn verb(change: &Change) -> &'static str {
@@ -59,15 +59,18 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
     let expired = (!report.expired.is_empty()).then(|| {
         let names = first_few(&report.expired, ", ");
         format!(
-            "{} with all content, because nsclass.io/expires-at has passed or comes earlier: {names}",
+            "{} with all content, because nsclass.io/expires-at is new, has passed or comes earlier: {names}",
             counted(report.expired.len(), "namespace")
         )
     });
-    let order = |WrongOrder { class, after, objects }: &WrongOrder| {
-        let (objects, after) = (first_few(objects, ", "), after.join(", "));
-        format!("{objects}, if NamespaceClass {class} is applied first. Apply {after} first, in a change of its own")
+    let order = |WrongOrder { part, after, objects }: &WrongOrder| {
+        let (objects, after) = (first_few(objects, ", "), after.join(", then "));
+        let part = if part == NAMESPACES { format!("{part} are") } else { format!("NamespaceClass {part} is") };
+        format!("{objects}, if {part} applied first. Apply {after} first, in a change of its own")
     };
-    expired.into_iter().chain(report.wrong_orders.iter().map(order))
+    let resumed = (!report.removed_on_resume.is_empty())
+        .then(|| format!("{}, when the suspension ends", first_few(&report.removed_on_resume, ", ")));
+    expired.into_iter().chain(resumed).chain(report.wrong_orders.iter().map(order))
 }
 
 /// The last line of a plan with changes.

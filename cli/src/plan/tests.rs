@@ -551,12 +551,56 @@ fn c80_an_item_that_moves_between_two_classes_is_a_removal_with_the_right_order(
     };
     let environment = environment();
     let (mut report, next) = compare(&cluster, &edit, &environment, &ExistingObjects::new()).unwrap();
-    report.wrong_orders = wrong_orders(&cluster, &edit, &environment, &report, &next);
+    report.wrong_orders = timing::wrong_orders(&cluster, &edit, &environment, &report, &next);
     insta::assert_snapshot!(text(&report), @r"
     Removals: ConfigMap moves, if NamespaceClass app is applied first. Apply base first, in a change of its own
 
     No namespace would change.
     ");
+}
+
+#[test]
+fn c80_an_item_that_moves_with_its_namespace_is_a_removal_with_the_right_order() {
+    let spec = |name, maps: &[&str]| {
+        class(name, &json!({ "resources": maps.iter().map(|it| map(it, &json!({}))).collect::<Value>() }))
+    };
+    let pay = |class: &str| namespace("pay", &json!({ "nsclass.io/name": class }));
+    let cluster = Cluster::settled(&[spec("std", &["a", "b", "moves"]), spec("prod", &["a", "b"])], vec![pay("std")]);
+    let edit = Edit {
+        changed: [spec("std", &["a", "b"]), spec("prod", &["a", "b", "moves"])].into(),
+        namespaces: [("pay".to_owned(), pay("prod"))].into(),
+        ..Edit::default()
+    };
+    let environment = environment();
+    let (mut report, next) = compare(&cluster, &edit, &environment, &ExistingObjects::new()).unwrap();
+    report.wrong_orders = timing::wrong_orders(&cluster, &edit, &environment, &report, &next);
+    insta::assert_snapshot!(summary::other_removals(&report).collect::<Vec<_>>().join("\n"), @r"
+    ConfigMap moves, if NamespaceClass std is applied first. Apply prod, then the Namespaces first, in a change of its own
+    ConfigMap moves, if the Namespaces are applied first. Apply prod first, in a change of its own
+    ");
+}
+
+#[test]
+fn c80_what_is_deleted_when_a_suspension_ends_is_a_removal() {
+    let mut cluster = Cluster::settled(&[team(53, &[map("old", &json!({}))])], teams(1));
+    cluster.namespaces[0].annotations_mut().insert("nsclass.io/suspend".into(), "true".into());
+    for (items, removed) in [(vec![], vec!["ConfigMap old"]), (vec![map("old", &json!({ "a": "b" }))], vec![])] {
+        let edit = edit(team(53, &items));
+        assert_eq!(timing::on_resume(&cluster, &edit, &environment(), &cluster.plan(&edit)), removed);
+    }
+}
+
+#[test]
+fn c80_a_ttl_for_a_permanent_namespace_is_a_removal() {
+    let mut permanent = namespace("blue--db", &json!({ "nsclass.io/home": "blue" }));
+    let mut expiring = permanent.clone();
+    expiring.annotations_mut().insert("nsclass.io/ttl".into(), "1h".into());
+    let edit = Edit { namespaces: [("blue--db".to_owned(), expiring)].into(), ..Edit::default() };
+    for created in [None, Some(Time(environment().now))] {
+        permanent.metadata.creation_timestamp.clone_from(&created);
+        let report = Cluster::settled(&[], vec![permanent.clone()]).plan(&edit);
+        assert_eq!(report.expired.len(), usize::from(created.is_some()));
+    }
 }
 
 #[test]
@@ -570,7 +614,7 @@ fn c80_an_earlier_expiry_is_a_removal_and_a_later_one_is_not() {
     let mut cluster = Cluster::settled(&[], vec![namespace("blue", &json!({})), claimed("2027-02-01T00:00:00Z")]);
     let edit = Edit { namespaces: [("blue--1".to_owned(), claimed("2026-02-01T00:00:00Z"))].into(), ..Edit::default() };
     insta::assert_snapshot!(text(&cluster.plan(&edit)), @r"
-    Removals: 1 namespace with all content, because nsclass.io/expires-at has passed or comes earlier: blue--1
+    Removals: 1 namespace with all content, because nsclass.io/expires-at is new, has passed or comes earlier: blue--1
 
     Total for 1 namespace: 1 namespace to delete.
     ");

@@ -4,36 +4,97 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
 use nsclass_shared::claims::Life;
-use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::names::{HOME_LABEL, SUSPEND_ANNOTATION};
 use nsclass_shared::plan::is_suspended;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::{Catalog, suspension};
 use serde::Serialize;
 use serde_json::json;
 
-use crate::preview::classes::Classes;
+use super::{Cluster, Edit, Report, compare};
+use crate::preview::classes::{Classes, Environment, class_of};
+use crate::preview::existing::ExistingObjects;
 
-/// Objects that are deleted and created again if a class is applied before others.
+/// What a change does to namespaces, as one of its parts. No class can have this name.
+pub(super) const NAMESPACES: &str = "the Namespaces";
+
+/// Objects that are deleted and created again if one part of a change is applied before others.
 #[derive(Debug, Serialize)]
 pub(crate) struct WrongOrder {
-    pub(crate) class: String,
-    /// The classes to apply first.
+    /// A class, or [`NAMESPACES`].
+    pub(crate) part: String,
+    /// The parts to apply first, in this order.
     pub(crate) after: Vec<String>,
     pub(crate) objects: Vec<String>,
 }
 
-/// The other `edited` classes that include this one, that it includes, or that a third class includes beside it.
-pub(super) fn related(class: &str, edited: &BTreeSet<String>, [now, next]: [&Classes<'_>; 2]) -> Vec<String> {
+/// The parts of a change are stored one by one. This finds those that delete objects if they come first, which the whole change keeps.
+pub(super) fn wrong_orders(
+    cluster: &Cluster,
+    edit: &Edit,
+    environment: &Environment,
+    report: &Report,
+    next: &Classes<'_>,
+) -> Vec<WrongOrder> {
+    let now = Classes::new(&cluster.classes, environment);
+    let revision =
+        |classes: &Classes<'_>, name: &str| Some(classes.catalog.parsed(&*classes.catalog.get(name)?).revision);
+    let edited: BTreeSet<String> =
+        edit.changed.keys().filter(|it| revision(&now, it) != revision(next, it)).cloned().collect();
+    let relabelled: Vec<_> = cluster.namespaces.iter().filter_map(|it| edit.relabel(it)).collect();
+    let asked_for: BTreeSet<String> =
+        relabelled.iter().filter_map(class_of).flat_map(|it| next.catalog.included_in(it)).collect();
+    let check = |part: &str, first: Edit, after: Vec<String>| {
+        after.first()?;
+        let objects = more_removals(cluster, &first, environment, report);
+        (!objects.is_empty()).then(|| WrongOrder { part: part.to_owned(), after, objects })
+    };
+    let of_classes = edited.iter().filter_map(|class| {
+        let mut others = &related(class, &edited, [&now, next]) | &(&asked_for & &edited);
+        others.remove(class);
+        let after = others.into_iter().chain((!relabelled.is_empty()).then(|| NAMESPACES.to_owned())).collect();
+        check(class, Edit { changed: [(class.clone(), edit.changed[class].clone())].into(), ..Edit::default() }, after)
+    });
+    let first = Edit { namespaces: edit.namespaces.clone(), labelled: edit.labelled.clone(), ..Edit::default() };
+    of_classes.chain(check(NAMESPACES, first, Vec::from_iter(&asked_for & &edited))).collect()
+}
+
+/// The objects that a change deletes when the suspensions end.
+pub(super) fn on_resume(cluster: &Cluster, edit: &Edit, environment: &Environment, report: &Report) -> Vec<String> {
+    if report.suspended.is_empty() {
+        return Vec::new();
+    }
+    let (mut cluster, mut edit) = (cluster.clone(), edit.clone());
+    let classes = cluster.classes.values_mut().chain(edit.changed.values_mut()).map(ResourceExt::annotations_mut);
+    let namespaces =
+        cluster.namespaces.iter_mut().chain(edit.namespaces.values_mut()).map(ResourceExt::annotations_mut);
+    for annotations in classes.chain(namespaces) {
+        annotations.remove(SUSPEND_ANNOTATION);
+    }
+    more_removals(&cluster, &edit, environment, report)
+}
+
+/// The objects that this change deletes, and the report does not. An invalid change deletes nothing.
+fn more_removals(cluster: &Cluster, edit: &Edit, environment: &Environment, report: &Report) -> Vec<String> {
+    let Ok((other, _)) = compare(cluster, edit, environment, &ExistingObjects::new()) else { return Vec::new() };
+    let known = report.removals();
+    other.removals().into_keys().filter(|it| !known.contains_key(it)).map(str::to_owned).collect()
+}
+
+/// The `edited` classes that include this one, that it includes, or that a third class includes beside it.
+fn related(class: &str, edited: &BTreeSet<String>, [now, next]: [&Classes<'_>; 2]) -> BTreeSet<String> {
     let families = next.names.iter().map(|name| &now.catalog.included_in(name) | &next.catalog.included_in(name));
     let relatives: BTreeSet<String> = families.filter(|family| family.contains(class)).flatten().collect();
-    relatives.intersection(edited).filter(|other| *other != class).cloned().collect()
+    &relatives & edited
 }
 
 /// The claimed namespaces that a change deletes, or deletes earlier. Both sides have the same namespaces, and their homes too.
 pub(super) fn ending([before, after]: [&[WatchedNamespace]; 2], [now, next]: [&Classes<'_>; 2]) -> BTreeSet<String> {
-    let end = |namespace: &WatchedNamespace| Life::of(namespace).and_then(|life| life.expires);
-    let earlier =
-        before.iter().zip(after).filter(|(old, new)| end(old).zip(end(new)).is_some_and(|(old, new)| new < old));
+    let earlier = before.iter().zip(after).filter(|(old, new)| match (Life::of(old), Life::of(new)) {
+        (Some(old), Some(new)) => old.expires.zip(new.expires).is_some_and(|(old, new)| new < old),
+        (None, Some(_)) => old.creation_timestamp().is_some(),
+        (_, None) => false,
+    });
     let mut all = &expired(after, next) - &expired(before, now);
     all.extend(earlier.map(|(old, _)| old.name_any()));
     all
