@@ -6,7 +6,7 @@ use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::text::{counted, first_few};
 use serde_json::Value;
 
-use super::{Applier, has_options, other_managers};
+use super::{Applier, has_options, managers, other_managers};
 
 const HELM_STEP: &str = "the annotation helm.sh/resource-policy: keep in the chart, and upgrade the release first";
 
@@ -16,6 +16,7 @@ enum Step {
     HelmHoldsNamespace,
     Deletes(Applier),
     Unknown(String),
+    Kubectl,
     /// The object has this annotation with another value than the item, which is given.
     OwnValue(Applier, &'static str, String),
     OutOfSync,
@@ -32,7 +33,11 @@ impl Handover {
         let name = format!("{} in {}", object.readable(), object.namespace.as_deref().unwrap_or("the cluster"));
         let known = Applier::ALL.into_iter().filter(|applier| assumed.contains(applier) || applier.tracks(live));
         let unknown = other_managers(live).map(|(manager, _)| Step::Unknown(manager.to_owned()));
-        for step in known.flat_map(|applier| steps_for(applier, live, item)).chain(unknown) {
+        let mut steps: Vec<Step> = known.flat_map(|applier| steps_for(applier, live, item)).chain(unknown).collect();
+        // Other tools apply under the managers of kubectl too.
+        let is_applied = managers(live).any(|(it, _)| ["kubectl", "kubectl-client-side-apply"].contains(&it));
+        steps.extend((steps.is_empty() && is_applied).then_some(Step::Kubectl));
+        for step in steps {
             self.0.entry(step).or_default().insert(name.clone());
         }
     }
@@ -75,6 +80,10 @@ impl Handover {
                 Step::Unknown(manager) => format!(
                     "The field manager {manager} has written {count} ({named}). If that tool deletes objects whose \
                      manifests are removed, turn this off first"
+                ),
+                Step::Kubectl => format!(
+                    "kubectl has applied {count} ({named}). If it runs with --prune, or as part of a tool such as kpt or \
+                     Tanka, turn pruning off first"
                 ),
                 Step::OwnValue(applier, key, value) => format!(
                     "{applier} can restore another value of {key} in {count} ({named}), which ends their protection. \
@@ -131,6 +140,7 @@ mod tests {
             ("argocd-controller", vec![own], vec![both, compare], vec![Step::OwnValue(ArgoCd, sync.0, both.1.into())]),
             ("helm", vec![keep], vec![keep], vec![Step::Deletes(Helm)]),
             ("kapp", vec![], vec![flux], vec![Step::Unknown("kapp".into())]),
+            ("kubectl-client-side-apply", vec![], vec![], vec![Step::Kubectl]),
             ("kubectl-create", vec![], vec![], vec![]),
         ] {
             let (mut handover, mut live) = (Handover::default(), annotated(&live));

@@ -15,6 +15,19 @@ use crate::input::Document;
 const HARMLESS: [&str; 7] =
     ["apiVersion", "kind", "metadata", "resources", "namespace", "configMapGenerator", "secretGenerator"];
 
+/// The keys with which Flux and Argo CD change the objects of a folder.
+const TRANSFORMERS: [&str; 7] =
+    ["patches", "components", "namePrefix", "nameSuffix", "commonMetadata", "commonLabels", "commonAnnotations"];
+
+/// A folder that Flux or Argo CD applies, and what it changes there.
+struct Application<'d> {
+    /// The file that says so.
+    file: &'d str,
+    folder: PathBuf,
+    namespace: Option<&'d str>,
+    transformer: Option<&'static str>,
+}
+
 pub(super) struct Files<'d> {
     /// Every document but the kustomizations.
     pub(super) manifests: Vec<Manifest<'d>>,
@@ -70,9 +83,14 @@ impl<'d> Files<'d> {
         ensure!(is_exported || is_literal(&document.value), refusal("has variables or encrypted values"));
         let home = if document.is_namespace() { Some(identity.name.as_str()) } else { identity.namespace.as_deref() };
         let mut path = resolved(Path::new(document.file()));
-        for (applier, folder, namespace) in self.manifests.iter().filter_map(|it| moves(it.document)) {
-            if Some(namespace) != home && path.ancestors().any(|it| it.ends_with(&folder)) {
-                bail!(refusal(&format!("is also the manifest for namespace {namespace}, through {applier}")));
+        let all = self.manifests.iter().flat_map(|it| applications(it.document));
+        for Application { file, namespace, transformer, .. } in
+            all.filter(|it| path.ancestors().any(|directory| directory.ends_with(&it.folder)))
+        {
+            if let Some(namespace) = namespace.filter(|it| Some(*it) != home) {
+                bail!(refusal(&format!("is also the manifest for namespace {namespace}, through {file}")));
+            } else if let Some(key) = transformer {
+                bail!(refusal(&format!("can be changed by {key} in {file}")));
             }
         }
         // Kustomizations can list each other in a circle.
@@ -96,13 +114,19 @@ pub(super) fn is_literal(object: &Value) -> bool {
     object["sops"].is_null() && !object.to_string().contains("${")
 }
 
-/// The file of a Flux Kustomization or an Argo CD Application, with the folder that it moves and the namespace that it moves it to.
-fn moves(document: &Document) -> Option<(&str, PathBuf, &str)> {
-    let places = [("/spec/path", "/spec/targetNamespace"), ("/spec/source/path", "/spec/source/kustomize/namespace")];
-    places.into_iter().find_map(|(folder, namespace)| {
-        let [folder, namespace] = [folder, namespace].map(|at| document.value.pointer(at).and_then(Value::as_str));
-        let folder = Path::new(folder?).components().filter(|part| matches!(part, Component::Normal(_)));
-        Some((document.file(), folder.collect(), namespace?))
+/// The folders that a Flux Kustomization, an Argo CD Application or an `ApplicationSet` applies.
+fn applications(document: &Document) -> impl Iterator<Item = Application<'_>> {
+    let spec = document.value.pointer("/spec/template/spec").unwrap_or(&document.value["spec"]);
+    let sources = spec["sources"].as_array().into_iter().flatten().chain([&spec["source"]]);
+    let of_argo = sources.map(|source| (source, &source["kustomize"], "namespace"));
+    of_argo.chain([(spec, spec, "targetNamespace")]).filter_map(|(source, options, namespace)| {
+        let folder = Path::new(source["path"].as_str()?).components().filter(|it| matches!(it, Component::Normal(_)));
+        Some(Application {
+            file: document.file(),
+            folder: folder.collect(),
+            namespace: options[namespace].as_str(),
+            transformer: TRANSFORMERS.into_iter().find(|key| !options[key].is_null()),
+        })
     })
 }
 

@@ -20,9 +20,11 @@ const OF_SHAPE: [&str; 8] = ["type", "kind", "apiGroup", "protocol", "operator",
 /// The longest value of a key.
 const LONGEST_VALUE: usize = 1024;
 /// Parts of the labels and annotations by which other tools track their objects. Files have no field managers to tell.
-const OF_TOOLS: [&str; 12] = [
+const OF_TOOLS: [&str; 14] = [
     "fluxcd.io/",
     "kapp.k14s.io/",
+    "tanka.dev/",
+    "applyset.kubernetes.io/",
     "config.k8s.io/",
     "configmanagement.gke.io/",
     "configsync.gke.io/",

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::item::{Item, When};
 use super::kinds::{Kind, kinds};
+use super::peers::admits_outsider;
 use super::platform::{Member, Place, Platform};
 use super::proof::Import;
 use super::read::USUAL;
@@ -57,6 +58,12 @@ struct Common {
     when: Option<String>,
     /// Those that a namespace gets without a key.
     subjects: Vec<String>,
+    /// Whether a namespace without a key gets peers outside of it.
+    #[serde(skip)]
+    has_peers: bool,
+    /// Whether its role comes from a key.
+    #[serde(skip)]
+    needs_role: bool,
 }
 
 #[derive(Serialize)]
@@ -210,11 +217,16 @@ impl Report {
 
     /// Who gets access without a key, and the labels that choose items. These lines are never cut.
     fn for_new_namespaces(&self) -> impl Iterator<Item = String> {
-        self.items.iter().filter_map(|Common { object, when, subjects, .. }| {
-            let with = if subjects.is_empty() { String::new() } else { format!(" for {}", subjects.join(", ")) };
+        self.items.iter().filter_map(|Common { object, when, subjects, has_peers, needs_role, .. }| {
+            let with = match (subjects.join(", "), has_peers, needs_role) {
+                (_, true, _) => ", which allows traffic with peers outside of it".to_owned(),
+                (subjects, ..) if subjects.is_empty() => subjects,
+                (subjects, _, true) => format!(" for {subjects}, once a key names the role"),
+                (subjects, ..) => format!(" for {subjects}"),
+            };
             match when {
                 Some(when) => Some(format!("A namespace with {when} gets {object}{with}.")),
-                None => (!subjects.is_empty()).then(|| format!("Every new namespace gets {object}{with}.")),
+                None => (!with.is_empty()).then(|| format!("Every new namespace gets {object}{with}.")),
             }
         })
     }
@@ -295,7 +307,14 @@ fn common(item: &Item<'_>) -> Common {
     };
     let subjects = item.manifest["subjects"].as_array().into_iter().flatten();
     let subjects = subjects.filter(|subject| subject[FOR_EACH_ANNOTATION].is_null()).map(subject).collect();
-    Common { object: item.title(), namespaces: item.members.len(), when: when.map(str::to_owned), subjects }
+    Common {
+        object: item.title(),
+        namespaces: item.members.len(),
+        when: when.map(str::to_owned),
+        subjects,
+        has_peers: item.manifest["subjects"].is_null() && admits_outsider(&item.kind, &item.manifest),
+        needs_role: item.manifest["roleRef"]["name"].as_str().is_some_and(|name| name.contains(GUARDED_PREFIX)),
+    }
 }
 
 fn handover(platform: &Platform, import: &Import<'_>) -> Handover {

@@ -169,6 +169,7 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
       1 namespace has a different RoleBinding NAMESPACE-admin: t4
     Left out: 1 namespace reserved: kube-system
     Left out: 1 namespace with a class label: moved
+    Every new namespace gets NetworkPolicy allow-ingress, which allows traffic with peers outside of it.
     Every new namespace gets RoleBinding NAMESPACE-admin for Group on-call.
     A namespace with var.nsclass.io/deployer=true gets RoleBinding deployer for ServiceAccount NAMESPACE/ci.
     The items protect 36 objects from Flux. Keep the old manifests until the class is ready.
@@ -306,6 +307,10 @@ fn c93_keys_go_into_the_manifests_that_exist_or_nowhere() {
     let again = input::read(&[dir.path().to_owned()], input::Recursion::default()).unwrap();
     let has_keys = |it: &&input::Document| it.value["metadata"]["annotations"]["var.nsclass.io/n"] == "1";
     assert_eq!((again.len(), again.iter().filter(has_keys).count()), (documents.len(), 3));
+
+    let refusal = |files, name| write::write(files, &[], &mut [keys(name)].into()).unwrap_err().to_string();
+    assert!(refusal(&files, "e").contains("no manifest of these namespaces"));
+    assert!(refusal(&Files::new(&again).unwrap(), "e").contains("namespace a has the class team"));
 }
 
 #[test]
@@ -313,6 +318,7 @@ fn c93_a_manifest_that_can_yield_another_namespace_is_neither_edited_nor_given_u
     let (dev, base) = (("dev/kustomization.yaml", "resources: [all.yaml]"), "resources: [../dev]");
     let renamed = format!("{base}\nnamespace: prod");
     let flux = "kind: Kustomization\nspec: { path: ./dev, targetNamespace: prod }";
+    let set = "kind: ApplicationSet\nspec: { template: { spec: { sources: [{ path: dev, kustomize: { namespace: '{{ns}}' } }] } } }";
     for (overlays, cpu, expected) in [
         (vec![("kustomization.yaml", "resources: [dev]\nnamespace: dev")], "1", None),
         (vec![("prod/kustomization.yaml", &renamed)], "1", Some("namespace prod, through prod/kustomization.yaml")),
@@ -320,6 +326,13 @@ fn c93_a_manifest_that_can_yield_another_namespace_is_neither_edited_nor_given_u
         (vec![("a/kustomization.yaml", "resources: [../dev/all.yaml]")], "1", Some("and a/kustomization.yaml")),
         (vec![("prod/Kustomization", &renamed)], "1", Some("through prod/Kustomization")),
         (vec![("flux.yaml", flux)], "1", Some("namespace prod, through flux.yaml")),
+        (
+            vec![("flux.yaml", "kind: Kustomization\nspec: { path: ./dev, patches: [{}] }")],
+            "1",
+            Some("by patches in flux.yaml"),
+        ),
+        (vec![("flux.yaml", "kind: Kustomization\nspec: { path: ./prod, patches: [{}] }")], "1", None),
+        (vec![("set.yaml", set)], "1", Some("namespace {{ns}}, through set.yaml")),
         (vec![], "${CPU}", Some("has variables")),
     ] {
         let all = format!("{}{}", namespace("dev", &json!({ "cpu": cpu })), quota("dev", &json!(cpu)));

@@ -24,6 +24,13 @@ pub(super) fn write(input: &Files<'_>, places: &[Place], patches: &mut BTreeMap<
         let (name, document) = (&manifest.identity.name, manifest.document);
         if let Some(place) = places.iter().find(|place| place.name == *name) {
             ensure_no_other_keys(document, place, patches.get(name).unwrap_or(&Value::Null))?;
+        } else if let Some(class) = class_of(&document.value) {
+            ensure!(
+                patches.values().all(|patch| class_of(patch) != Some(class)),
+                "{}: namespace {name} has the class {class} and is not part of this import, so nothing was written; \
+                 undo the changes of an earlier --write in all files",
+                document.place("metadata.labels")
+            );
         }
         if let Some(patch) = patches.get(name) {
             input.ensure_plain(manifest)?;
@@ -31,6 +38,8 @@ pub(super) fn write(input: &Files<'_>, places: &[Place], patches: &mut BTreeMap<
             parts.entry(document.range().start).or_default().push((document, patch));
         }
     }
+    let remedy = "to read the directories within a directory, add -R; to get patches, leave out --write";
+    ensure!(!files.is_empty(), "the files have no manifest of these namespaces, so nothing was written; {remedy}");
     let mut edited = Vec::new();
     for (file, parts) in files {
         let why = || {
@@ -61,6 +70,10 @@ pub(super) fn write(input: &Files<'_>, places: &[Place], patches: &mut BTreeMap<
         patches.remove(&manifest.identity.name);
     }
     Ok(edited.into_iter().map(|(file, _)| file).collect())
+}
+
+fn class_of(namespace: &Value) -> Option<&str> {
+    namespace["metadata"]["labels"][CLASS_LABEL].as_str()
 }
 
 /// The proof holds for the namespace as it was read, with its patch. Any other key, such as one of an earlier run, can
