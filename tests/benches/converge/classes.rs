@@ -44,9 +44,11 @@ pub(crate) async fn measure(fleet: &mut Fleet) -> Result<()> {
     tokio::time::sleep(REST).await;
     let requests = fleet.cp.audit().since(mark).await?.by_agent("nsclass-controller");
     eprintln!("requests of the controller in {REST:?} with {OTHERS} classes at rest: {:?}", requests.counts());
-    let is_for_class =
-        |resource: &str| ["namespaceclasses.", "controllerrevisions."].iter().any(|it| resource.starts_with(it));
-    let of_classes = requests.filter(|it| it.verb != "watch" && is_for_class(&it.resource));
+    // The check for a restored etcd lists one class, however many there are.
+    let of_classes = requests.filter(|it| match it.resource.split('.').next() {
+        Some("namespaceclasses") => !it.name.is_empty(),
+        resource => resource == Some("controllerrevisions") && it.verb != "watch",
+    });
     figure("class_rest_requests", of_classes.len(), "requests");
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! What the admission policies cost the API server. Two control planes get the same writes in turns, and only one has the
-//! policies.
+//! What the admission policies cost the API server. Two control planes get the same writes at the same time, so that the speed of
+//! the machine is the same for both. Only one has the policies.
 
 use anyhow::Result;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -28,19 +28,25 @@ pub(crate) async fn measure(rounds: u32) -> Result<()> {
         let mut seconds = [0.0; 2];
         // The first round warms up.
         for round in 0..=rounds {
-            for ((cp, client), sum) in [&with, &without].into_iter().zip(&mut seconds) {
-                garbage::begin_at(cp, 0.0).await?;
-                let api_server = cp.pids()[1];
-                let before = cpu_seconds(api_server)?;
-                let writes = (0..NAMESPACES).map(|number| write(client, number, round, is_ours));
-                stream::iter(writes).buffer_unordered(16).try_collect::<()>().await?;
-                *sum += if round > 0 { cpu_seconds(api_server)? - before } else { 0.0 };
+            tokio::try_join!(garbage::begin_at(&with.0, 0.0), garbage::begin_at(&without.0, 0.0))?;
+            let took = tokio::try_join!(one_round(&with, round, is_ours), one_round(&without, round, is_ours))?;
+            if round > 0 {
+                seconds = [seconds[0] + took.0, seconds[1] + took.1];
             }
         }
         eprintln!("{name}: the API server took {:.2} s with the policies and {:.2} s without", seconds[0], seconds[1]);
         figure(name, format!("{:.2}", seconds[0] / seconds[1]), "ratio");
     }
     Ok(())
+}
+
+/// The processor time that the API server takes for the writes to all namespaces.
+async fn one_round((cp, client): &(ControlPlane, Client), round: u32, is_ours: bool) -> Result<f64> {
+    let api_server = cp.pids()[1];
+    let before = cpu_seconds(api_server)?;
+    let writes = (0..NAMESPACES).map(|number| write(client, number, round, is_ours));
+    stream::iter(writes).buffer_unordered(16).try_collect::<()>().await?;
+    Ok(cpu_seconds(api_server)? - before)
 }
 
 async fn start() -> Result<(ControlPlane, Client)> {
