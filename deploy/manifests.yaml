@@ -1644,8 +1644,8 @@ spec:
   scope: Cluster
   versions:
   - additionalPrinterColumns:
-    - description: Whether every item of the class is valid; the condition Accepted
-        says what is wrong
+    - description: Whether the operator found no mistake in the class; the condition
+        Accepted says what is wrong
       jsonPath: .status.conditions[?(@.type=="Accepted")].status
       name: Accepted
       type: string
@@ -1999,12 +1999,12 @@ spec:
               writes it.
             properties:
               conditions:
-                description: '`Accepted` tells whether every item of the class is
-                  valid; invalid items are not applied. `Ready` tells whether every
-                  namespace of the class has its last revision: it is `Unknown` while
-                  an edit is on its way, and `False` if something fails. `Reconciling`
-                  is true while an edit is on its way, and `Stalled` if the class
-                  is not accepted or its rollout is halted. `NamespacesSelected` tells
+                description: '`Accepted` tells whether the operator found no mistake;
+                  an item with one is not applied. `Ready` tells whether every namespace
+                  of the class has its last revision: it is `Unknown` while an edit
+                  is on its way, and `False` if something fails. `Reconciling` is
+                  true while an edit is on its way, and `Stalled` if the class is
+                  not accepted or its rollout is halted. `NamespacesSelected` tells
                   what `namespaceSelector` does. `RemovalsWaiting` tells how many
                   namespaces wait for their objects to be removed, and how to stop
                   the removal or speed it up.'

@@ -28,7 +28,7 @@ use super::{
         name = "Accepted",
         type_ = "string",
         json_path = ".status.conditions[?(@.type==\"Accepted\")].status",
-        description = "Whether every item of the class is valid; the condition Accepted says what is wrong"
+        description = "Whether the operator found no mistake in the class; the condition Accepted says what is wrong"
     ),
     printcolumn(
         name = "Includes",
@@ -202,7 +202,7 @@ pub struct ClassStatus {
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub halted_by: Option<Vec<String>>,
-    /// `Accepted` tells whether every item of the class is valid; invalid items are not applied. `Ready` tells whether
+    /// `Accepted` tells whether the operator found no mistake; an item with one is not applied. `Ready` tells whether
     /// every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if
     /// something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or
     /// its rollout is halted.

@@ -125,7 +125,7 @@ pub(super) fn held(
         suspended.or_else(|| Some(format!("NamespaceClass {}", catalog.suspended_part(class_of(namespace)?)?)))?;
     Some(
         ClaimReason::Suspended.because(format!(
-            "{suspended} is suspended; nothing is created, renewed or deleted until an admin resumes it"
+            "{suspended} is suspended; nothing is created, renewed or deleted, and no key is passed on, until an admin resumes it"
         )),
     )
 }

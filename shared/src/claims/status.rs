@@ -122,7 +122,11 @@ fn within_limits(ready: Assessment, usage: &Usage) -> Assessment {
 fn with(claim: &NamespaceClaim, mut status: ClaimStatus, ready: &Assessment, rules: Rules<'_>) -> ClaimStatus {
     status.observed_generation = claim.metadata.generation;
     status.conditions = claim.status.as_ref().map(|it| it.conditions.clone()).unwrap_or_default();
-    set_condition(&mut status.conditions, conditions::READY, ready, claim.metadata.generation, rules.now);
+    // A denial can have another text each time, and each new status causes the next try.
+    let repeats = claim.ready().is_some_and(|it| it.reason == WriteFailed.word() && it.reason == ready.reason);
+    if !repeats {
+        set_condition(&mut status.conditions, conditions::READY, ready, claim.metadata.generation, rules.now);
+    }
     status
 }
 

@@ -98,6 +98,18 @@ fn c112_c114_a_namespace_gets_the_keys_of_its_home_and_its_claim_goes_a_week_aft
     assert_eq!(decide(&home, &class(), config, 170).writes, []);
 }
 
+#[test]
+fn c38_a_claim_keeps_the_text_of_a_denial_until_it_is_changed() {
+    let mut home = home("cpu=9", &["blue--a"]);
+    for (generation, denial, shown) in [(1, "no, ref abc", "abc"), (1, "no, ref xyz", "abc"), (2, "no, ref new", "new")]
+    {
+        home.failed.insert("blue--a".into(), denial.into());
+        home.claims.get_mut("blue--a").unwrap().metadata.generation = Some(generation);
+        let decision = settle(&mut home, &class(), 0);
+        assert_eq!((said(&decision), decision.is_waiting), (format!("no, ref {shown}"), true));
+    }
+}
+
 /// Carries out the writes and statuses of a decision.
 fn settle(home: &mut Home, spec: &Value, hours: i64) -> Decision {
     loop {

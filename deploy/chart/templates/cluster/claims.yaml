@@ -35,7 +35,7 @@ spec:
       (oldObject != null && oldObject.metadata.?annotations[?'nsclass.io/kept'].hasValue()) ||
       authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed()
     reason: Forbidden
-    message: "metadata.annotations[nsclass.io/kept]: only an admin keeps a namespace for good; remove this annotation"
+    message: "metadata.annotations[nsclass.io/kept]: only an admin keeps a namespace for good, by removing the annotation nsclass.io/ttl from the namespace; remove this annotation"
   - expression: >-
       object.metadata.?annotations[?'nsclass.io/kept'].orValue('true') == 'true' ||
       (oldObject != null && object.metadata.?annotations[?'nsclass.io/kept'] == oldObject.metadata.?annotations[?'nsclass.io/kept'])

@@ -44,7 +44,7 @@ pub(super) fn of(
 fn ready(class: &ClassNow<'_>, total: usize, failing: &[&NamespaceSummary], underway: Option<&str>) -> Assessment {
     let (status, reason, message) = if class.suspended {
         let message = "the class, or one that it includes, has the annotation nsclass.io/suspend, so nothing is written \
-                       in its namespaces; remove the annotation to resume";
+                       in its namespaces; to go on, use nsclass resume";
         (Some(false), Remark::Suspended, message.to_owned())
     } else if class.accepted.status != Some(true) {
         (Some(false), Remark::NotAccepted, "some items are not applied: see the condition Accepted".to_owned())

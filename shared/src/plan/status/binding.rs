@@ -178,7 +178,9 @@ pub(crate) fn only_repeats(stored: &NamespaceClassBinding, settled: &NamespaceCl
     };
     let ready = stored.status.as_ref().and_then(|status| get_condition(&status.conditions, READY));
     ready.is_some_and(|ready| {
-        [Reason::AdmissionDenied, Reason::ApplyFailed].iter().any(|it| ready.reason == it.as_str())
+        [Reason::AdmissionDenied, Reason::ApplyFailed, Reason::DeleteFailed]
+            .iter()
+            .any(|it| ready.reason == it.as_str())
     }) && without_numbers(stored) == without_numbers(settled)
 }
 
