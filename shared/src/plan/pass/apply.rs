@@ -42,18 +42,15 @@ pub(super) fn objects<'a, C>(pass: &Pass<'a, C>, rank: Rank) -> Vec<&'a Desired>
             }
             _ => return Vec::new(),
         };
-    let existing = |object: &Desired| {
-        let record = pass.records.object(&object.identity);
-        record.filter(|record| record.lifecycle.fate() == Fate::Keep && record.state.uid().is_some())
-    };
+    let kept = |object: &Desired| pass.records.object(&object.identity).filter(|it| it.lifecycle.fate() == Fate::Keep);
     let is_as =
         |record: &ObjectRecord, object: &Desired| record.state.hashes().is_some_and(|it| it.manifest == object.hash);
     all.extend(following.iter().filter(|object| {
-        existing(object).is_some_and(|record| !is_as(record, object) && !record.leaves_as_it_is(situation, intent))
+        kept(object).is_some_and(|record| !is_as(record, object) && !record.leaves_as_it_is(situation, intent))
     }));
     last.extend(following);
     for object in last.into_iter().filter(|object| observed.suspects.contains_key(&object.identity)) {
-        if existing(object).is_some_and(|record| is_as(record, object))
+        if kept(object).is_some_and(|record| record.state.uid().is_some() && is_as(record, object))
             && all.iter().all(|it| it.identity != object.identity)
         {
             all.push(object);

@@ -2,7 +2,7 @@
 
 use nsclass_histories::World;
 use nsclass_histories::events::{Event, Timing};
-use nsclass_histories::model::Item::{Account, Data, Early, Grant, Level, Map, Policy, Quota, UserA, UserB};
+use nsclass_histories::model::Item::{Account, Crew, Data, Early, Grant, Level, Map, Policy, Quota, UserA, UserB};
 use nsclass_histories::model::{CLASS, Item, Mistake, NAMESPACES, Rollout, SIZE, Spec, USERS};
 
 fn spec(items: &[Item]) -> Spec {
@@ -257,6 +257,16 @@ fn c47_c50_a_grant_waits_only_with_its_own_removal_and_until_a_key_changes() {
     assert_eq!([Grant, UserA].map(|thing| having(&world, thing).len()), [0, 2]);
     play(&mut world, [Event::Label(vec!["n3"], USERS, Some("B"))]);
     assert_eq!((having(&world, Policy), having(&world, UserA)), (vec!["n3", "n4"], vec!["n4"]));
+}
+
+#[test]
+fn c50_a_restored_grant_loses_a_subject_while_its_class_is_deleted_and_a_new_namespace_gets_none() {
+    for (from_backup, expected) in [(true, Some("one-0-admin:b,ops")), (false, None)] {
+        let mut world = world(spec(&[Crew]));
+        let recreate = Event::Recreate { namespace: "n3", from_backup, with_binding: true };
+        play(&mut world, [Event::Delete("one"), recreate, Event::Label(vec!["n3"], USERS, Some("B"))]);
+        assert_eq!(world.view("n3").things.get(&Crew).map(String::as_str), expected);
+    }
 }
 
 #[test]

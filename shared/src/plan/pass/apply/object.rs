@@ -76,6 +76,8 @@ struct Object<'p, 'a, C> {
     desired: &'p Desired,
     /// Its record before the first request.
     recorded: State,
+    /// Its item cannot be applied now, and it is not known to exist. It is changed only if it turns out to be there, and ours.
+    is_doubtful: bool,
     /// Whether an object of others with its name may be taken over.
     adopts: bool,
     /// Whether to take fields from other managers.
@@ -109,10 +111,13 @@ pub(super) async fn apply(
         (State::Applied { .. }, Some(_)) => Attempt::Inspect,
         _ => Attempt::Read,
     };
+    let is_wanted = || pass.intent().rendering().is_some_and(|it| it.desired.iter().any(|it| it.identity == *identity));
+    let is_doubtful = recorded.uid().is_none() && !is_wanted();
     let mut object = Object {
         pass,
         desired,
         recorded,
+        is_doubtful,
         adopts: was_exception || desired.settings.adoption == Adoption::Adopt,
         force: was_exception || desired.settings.drift == Drift::Repair,
         is_suspect: was_exception || suspect.is_some_and(|suspect| suspect.seen),
@@ -156,6 +161,9 @@ impl<C: Cluster> Object<'_, '_, C> {
     }
 
     async fn create(&mut self) -> Result<Applied, Break> {
+        if self.is_doubtful {
+            return Ok(Applied::NotRepaired);
+        }
         // With the UID of its predecessor in the binding, a crash would leave an object that looks like that of others.
         if self.pass.records.object_mut(&self.desired.identity).is_some_and(|record| record.state.forget_uid()) {
             binding::write_ahead(self.pass).await?;
@@ -173,6 +181,9 @@ impl<C: Cluster> Object<'_, '_, C> {
     /// Updates the object if it is ours, or may become ours.
     async fn read_and_update(&mut self) -> Result<Applied, Break> {
         let live = self.read().await?;
+        if std::mem::take(&mut self.is_doubtful) && self.ownership(&live) != Ownership::Ours {
+            return Ok(Applied::NotRepaired);
+        }
         self.has_owners = self.has_owners(&live);
         ensure_not_being_deleted(&live)?;
         let was_recorded = self.recorded.uid().is_some() || self.recorded.hashes().is_some();
@@ -182,8 +193,9 @@ impl<C: Cluster> Object<'_, '_, C> {
                 self.pass.progress.report.lost |= self.pass.situation.observed.binding.is_none();
                 let is_restored =
                     live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|uid| uid != self.namespace_uid());
-                // What tenants may change comes back from a backup as it is.
-                if is_restored && !self.repairs() {
+                // What tenants may change comes back from a backup as it is, unless access may have been withdrawn since.
+                let may_give_more = self.desired.rank() == Rank::Grant && self.pass.situation.has_changed_keys;
+                if is_restored && !self.repairs() && !may_give_more {
                     return Ok(Applied::Written { uid: live.uid, fields: String::new() });
                 }
             }
