@@ -104,8 +104,9 @@ fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Cl
         return false;
     };
     let has_source = world.operator.sources().keys().any(|source| source.namespace == spec.source());
-    // Others made it (C33, C56), its item is wrong (C36), or its source does not exist (C64).
-    (after.has_unmanaged(thing) && !spec.adopts)
+    let has_other_role = thing == Item::Crew && after.things.get(&thing).is_some_and(|it| !it.contains(spec.role()));
+    // Others made it (C33, C50, C56), its item is wrong (C36), or its source does not exist (C64).
+    (after.has_unmanaged(thing) && (!spec.adopts || has_other_role))
         || spec.mistake_in(thing) == Some(Mistake::Field)
         || (thing == Item::Login && !has_source)
 }
