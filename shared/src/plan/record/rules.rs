@@ -49,7 +49,7 @@ const RULES: &[Rule] = &[
 ];
 
 /// The reasons for which the binding names what it keeps.
-const UNKNOWN_KIND: &str = "it may be replaced by an item of an unknown kind";
+pub(super) const UNKNOWN_KIND: &str = "it may be replaced by an item of an unknown kind";
 const NEW_GUARDRAILS: &str = "old guardrails stay until the new ones are applied";
 
 /// What a pass finds out on its way that holds removals back. It decides all fates again when one of these changes.

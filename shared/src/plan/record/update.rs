@@ -5,7 +5,7 @@ use super::compare::{self, Found, Hosts};
 use super::fate::Fate;
 use super::lifecycle::{Lifecycle, Removal, Retention};
 use super::object::{ObjectRecord, State};
-use super::rules::{Obstacles, Recorded};
+use super::rules::{Obstacles, Recorded, UNKNOWN_KIND};
 use crate::api::{Host, OnDelete};
 use crate::class::rank::Rank;
 use crate::plan::{Convergence, Intent, Observed, Situation};
@@ -135,7 +135,8 @@ impl Records {
         };
         // What stays for an item that cannot be applied is not the new class's yet, so `Orphan` of the old one still holds.
         let inherits_orphan = |it: &Lifecycle| goal.departing == OnDelete::Orphan && it.retention.rule().is_none();
-        let is_decided = |it: &Lifecycle| it.is_stale && (it.fate() != Fate::Keep || inherits_orphan(it));
+        let has_left = |it: &Lifecycle| it.fate() != Fate::Keep || it.decision.reason == UNKNOWN_KIND;
+        let is_decided = |it: &Lifecycle| it.is_stale && (has_left(it) || inherits_orphan(it));
         for object in self.objects.iter_mut().filter(|it| is_decided(&it.lifecycle) && !it.lifecycle.is_exception) {
             let rule = Recorded::Object(object).on_delete(goal.departing);
             remember(&mut object.lifecycle, rule);

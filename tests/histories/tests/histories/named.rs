@@ -270,6 +270,24 @@ fn c50_a_restored_grant_loses_a_subject_while_its_class_is_deleted_and_a_new_nam
 }
 
 #[test]
+fn c50_adoption_deletes_no_role_binding_that_has_another_role() {
+    let mut world = World::new([spec(&[Data]), spec(&[Crew]), Spec { value: 1, adopts: true, ..spec(&[Crew]) }]);
+    let label = |class| Event::Label(vec!["n3"], CLASS, class);
+    play(&mut world, [Event::Orphan("one"), label(None), Event::Later(15), label(Some("two"))]);
+    let view = world.view("n3");
+    assert_eq!(view.things[&Crew], "one-0-admin:a,b,ops");
+    assert!(format!("{view:?}").contains("ImmutableField"), "{view:?}");
+}
+
+#[test]
+fn c51_orphan_saves_what_is_kept_for_an_unknown_kind() {
+    let mut world = world(spec(&[Map]));
+    let typo = Spec { mistake: Some((Crew, Mistake::Kind)), ..spec(&[Crew]) };
+    play(&mut world, [Event::Write("one", typo), Event::Write("one", Spec { orphans: true, ..spec(&[Crew]) })]);
+    assert!(NAMESPACES.iter().all(|name| world.view(name).has_unmanaged(Map)));
+}
+
+#[test]
 fn c66_the_label_of_a_renamed_class_moves_after_the_delay() {
     let mut world = world(Spec { selects: true, ..spec(&[Policy, Map]) });
     play(&mut world, [Event::Select(NAMESPACES.to_vec()), Event::Rename("one", "two")]);

@@ -306,8 +306,17 @@ impl<C: Cluster> Object<'_, '_, C> {
         ensure_not_being_deleted(&live)?;
         let ownership = self.ownership(&live);
         if ownership != Ownership::Ours && !(ownership == Ownership::Foreign && self.is_usurped) {
-            let message = format!("its nsclass.io labels or annotations were removed ({})", live.held_by());
-            return Err(fail(Reason::NotOwned, message));
+            return Err(if self.recorded.uid().is_some() {
+                fail(
+                    Reason::NotOwned,
+                    format!("its nsclass.io labels or annotations were removed ({})", live.held_by()),
+                )
+            } else {
+                fail(
+                    Reason::ImmutableField,
+                    "it differs in an immutable field, and adoption never deletes an object".into(),
+                )
+            });
         }
         if is_role_binding(&self.desired.identity) && !live.finalizers.is_empty() {
             // A finalizer would keep the old role in effect.
