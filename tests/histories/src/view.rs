@@ -102,6 +102,10 @@ impl View {
         get_condition(&self.conditions, kind).is_some_and(|condition| condition.status == status)
     }
 
+    pub fn has_reason(&self, reason: &str) -> bool {
+        get_condition(&self.conditions, "Ready").is_some_and(|condition| condition.reason == reason)
+    }
+
     /// The time in the condition `RemovalsWaiting`.
     pub fn waits_until(&self) -> Option<Timestamp> {
         let mut words = get_condition(&self.conditions, "RemovalsWaiting")?.message.split(' ');

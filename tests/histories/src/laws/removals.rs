@@ -34,7 +34,9 @@ pub(super) fn withdrawn(model: &Model, before: &View, after: &View, past: &Past)
     let differs = |last: &View| {
         [SIZE, ROLE, USERS].iter().any(|key| !last.labels[key].is_null() && last.labels[key] != after.labels[key])
     };
-    let has_changed_keys = past.has_outdated_keys || past.applied.as_ref().is_some_and(differs);
+    // The binding keeps the last value of a key that an item lacks.
+    let lacks_key = before.labels[ROLE].is_null() && before.has_reason("RenderFailed");
+    let has_changed_keys = past.has_outdated_keys || lacks_key || past.applied.as_ref().is_some_and(differs);
     let is_later =
         |grant: &Item| !before.waiting.is_empty() && !before.waiting.contains_key(grant) && before.bound == after.bound;
     let crew = model

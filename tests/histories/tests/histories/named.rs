@@ -276,7 +276,7 @@ fn c50_adoption_deletes_no_role_binding_that_has_another_role() {
     play(&mut world, [Event::Orphan("one"), label(None), Event::Later(15), label(Some("two"))]);
     let view = world.view("n3");
     assert_eq!(view.things[&Crew], "one-0-admin:a,b,ops");
-    assert!(format!("{view:?}").contains("ImmutableField"), "{view:?}");
+    assert!(view.has_reason("ImmutableField"), "{view:?}");
 }
 
 #[test]
