@@ -22,6 +22,8 @@ fn gives_more(view: &View, grant: Item, labels: &serde_json::Value) -> bool {
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
     let Reconcile { world, model, name, after, .. } = reconcile;
     let is_suspended = [after.class(), &after.bound, &after.losing].iter().any(|class| model.is_suspended(class));
+    // The model has forgotten what a class that is being deleted includes (C39).
+    let is_suspended = is_suspended || (after.has_reason("Suspended") && model.is_suspended("base"));
     // Without a binding that has recorded the keys, nothing shows that they have changed (C45).
     let Some(applied) = past.applied.as_ref().filter(|_| after.is_in_scope() && !is_suspended) else { return };
     if !reconcile.follows_keys {

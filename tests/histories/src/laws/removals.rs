@@ -35,7 +35,7 @@ pub(super) fn withdrawn(model: &Model, before: &View, after: &View, past: &Past)
         [SIZE, ROLE, USERS].iter().any(|key| !last.labels[key].is_null() && last.labels[key] != after.labels[key])
     };
     // The binding keeps the last value of a key that an item lacks.
-    let lacks_key = before.labels[ROLE].is_null() && before.has_reason("RenderFailed");
+    let lacks_key = past.applied.iter().any(|it| it.labels[ROLE].is_null() && it.has_reason("RenderFailed"));
     let has_changed_keys = past.has_outdated_keys || lacks_key || past.applied.as_ref().is_some_and(differs);
     let is_later =
         |grant: &Item| !before.waiting.is_empty() && !before.waiting.contains_key(grant) && before.bound == after.bound;
