@@ -73,10 +73,9 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
 /// because nothing can tell any more whether it was built from that key (class.md C47).
 pub(super) fn compare_keys(situation: &mut Situation, settings: &Settings, today: &Variables<'_>) {
     let Situation { observed, unchanged_keys, has_changed_keys, .. } = situation;
-    let (Some((_, ClassState::Accepted(_, rendering))), Some(status)) = (&observed.requested, observed.status()) else {
-        return;
-    };
-    for (key, value) in status.values.iter().filter(|(key, value)| rendering.values.get(*key) != Some(value)) {
+    let Some(status) = observed.status() else { return };
+    let is_current = |key: &String, value: &String| matches!(&observed.requested, Some((_, ClassState::Accepted(_, it))) if it.values.get(key) == Some(value));
+    for (key, value) in status.values.iter().filter(|(key, value)| !is_current(key, value)) {
         match Variable::parse(key).ok().filter(|variable| settings.guarded.trusts(variable)) {
             Some(variable) if today.get(&variable) == Some(value) => {
                 unchanged_keys.insert(key.clone(), value.clone());

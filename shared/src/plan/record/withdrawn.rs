@@ -17,6 +17,12 @@ impl ObjectRecord {
         let Some(access) = situation.access(intent).filter(|_| !self.leaves_as_it_is(situation, intent)) else {
             return;
         };
+        // Its turn does not come while no class is applied, and the revision no longer says which key it was built from.
+        let waits_in_vain = intent.rendering().is_none()
+            && self.lifecycle.removal.class().is_some()
+            && self.lifecycle.retention.rule() == Some(OnDelete::Delete)
+            && !situation.spared.contains(&self.identity);
+        self.is_withdrawn |= waits_in_vain && situation.has_changed_keys;
         self.is_withdrawn = access.no_longer_gives(self);
         // No class can keep access that was withdrawn. Only the annotation of its item can.
         if self.is_withdrawn && !matches!(self.lifecycle.retention, Retention::Fixed(_)) {

@@ -288,6 +288,15 @@ fn c51_orphan_saves_what_is_kept_for_an_unknown_kind() {
 }
 
 #[test]
+fn c50_a_grant_that_waits_for_its_turn_goes_with_its_key_also_when_its_class_is_deleted() {
+    let mut world = world(spec(&[Policy, Map, UserA]));
+    play(&mut world, [Event::Write("one", spec(&[Data])), Event::Delete("one")]);
+    assert_eq!(having(&world, UserA), ["n3", "n4"]);
+    play(&mut world, [Event::Label(vec!["n3"], USERS, Some("B"))]);
+    assert_eq!((having(&world, Policy), having(&world, UserA)), (vec!["n3", "n4"], vec!["n4"]));
+}
+
+#[test]
 fn c66_the_label_of_a_renamed_class_moves_after_the_delay() {
     let mut world = world(Spec { selects: true, ..spec(&[Policy, Map]) });
     play(&mut world, [Event::Select(NAMESPACES.to_vec()), Event::Rename("one", "two")]);
