@@ -117,7 +117,8 @@ impl Laws {
         removals::check_confirmed(&reconcile);
         exceptions::check_confirmed(&reconcile);
         let leaves_since = after.leaves_since.or(before.leaves_since);
-        let has_outdated_keys = before.has_outdated_keys || before.view.things != after.things;
+        // It can have recorded other keys without changing an object.
+        let has_outdated_keys = true;
         *past =
             Past { fails_since: after.fails_since, view: after, leaves_since, has_outdated_keys, ..Past::default() };
     }
