@@ -29,8 +29,10 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
         reconcile.law(is_same || adopts || is_ours, "what others made is not taken over (C33, C56)");
     }
     check_whole(reconcile);
-    if let Some(subjects) =
-        after.managed.get(&Item::Crew).filter(|_| defined.get(&Item::Crew).is_some_and(|it| it.content.is_some()))
+    // If the API server refuses the manifest, subjects are only withdrawn. Another law checks that (C50).
+    let is_applied =
+        |it: &Definition<'_>| it.content.is_some() && it.spec.mistake_in(Item::Crew) != Some(Mistake::Field);
+    if let Some(subjects) = after.managed.get(&Item::Crew).filter(|_| defined.get(&Item::Crew).is_some_and(is_applied))
     {
         reconcile
             .law(subjects.ends_with(&format!(":{}", crew(&after.labels))), "subjects follow their list at once (C76)");
