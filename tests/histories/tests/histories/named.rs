@@ -297,6 +297,15 @@ fn c50_a_grant_that_waits_for_its_turn_goes_with_its_key_also_when_its_class_is_
 }
 
 #[test]
+fn c53_an_outdated_cache_takes_no_subject_from_a_binding_whose_manifest_is_refused() {
+    let refused = Spec { mistake: Some((Crew, Mistake::Field)), ..spec(&[Crew]) };
+    let mut world = World::new([spec(&[Data]), spec(&[Crew]), refused]);
+    let label = |key, value| Event::Label(vec!["n0"], key, value);
+    play(&mut world, [Event::Backup, label(CLASS, Some("two")), label(USERS, None), Event::Rewind(0)]);
+    assert_eq!(world.view("n0").things[&Crew], "one-0-admin:a,b,ops");
+}
+
+#[test]
 fn c66_the_label_of_a_renamed_class_moves_after_the_delay() {
     let mut world = world(Spec { selects: true, ..spec(&[Policy, Map]) });
     play(&mut world, [Event::Select(NAMESPACES.to_vec()), Event::Rename("one", "two")]);
