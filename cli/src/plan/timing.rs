@@ -44,19 +44,20 @@ pub(super) fn wrong_orders(
     let relabelled: Vec<_> = cluster.namespaces.iter().filter_map(|it| edit.relabel(it)).collect();
     let asked_for: BTreeSet<String> =
         relabelled.iter().filter_map(class_of).flat_map(|it| next.catalog.included_in(it)).collect();
+    let edited_for_them = &asked_for & &edited;
     let check = |part: &str, first: Edit, after: Vec<String>| {
         after.first()?;
         let objects = more_removals(cluster, &first, environment, report);
         (!objects.is_empty()).then(|| WrongOrder { part: part.to_owned(), after, objects })
     };
     let of_classes = edited.iter().filter_map(|class| {
-        let mut others = &related(class, &edited, [&now, next]) | &(&asked_for & &edited);
+        let mut others = &related(class, &edited, [&now, next]) | &edited_for_them;
         others.remove(class);
         let after = others.into_iter().chain((!relabelled.is_empty()).then(|| NAMESPACES.to_owned())).collect();
         check(class, Edit { changed: [(class.clone(), edit.changed[class].clone())].into(), ..Edit::default() }, after)
     });
     let first = Edit { namespaces: edit.namespaces.clone(), labelled: edit.labelled.clone(), ..Edit::default() };
-    of_classes.chain(check(NAMESPACES, first, Vec::from_iter(&asked_for & &edited))).collect()
+    of_classes.chain(check(NAMESPACES, first, Vec::from_iter(edited_for_them.clone()))).collect()
 }
 
 /// The objects that a change deletes when the suspensions end.

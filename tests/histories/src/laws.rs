@@ -118,9 +118,13 @@ impl Laws {
         exceptions::check_confirmed(&reconcile);
         let leaves_since = after.leaves_since.or(before.leaves_since);
         // It can have recorded other keys without changing an object.
-        let has_outdated_keys = true;
-        *past =
-            Past { fails_since: after.fails_since, view: after, leaves_since, has_outdated_keys, ..Past::default() };
+        *past = Past {
+            fails_since: after.fails_since,
+            view: after,
+            leaves_since,
+            has_outdated_keys: true,
+            ..Past::default()
+        };
     }
 
     pub(crate) fn take_trace(&mut self, namespace: &str) -> Vec<View> {

@@ -33,6 +33,7 @@ pub(super) struct Files<'d> {
     pub(super) manifests: Vec<Manifest<'d>>,
     /// For each file or directory, the kustomizations that list it.
     users: HashMap<PathBuf, Vec<&'d Document>>,
+    applications: Vec<Application<'d>>,
 }
 
 pub(super) struct Manifest<'d> {
@@ -65,7 +66,8 @@ impl<'d> Files<'d> {
             let identity = identity(&document.value, own.and_then(|it| it.value["namespace"].as_str()));
             Manifest { identity, document, is_applied }
         };
-        Ok(Self { manifests: others.into_iter().map(manifest).collect(), users })
+        let applications = others.iter().copied().flat_map(applications).collect();
+        Ok(Self { manifests: others.into_iter().map(manifest).collect(), users, applications })
     }
 
     /// Every document with its file.
@@ -83,9 +85,8 @@ impl<'d> Files<'d> {
         ensure!(is_exported || is_literal(&document.value), refusal("has variables or encrypted values"));
         let home = if document.is_namespace() { Some(identity.name.as_str()) } else { identity.namespace.as_deref() };
         let mut path = resolved(Path::new(document.file()));
-        let all = self.manifests.iter().flat_map(|it| applications(it.document));
         for Application { file, namespace, transformer, .. } in
-            all.filter(|it| path.ancestors().any(|directory| directory.ends_with(&it.folder)))
+            self.applications.iter().filter(|it| path.ancestors().any(|directory| directory.ends_with(&it.folder)))
         {
             if let Some(namespace) = namespace.filter(|it| Some(*it) != home) {
                 bail!(refusal(&format!("is also the manifest for namespace {namespace}, through {file}")));

@@ -111,8 +111,7 @@ pub(super) async fn apply(
         (State::Applied { .. }, Some(_)) => Attempt::Inspect,
         _ => Attempt::Read,
     };
-    let is_wanted = || pass.intent().rendering().is_some_and(|it| it.desired.iter().any(|it| it.identity == *identity));
-    let is_doubtful = recorded.uid().is_none() && !is_wanted();
+    let is_doubtful = recorded.uid().is_none() && !pass.intent().rendering().is_some_and(|it| it.has(identity));
     let mut object = Object {
         pass,
         desired,
