@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -38,10 +38,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -66,10 +66,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -88,10 +88,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -124,10 +124,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -138,10 +138,10 @@ metadata:
   name: nsclass-config
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -200,10 +200,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -364,8 +364,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -630,8 +630,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -886,8 +886,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1245,8 +1245,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1420,8 +1420,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1630,8 +1630,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2188,8 +2188,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2444,10 +2444,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2462,10 +2462,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2484,10 +2484,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2501,10 +2501,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2517,10 +2517,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2533,10 +2533,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2550,10 +2550,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2576,10 +2576,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2593,10 +2593,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2609,10 +2609,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2626,10 +2626,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2643,10 +2643,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2661,10 +2661,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2687,10 +2687,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2713,10 +2713,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2736,10 +2736,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -2791,7 +2791,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.3.0
+        image: nsclass:0.4.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -2836,10 +2836,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2889,7 +2889,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.3.0
+        image: nsclass:0.4.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -2941,10 +2941,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -2971,10 +2971,10 @@ metadata:
   name: nsclass-controller-default
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.3.0
+    helm.sh/chart: nsclass-0.4.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -2986,8 +2986,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3031,8 +3031,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3069,8 +3069,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3197,8 +3197,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3252,8 +3252,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3427,8 +3427,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-old-smoke
 spec:
   failurePolicy: Ignore
@@ -3462,8 +3462,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3503,8 +3503,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3596,8 +3596,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3613,8 +3613,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3630,8 +3630,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3647,8 +3647,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3664,8 +3664,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3681,8 +3681,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-old-smoke
 spec:
   policyName: nsclass-old-smoke
@@ -3698,8 +3698,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3715,8 +3715,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: nsclass-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: nsclass-0.4.0
   name: nsclass-lock
 spec:
   matchResources:
