@@ -17,8 +17,8 @@ use crate::install::until_rule_denies;
 const DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/policies");
 
 /// The policies that are always installed; each file is named after its policy, without the operator's name.
-pub const POLICIES: [&str; 8] =
-    ["namespace-class", "namespace-keys", "bindings", "marks", "rule-authors", "git-secrets", "lock", "old-smoke"];
+pub const POLICIES: [&str; 7] =
+    ["namespace-class", "namespace-keys", "bindings", "marks", "rule-authors", "git-secrets", "lock"];
 
 /// Policies that have to be enabled.
 pub const OPTIONAL_POLICIES: [&str; 2] = ["require-class", "protect-first"];

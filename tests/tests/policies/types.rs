@@ -51,8 +51,7 @@ async fn the_server_stores_every_policy_unchanged() -> Result<()> {
                 let (written, stored) = (&document["spec"][part], &stored["spec"][part]);
                 ensure!(written == stored, "{name}: spec.{part} is stored as {stored:#}");
             }
-            // That policy guards nothing.
-            if document["kind"] == "ValidatingAdmissionPolicy" && name != "old-smoke" {
+            if document["kind"] == "ValidatingAdmissionPolicy" {
                 ensure!(
                     stored["spec"]["failurePolicy"] == json!("Fail"),
                     "{name} allows writes when it cannot be evaluated"

@@ -1,7 +1,7 @@
 {{- include "nsclass.deprecated" . -}}
 {{- /* `cargo generate` copies the files from deploy/policies. This template inserts the values. */ -}}
 {{- if .Values.policies.enabled -}}
-{{- $files := list "bindings" "git-secrets" "marks" "namespace-class" "namespace-keys" "old-smoke" "rule-authors" -}}
+{{- $files := list "bindings" "git-secrets" "marks" "namespace-class" "namespace-keys" "rule-authors" -}}
 {{- if ne .Values.policies.lock "None" }}{{ $files = append $files "lock" }}{{ end -}}
 {{- if kindIs "map" .Values.policies.requireClass }}{{ $files = append $files "optional/require-class" }}{{ end -}}
 {{- if eq .Values.policies.protectFirst "Enforce" }}{{ $files = append $files "optional/protect-first" }}{{ end -}}

@@ -16,7 +16,7 @@ use kube::{Api, Client, ResourceExt};
 use nsclass_shared::names::controller_lease;
 use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
 use nsclass_testkit::install::ensure_accepted;
-use nsclass_testkit::{ControlPlane, Identity, Options, eventually, until_rule_denies};
+use nsclass_testkit::{ControlPlane, Identity, Options, eventually};
 use serde_json::json;
 
 use crate::installation::chart::stage::{Rendered, title};
@@ -113,23 +113,6 @@ async fn marks_wait_for_old_controllers(client: &Client, admin: &Helm) -> Result
     Ok(())
 }
 
-/// Sends the request of `nsclass smoke` before 0.3, and reads the answer as that tool does.
-async fn old_smoke_skips_its_check_of_marks(cp: &ControlPlane) -> Result<()> {
-    let create = async |user: &str, labels: serde_json::Value| {
-        let annotations = json!({ "nsclass.io/object": "/ConfigMap/default/forged" });
-        let forged = json!({ "metadata": { "name": "forged", "labels": labels, "annotations": annotations } });
-        let maps = Api::<ConfigMap>::namespaced(cp.impersonate(user, &["system:masters"]), "default");
-        let dry_run = PostParams { dry_run: true, ..PostParams::default() };
-        maps.create(&dry_run, &serde_json::from_value(forged).map_err(kube::Error::SerdeError)?).await
-    };
-    let denial =
-        until_rule_denies("cannot impersonate", async || create("nsclass-smoke-tenant", json!({})).await).await?;
-    ensure!(!denial.message.contains("nsclass-marks"), "the tool takes it for a passed check: {}", denial.message);
-    create("somebody", json!({})).await?;
-    create("nsclass-smoke-tenant", json!({ "nsclass.io/managed": "true" })).await?;
-    Ok(())
-}
-
 #[tokio::test]
 async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -> Result<()> {
     let cp = ControlPlane::start(Options::default()).await?;
@@ -142,7 +125,6 @@ async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -
     ensure!(installed.len() == expected, "{expected} rendered, and there are {installed:#?}");
 
     lease_has_its_own_queue(&cp).await?;
-    old_smoke_skips_its_check_of_marks(&cp).await?;
 
     // If the API server accepts the defaults, it accepts every combination, for the kinds that it serves. Most objects are the same in many
     // combinations; each is checked once.
