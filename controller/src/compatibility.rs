@@ -1,4 +1,5 @@
 //! Names of earlier releases, for programs that were written against them. The product does not use this file.
+#![allow(deprecated, reason = "old names refer to each other")]
 
 use std::collections::BTreeMap;
 
@@ -9,11 +10,13 @@ use crate::state::{events::Events, removals::Removals, retry_state::RetryState};
 
 impl RetryState {
     /// Nothing, because every refusal is retried.
+    #[deprecated(since = "0.4.0", note = "every refusal is retried; leave the call out")]
     pub fn refused(&self, _namespace: &str) -> BTreeMap<ObjectIdentity, Refused> {
         BTreeMap::new()
     }
 
     /// See [`Self::count_failures`].
+    #[deprecated(since = "0.4.0", note = "use `RetryState::count_failures`")]
     pub fn ended(&self, namespace: &str, _refused: BTreeMap<ObjectIdentity, Refused>, retry: bool) -> u32 {
         self.count_failures(namespace, retry)
     }
@@ -21,6 +24,7 @@ impl RetryState {
 
 impl Removals {
     /// See [`Self::reconciled`].
+    #[deprecated(since = "0.4.0", note = "use `Removals::reconciled`")]
     pub fn pass_ended(&self, namespace: &str, pass: &Pass) -> Option<String> {
         self.reconciled(namespace, pass.progress())
     }
@@ -28,6 +32,7 @@ impl Removals {
 
 impl Events {
     /// See [`Self::record_reconcile`].
+    #[deprecated(since = "0.4.0", note = "use `Events::record_reconcile`")]
     pub fn record_pass(
         &self,
         namespace: &str,

@@ -32,8 +32,8 @@ pub use compatibility::*;
 pub use input::exceptions::Exceptions;
 pub use input::intent::{Convergence, Departure, Intent, intent};
 pub use input::observed::{
-    AppliedMetadata, ClassFacts, ClassState, Coverage, Desired, NamespaceFacts, NamespaceState, Observed, Refused,
-    Rendering, Suspect, Suspended, Waiting, allows_removals, is_suspended,
+    AppliedMetadata, ClassFacts, ClassState, Coverage, Desired, NamespaceFacts, NamespaceState, Observed, Rendering,
+    Suspect, Suspended, Waiting, allows_removals, is_suspended,
 };
 pub use input::rebuild::{Search, damage};
 pub use input::rendering::{as_last_applied, rendering, short_hash};

@@ -1,29 +1,41 @@
 //! Names of earlier releases, for programs that were written against them. The product does not use this file.
+#![allow(deprecated, reason = "old names refer to each other")]
 
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
+use super::marks::Owner;
 use super::record::object::ObjectRecord;
 use super::record::rules::Recorded;
 use super::{
-    Cluster, Confirmation, Failure, Intent, Outcome, Paces, Progress, Rendering, Report, Situation, Step, Waiting,
+    Cluster, Confirmation, Desired, Failure, Intent, Outcome, Paces, Progress, Rendering, Report, Situation, Step,
+    Waiting,
 };
 use crate::api::{InventoryEntry, NamespaceClassBinding, OnDelete};
+use crate::class::render::Rendered;
 use crate::reason::Reason;
 use crate::text::with_remedy;
 
-pub use super::as_last_applied as protection;
+pub use super::input::observed::Refused;
 pub use crate::rollout;
 
+/// The objects of an earlier rendering.
+#[deprecated(since = "0.4.0", note = "use `as_last_applied`")]
+pub fn protection(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
+    super::as_last_applied(rendered, owner)
+}
+
 /// The status and the finalizer of a class; see [`crate::class_pass::status`].
+#[deprecated(since = "0.4.0", note = "use `class_pass::status`")]
 pub mod class_status {
     pub use crate::class_pass::status::{FinalizerFacts as Protection, *};
 }
 
 /// A pass as a state machine: execute each [`Self::next_step`], and [record](Self::record) its outcome. For each step, it runs the
-/// pass again with the outcomes so far. New code calls [`reconcile`](super::reconcile).
+/// pass again with the outcomes so far.
 #[derive(Clone, Debug)]
+#[deprecated(since = "0.4.0", note = "use `reconcile`")]
 pub struct Pass {
     situation: Situation,
     replay: Replay,
@@ -127,6 +139,7 @@ impl Pass {
 
 impl Paces {
     /// See [`Self::reconciled`].
+    #[deprecated(since = "0.4.0", note = "use `Paces::reconciled`")]
     pub fn pass_ended(&mut self, namespace: &str, pass: &Pass) -> Option<String> {
         self.reconciled(namespace, pass.progress())
     }
@@ -134,6 +147,7 @@ impl Paces {
 
 impl Rendering {
     /// Whether this entry is a withdrawn grant, which is removed immediately.
+    #[deprecated(since = "0.4.0", note = "use `Progress::decisions`")]
     pub fn withdraws(&self, entry: &InventoryEntry) -> bool {
         self.no_longer_gives(&ObjectRecord::read(entry))
     }
@@ -141,6 +155,7 @@ impl Rendering {
 
 impl Waiting {
     /// Whether the object of this entry must be kept because of this item.
+    #[deprecated(since = "0.4.0", note = "use `Progress::decisions`")]
     pub fn keeps(&self, entry: &InventoryEntry) -> bool {
         self.may_give(&entry.identity())
     }
@@ -148,11 +163,13 @@ impl Waiting {
 
 impl InventoryEntry {
     /// Whether the object is deleted or stays when it leaves a class with this `onDelete`.
+    #[deprecated(since = "0.4.0", note = "use `Progress::decisions`")]
     pub fn on_delete(&self, class: OnDelete) -> OnDelete {
         Recorded::Object(&ObjectRecord::read(self)).on_delete(class)
     }
 
     /// Records a successful apply.
+    #[deprecated(since = "0.4.0", note = "use `reconcile`, which records what it applies")]
     pub fn record_applied(&mut self, version: &str, uid: String, rendered: &str, fields: &str) {
         version.clone_into(&mut self.version);
         self.uid = uid;
@@ -162,6 +179,7 @@ impl InventoryEntry {
 }
 
 /// The message of `Ready` or of an event, without what `known` and their remedies say. Nothing if that is all of it.
+#[deprecated(since = "0.4.0", note = "use `failure_message`")]
 pub fn without_failures(message: &str, known: &[Failure]) -> Option<String> {
     let (causes, remedy) = message.split_at(message.rfind(". Remedy: ").unwrap_or(message.len()));
     let counted = causes.strip_suffix(" more").and_then(|it| it.rsplit_once(" and "));

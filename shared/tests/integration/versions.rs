@@ -1,4 +1,5 @@
 //! Bindings of other versions of the operator (faults.md, fault 20).
+#![allow(deprecated, reason = "it drives a pass as programs of earlier releases do")]
 
 use std::collections::BTreeMap;
 

@@ -92,7 +92,7 @@ mod tests {
         let group = if kind == "NetworkPolicy" { "networking.k8s.io" } else { "" };
         let mut entry =
             InventoryEntry { group: group.into(), kind: kind.into(), name: "x".into(), ..InventoryEntry::default() };
-        entry.record_applied("v1", "u".into(), "rendered", "fields");
+        (entry.uid, entry.applied) = ("u".into(), "rendered-fields".into());
         entry
     }
 

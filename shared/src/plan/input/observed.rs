@@ -67,6 +67,7 @@ pub struct Observed {
     /// Objects that were found by our labels, if the inventory can be incomplete (class.md C45).
     pub search: Option<Search>,
     /// Not used. Every refusal is retried.
+    #[allow(deprecated, reason = "for programs of earlier releases")]
     pub refused: BTreeMap<ObjectIdentity, Refused>,
 }
 
@@ -322,6 +323,7 @@ pub struct Coverage {
 
 /// A refusal of a manifest. It is not used any more, because every refusal is retried.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated(since = "0.4.0", note = "every refusal is retried; use `Report::failures`")]
 pub struct Refused {
     /// The hash of the refused manifest.
     pub hash: String,

@@ -1,10 +1,10 @@
 //! The report of a pass: the condition `Ready`, and when to reconcile again.
+#![allow(deprecated, reason = "`Report` keeps a field of earlier releases")]
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use crate::plan::Refused;
 use crate::{
     api::Assessment,
     identity::ObjectIdentity,
@@ -76,7 +76,7 @@ pub struct Report {
     /// Information for users that needs no action, such as entries that were removed from the inventory.
     pub notes: Vec<String>,
     /// Always empty. Every refusal is retried.
-    pub refused: BTreeMap<ObjectIdentity, Refused>,
+    pub refused: BTreeMap<ObjectIdentity, crate::plan::Refused>,
     /// Whether objects of ours existed without a binding. There can be more, so the controller searches for them before
     /// the next pass (class.md C45).
     pub lost: bool,

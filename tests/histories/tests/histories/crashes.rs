@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use crate::one_namespace::{Event, World};
 use nsclass_shared::{
     api::OnDelete,
-    plan::{Outcome, Pass, Requeue, Step},
+    plan::{Outcome, Requeue, Step},
     scope::Verdict,
 };
 use proptest::{
@@ -235,6 +235,7 @@ fn c36_a_pass_with_outdated_input_ends_and_is_retried_with_backoff() {
 
 /// The state machine of earlier releases gives the same steps, and names the same moment for the confirmation.
 #[test]
+#[allow(deprecated, reason = "it tests the old name")]
 fn the_released_pass_has_the_steps_of_a_reconcile() {
     for (name, events) in scenarios() {
         let mut world = World::default();
@@ -243,7 +244,7 @@ fn the_released_pass_has_the_steps_of_a_reconcile() {
             world.apply(event);
         }
         let (expected, mut steps) = (world.clone().steps_of_one_pass_here(), Vec::new());
-        let mut pass = Pass::begin(world.observe());
+        let mut pass = nsclass_shared::plan::Pass::begin(world.observe());
         while let Some(step) = pass.next_step() {
             assert!(pass.takes_away(&step) || !matches!(step, Step::Delete { .. }), "{name}: {step:?}");
             assert!(!pass.takes_away(&step) || !matches!(step, Step::Apply { .. }), "{name}: {step:?}");

@@ -13,7 +13,7 @@ fn object(name: &str) -> ObjectIdentity {
 
 fn entry(name: &str) -> InventoryEntry {
     let mut entry = InventoryEntry::reserved(&object(name), "v1");
-    entry.record_applied("v1", "u".into(), "rendered", "fields");
+    (entry.uid, entry.applied) = ("u".into(), "rendered-fields".into());
     entry
 }
 
