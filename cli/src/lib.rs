@@ -8,6 +8,7 @@ mod check;
 mod claim;
 mod cluster;
 mod complete;
+mod conflict;
 mod connection;
 mod dashboard;
 mod errors;

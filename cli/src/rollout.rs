@@ -1,6 +1,7 @@
 //! `nsclass rollout`: shows, pauses and takes back edits of a class, like `kubectl rollout` (class.md C74).
 
 mod progress;
+mod undo;
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -9,23 +10,19 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
-use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams, PostParams};
+use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision};
+use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding};
 use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::text::url_segment;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use self::progress::Progress;
-use crate::cluster::{block_on, with_managers};
+use crate::cluster::block_on;
 use crate::connection::connect;
 use crate::output::{Output, Style};
 use crate::pages;
-
-/// Field managers of tools that would undo a change of the class.
-const GITOPS: [(&str, &str); 3] =
-    [("argocd-controller", "Argo CD"), ("kustomize-controller", "Flux"), ("helm-controller", "Flux")];
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Rollout {
@@ -91,7 +88,7 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
             Rollout::History { class, revision } => history(&client, class, *revision, out).await,
             Rollout::Pause(class) => pause(&client, &class.name, true, out).await,
             Rollout::Resume(class) => pause(&client, &class.name, false, out).await,
-            Rollout::Undo { class, to_revision } => undo(&client, class, *to_revision, out).await,
+            Rollout::Undo { class, to_revision } => undo::run(&client, class, *to_revision, out).await,
         }
     })
 }
@@ -226,96 +223,4 @@ async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> R
     out.data(&json!({ "class": name, "paused": paused }))?;
     out.line(format!("NamespaceClass {name} {word}"))?;
     Ok(ExitCode::SUCCESS)
-}
-
-async fn undo(client: &Client, class: &Class, number: Option<i64>, out: &mut Output) -> Result<ExitCode> {
-    let all = revisions(client, &class.operator_namespace, &class.name).await?;
-    let now = self::class(client, &class.name).await?;
-    let status = ClassStatus::of(&now).unwrap_or_default();
-    let target = match (number, status.rollout) {
-        (Some(number), _) => all.iter().find(|revision| revision.revision == number),
-        // An edit that has not reached all namespaces is taken back completely.
-        (None, Some(progress)) => {
-            all.iter().find(|revision| revision.name_any() == progress.previous.object_name(&class.name))
-        }
-        // An edit has no revision if it is not accepted, or not yet.
-        (None, None) => match all.last() {
-            Some(last) if is_current(client, last).await? => all.iter().rev().nth(1),
-            last => last,
-        },
-    };
-    let Some(target) = target else {
-        bail!("NamespaceClass {} has no such revision; see nsclass rollout history", class.name)
-    };
-    let mut is_to_commit = false;
-    let included = all.last().map(specs).unwrap_or_default();
-    for (name, spec) in specs(target) {
-        // Its edits since then were no edits of this class.
-        let has_left = number.is_none() && !included.contains_key(&name);
-        if has_left && classes(client).get_opt(&url_segment(&name)).await?.is_some() {
-            out.line(format!("NamespaceClass {name} stays as it is, because it was no longer included"))?;
-            continue;
-        }
-        is_to_commit |= restore(client, &class.name, &name, spec, out).await?;
-    }
-    out.line(format!("NamespaceClass {}: revision {}", class.name, target.revision))?;
-    Ok(ExitCode::from(u8::from(is_to_commit)))
-}
-
-/// Whether all classes of a revision have its specs now.
-async fn is_current(client: &Client, revision: &ControllerRevision) -> Result<bool> {
-    for (name, spec) in specs(revision) {
-        let class = classes(client).get_opt(&url_segment(&name)).await?;
-        if class.is_none_or(|class| class.data["spec"] != with_other_fields(spec, &class)) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
-/// The spec of a revision, with the fields of the class that are in no revision.
-fn with_other_fields(mut spec: Value, class: &DynamicObject) -> Value {
-    for field in Revision::OTHER_FIELDS {
-        if let Some(value) = class.data["spec"].get(field) {
-            spec[field] = value.clone();
-        }
-    }
-    spec
-}
-
-/// Restores the spec of a class, or prints it if another tool would undo that. Returns whether it was printed.
-async fn restore(client: &Client, of: &str, name: &str, spec: Value, out: &mut Output) -> Result<bool> {
-    let api = classes(client);
-    let Some(mut class) = api.get_opt(&url_segment(name)).await? else {
-        let class: DynamicObject = serde_json::from_value(json!({ "metadata": { "name": name }, "spec": spec }))?;
-        let class = DynamicObject { types: Some(kube::core::TypeMeta::resource::<NamespaceClass>()), ..class };
-        api.create(&PostParams::default(), &class).await.with_context(|| format!("NamespaceClass {name}"))?;
-        out.line(format!("NamespaceClass {name} created again"))?;
-        return Ok(false);
-    };
-    let spec = with_other_fields(spec, &class);
-    if class.data["spec"] == spec {
-        return Ok(false);
-    }
-    let managers = with_managers(client, &api, name).await?.metadata.managed_fields.unwrap_or_default();
-    let is_by = |manager: &str| managers.iter().any(|entry| entry.manager.as_deref() == Some(manager));
-    if let Some((_, tool)) = GITOPS.iter().find(|(manager, _)| is_by(manager)) {
-        out.line(format!("# {tool} manages NamespaceClass {name}. Commit this:\n{}", manifest(name, &spec)))?;
-        return Ok(true);
-    }
-    class.data["spec"] = spec;
-    api.replace(name, &PostParams::default(), &class).await.with_context(|| format!("NamespaceClass {name}"))?;
-    out.line(format!("NamespaceClass {name} restored"))?;
-    if name != of {
-        let includes = |class: &&DynamicObject| {
-            let includes = class.data["spec"]["includes"].as_array();
-            includes.is_some_and(|all| all.iter().any(|it| it == name)) && class.name_any() != of
-        };
-        let all = pages::all(async |page| api.list(&page).await).await?;
-        let others: Vec<String> = all.iter().filter(includes).map(ResourceExt::name_any).collect();
-        if !others.is_empty() {
-            out.line(format!("{}: {} also include it", out.paint(Style::Warning, "Note"), others.join(", ")))?;
-        }
-    }
-    Ok(false)
 }

@@ -1,12 +1,16 @@
 //! A server on loopback in front of the real API server, which answers some requests itself.
 
 use std::net::Ipv4Addr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Result;
 use axum::body::{Body, Bytes};
 use axum::response::{IntoResponse, Response};
-use http::{Request, StatusCode, Uri, request::Parts};
+use http::{Method, Request, StatusCode, Uri, request::Parts};
 use kube::Client;
+use serde_json::{Value, json};
+use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
 
 /// Serves until the test ends, and returns the URL. Requests that `answer` does not take are sent with `client`.
@@ -14,10 +18,41 @@ pub(crate) async fn start(
     client: Client,
     answer: impl Fn(&Uri) -> Option<Response> + Clone + Send + Sync + 'static,
 ) -> Result<String> {
+    serve(client, move |request| std::future::ready(answer(&request.uri))).await
+}
+
+/// A kubeconfig with which a command loses a race: just before each of its first three requests with `method`, another client sends
+/// a merge patch for the same object. `patch` gets the number of the request.
+pub(crate) async fn racing(client: Client, method: Method, patch: fn(usize) -> Value) -> Result<NamedTempFile> {
+    let (rival, count) = (client.clone(), Arc::new(AtomicUsize::new(0)));
+    let race = move |request: &Parts| {
+        let number = (request.method == method).then(|| count.fetch_add(1, Ordering::Relaxed)).filter(|it| *it < 3);
+        let head = Request::patch(request.uri.path()).header("content-type", "application/merge-patch+json");
+        let rival = rival.clone();
+        async move {
+            let error = rival.request_text(head.body(patch(number?).to_string().into()).ok()?).await.err()?;
+            Some((StatusCode::BAD_GATEWAY, error.to_string()).into_response())
+        }
+    };
+    let config = json!({
+        "current-context": "front",
+        "clusters": [{ "name": "front", "cluster": { "server": serve(client, race).await? } }],
+        "contexts": [{ "name": "front", "context": { "cluster": "front", "user": "front" } }],
+        "users": [{ "name": "front", "user": {} }],
+    });
+    let file = NamedTempFile::new()?;
+    std::fs::write(&file, config.to_string())?;
+    Ok(file)
+}
+
+async fn serve<F: Future<Output = Option<Response>> + Send>(
+    client: Client,
+    answer: impl Fn(&Parts) -> F + Clone + Send + Sync + 'static,
+) -> Result<String> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let url = format!("http://{}", listener.local_addr()?);
     let handle = move |request: Parts, body: Bytes| async move {
-        if let Some(response) = answer(&request.uri) {
+        if let Some(response) = answer(&request).await {
             return response;
         }
         match client.send(Request::from_parts(request, body.into())).await {

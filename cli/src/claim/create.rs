@@ -15,6 +15,7 @@ use nsclass_shared::names::KEPT_ANNOTATION;
 use serde_json::json;
 
 use super::{Named, Place};
+use crate::conflict::write_while_unchanged;
 use crate::output::{Output, Style};
 use crate::{pages, words};
 
@@ -116,9 +117,8 @@ async fn write(command: &Create, Place { claims, name, .. }: &Place, out: &Outpu
     };
     if (&old.spec.class_name, old.spec.ttl.is_some()) != (&command.class, command.ttl.is_some()) {
         let ttl = old.spec.ttl.map_or("no ttl".to_owned(), |ttl| format!("ttl {ttl}"));
-        let has_none = old.status.iter().all(|it| it.namespace.is_none());
         ensure!(
-            old.ready().is_some_and(|it| has_none || it.reason == ClaimReason::Mismatch.word()),
+            is_unused(&old),
             "its claim has class {} and {ttl}; the class cannot change, and a ttl cannot be added or removed; pass these, choose another name, or run nsclass claim delete first",
             old.spec.class_name
         );
@@ -127,7 +127,7 @@ async fn write(command: &Create, Place { claims, name, .. }: &Place, out: &Outpu
             Err(kube::Error::Api(status)) if status.code == 409 => {}
             tried => drop(tried?),
         }
-        claims.delete(name, &only(&old)).await?;
+        delete_while(claims, &old, is_unused).await?;
         return Ok(claims.create(&PostParams::default(), &new).await?);
     }
     let mut spec = json!({ "renewal": new.spec.renewal });
@@ -160,19 +160,16 @@ fn is_over_quota(answer: &kube::Result<NamespaceClaim>) -> bool {
     matches!(answer, Err(kube::Error::Api(status)) if status.code == 403 && status.message.contains("is forbidden: exceeded quota: "))
 }
 
-/// Returns whether there was one. A claim with the mark `kept` stays, because it waits for the restore of its namespace.
+/// Returns whether there was one.
 async fn delete_oldest_expired(claims: &Api<NamespaceClaim>, out: &Output) -> kube::Result<bool> {
     let mut expired = pages::served(async |page| claims.list(&page).await).await?;
-    expired.retain(|claim| {
-        claim.ready().is_some_and(|ready| ready.reason == ClaimReason::Expired.word())
-            && !claim.annotations().contains_key(KEPT_ANNOTATION)
-    });
+    expired.retain(is_expired);
     expired.sort_by_key(|claim| claim.status.as_ref().and_then(|status| status.expires_at.clone()));
     for claim in expired {
-        match claims.delete(&claim.name_any(), &only(&claim)).await {
+        match delete_while(claims, &claim, is_expired).await {
             // Another pipeline has deleted or renewed it.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => continue,
-            deleted => drop(deleted?),
+            deleted => deleted?,
         }
         out.complain(Style::Warning, "quota", &format!("deleted the expired claim {} to make room", claim.name_any()));
         return Ok(true);
@@ -180,7 +177,29 @@ async fn delete_oldest_expired(claims: &Api<NamespaceClaim>, out: &Output) -> ku
     Ok(false)
 }
 
-/// Deletes only the version that was read.
-fn only(read: &NamespaceClaim) -> DeleteParams {
-    DeleteParams::default().preconditions(Preconditions { uid: read.uid(), resource_version: read.resource_version() })
+/// A claim with the mark `kept` does not count, because it waits for the restore of its namespace.
+fn is_expired(claim: &NamespaceClaim) -> bool {
+    claim.ready().is_some_and(|ready| ready.reason == ClaimReason::Expired.word())
+        && !claim.annotations().contains_key(KEPT_ANNOTATION)
+}
+
+/// Whether the operator has seen the claim, and has given it no namespace.
+fn is_unused(claim: &NamespaceClaim) -> bool {
+    let has_none = claim.status.iter().all(|status| status.namespace.is_none());
+    claim.ready().is_some_and(|ready| has_none || ready.reason == ClaimReason::Mismatch.word())
+}
+
+/// Deletes a claim, unless its spec has changed or the reason for the deletion no longer holds.
+async fn delete_while(
+    claims: &Api<NamespaceClaim>,
+    claim: &NamespaceClaim,
+    holds: fn(&NamespaceClaim) -> bool,
+) -> kube::Result<()> {
+    let name = claim.name_any();
+    let delete = async |read: NamespaceClaim| {
+        let only = Preconditions { uid: read.uid(), resource_version: read.resource_version() };
+        claims.delete(&name, &DeleteParams::default().preconditions(only)).await.map(drop)
+    };
+    let basis = |claim: &NamespaceClaim| (claim.spec.clone(), holds(claim));
+    write_while_unchanged(claim.clone(), async || claims.get(&name).await, basis, delete).await
 }

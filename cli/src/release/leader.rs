@@ -13,6 +13,7 @@ use serde_json::json;
 use tokio::time::sleep;
 
 use super::{MANAGER, Output, Task};
+use crate::conflict::is_conflict;
 
 /// How often the Lease is read.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -36,21 +37,20 @@ impl Task<'_> {
         let dry_run = self.command.dry_run;
         let mark = format!("{:.0}", Timestamp::now());
         let found = api.get_opt(&name).await.with_context(|| self.lease_title())?;
+        let patch = Patch::Merge(json!({ "metadata": { "annotations": { RELEASED_ANNOTATION: mark } } }));
         let written = match found {
             Some(lease) if is_marked(&lease) => return Ok(()),
-            Some(_) => {
-                let patch = json!({ "metadata": { "annotations": { RELEASED_ANNOTATION: mark } } });
-                api.patch(&name, &self.params(), &Patch::Merge(patch)).await
-            }
+            Some(_) => api.patch(&name, &self.params(), &patch).await,
             None => {
                 // A controller that starts later must find the mark.
                 let metadata = ObjectMeta {
-                    name: Some(name),
+                    name: Some(name.clone()),
                     annotations: Some([(RELEASED_ANNOTATION.to_owned(), mark)].into()),
                     ..ObjectMeta::default()
                 };
                 let params = PostParams { dry_run, field_manager: Some(MANAGER.into()) };
-                api.create(&params, &Lease { metadata, spec: None }).await
+                let created = api.create(&params, &Lease { metadata, spec: None }).await;
+                if is_conflict(&created) { api.patch(&name, &self.params(), &patch).await } else { created }
             }
         };
         match written {
@@ -84,7 +84,11 @@ impl Task<'_> {
             }
             let metadata = ObjectMeta { name: Some(name), ..ObjectMeta::default() };
             let params = PostParams { dry_run: self.command.dry_run, field_manager: Some(MANAGER.into()) };
-            api.create(&params, &Lease { metadata, spec: None }).await.with_context(|| self.lease_title())?;
+            let created = api.create(&params, &Lease { metadata, spec: None }).await;
+            if is_conflict(&created) {
+                return Box::pin(self.unmark()).await;
+            }
+            created.with_context(|| self.lease_title())?;
             return Ok(Unmarked::Created);
         };
         if !is_marked(&lease) {

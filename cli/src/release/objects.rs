@@ -14,10 +14,8 @@ use nsclass_shared::names::{FINALIZER, INSTANCE_LABEL, MANAGED_BY_LABEL};
 use serde_json::{Value, json};
 
 use super::{MANAGER, Task};
+use crate::conflict::remove_finalizer;
 use crate::pages::{self, ignore_not_found};
-
-/// How often an update is tried if the object is changed at the same time.
-const MOST_ATTEMPTS: usize = 5;
 
 /// The bindings by instance. They are read untyped, so that invalid ones are freed too.
 pub(super) struct Bindings {
@@ -110,22 +108,7 @@ impl Task<'_> {
     ) -> Result<usize> {
         let held: Vec<_> = objects.into_iter().filter(|o| o.finalizers().iter().any(|f| f == FINALIZER)).collect();
         for object in &held {
-            let name = object.name_any();
-            let (mut finalizers, mut version) = (object.finalizers().to_vec(), object.resource_version());
-            for attempt in 1.. {
-                finalizers.retain(|finalizer| finalizer != FINALIZER);
-                // The resource version ensures that a finalizer that was added at the same time is kept.
-                let patch = json!({ "metadata": { "resourceVersion": version, "finalizers": finalizers } });
-                match api.patch_metadata(&name, &self.params(), &Patch::Merge(patch)).await {
-                    Err(kube::Error::Api(status)) if status.code == 409 && attempt < MOST_ATTEMPTS => {}
-                    answer => {
-                        ignore_not_found(answer)?;
-                        break;
-                    }
-                }
-                let Some(now) = ignore_not_found(api.get_metadata(&name).await)? else { break };
-                (finalizers, version) = (now.finalizers().to_vec(), now.resource_version());
-            }
+            remove_finalizer(api, object.clone(), &self.params()).await?;
         }
         Ok(held.len())
     }

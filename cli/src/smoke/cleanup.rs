@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use anyhow::Result;
 use k8s_openapi::api::rbac::v1::ClusterRole;
-use kube::api::{DeleteParams, Patch};
+use kube::api::DeleteParams;
 use kube::{Api, ResourceExt};
-use nsclass_shared::names::FINALIZER;
-use serde_json::json;
 
 use super::trial::{Trial, patching};
 use crate::check::failure::message_of;
 use crate::check::wait::{Observed, until};
+use crate::conflict::remove_finalizer;
 use crate::pages::ignore_not_found;
 
 /// How long to wait until the operator removes its finalizer. That takes seconds, unless the operator is down.
@@ -92,10 +91,7 @@ impl Trial<'_> {
             return Ok(Ok(()));
         }
         let Some(there) = ignore_not_found(api.get_metadata(&self.name).await)? else { return Ok(Ok(())) };
-        let finalizers: Vec<&String> = there.finalizers().iter().filter(|it| *it != FINALIZER).collect();
-        // The resource version ensures that a finalizer that was added at the same time is kept.
-        let patch = json!({ "metadata": { "resourceVersion": there.resource_version(), "finalizers": finalizers } });
-        ignore_not_found(api.patch_metadata(&self.name, &patching(), &Patch::Merge(patch)).await)?;
+        remove_finalizer(&api, there, &patching()).await?;
         until(FINALIZER_TIMEOUT, is_gone).await
     }
 

@@ -208,6 +208,27 @@ async fn c74_undo_takes_back_only_the_last_edit_also_if_it_has_no_revision() -> 
 }
 
 #[tokio::test]
+async fn c74_undo_outlasts_other_writes_but_overwrites_no_other_edit() -> Result<()> {
+    let at_once = json!({ "steps": ["100%"], "pause": "0s" });
+    let world = open("c74-race", &at_once).await?;
+    let undo = async |rival: fn(usize) -> Value, code| {
+        world.class("std", spec("2", &[], &at_once)).await?;
+        have(&world, &SHORTS, "2").await?;
+        let kubeconfig = crate::front::racing(world.client(), http::Method::PUT, rival).await?;
+        let undo = Program::named("nsclass").args(["rollout", "undo", &world.name("std")]);
+        undo.env("KUBECONFIG", kubeconfig.path()).exits_with(code).await?;
+        anyhow::Ok(world.classes().get(&world.name("std")).await?)
+    };
+    let class = undo(|number| json!({ "metadata": { "annotations": { "seen": number.to_string() } } }), 0).await?;
+    ensure!(class.annotations()["seen"] == "2", "{class:?}");
+    have(&world, &SHORTS, "1").await?;
+    let class = undo(|_| json!({ "spec": { "drift": "Report" } }), 2).await?;
+    let now = &class.data["spec"];
+    ensure!(now["drift"] == "Report" && now["resources"][0]["data"]["v"] == "2", "{now}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn c74_undo_changes_no_class_that_is_no_longer_included() -> Result<()> {
     let world = Stage::open("c74-left").await?;
     let with = |value: &str| json!({ "resources": [config_map("one", &json!({ "v": value }))] });
