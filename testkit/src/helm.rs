@@ -62,6 +62,7 @@ impl Helm {
         let kubeconfig = self.kubeconfig.clone().unwrap_or_else(|| home("no-kubeconfig"));
         command.args(args).env("KUBECONFIG", kubeconfig).env("HELM_CACHE_HOME", home("cache"));
         command.env("HELM_CONFIG_HOME", home("config")).env("HELM_DATA_HOME", home("data"));
+        command.env("KUBECACHEDIR", home("discovery"));
         // It ends before its garbage matters.
         command.env("GOGC", "400");
         let output = command.output().with_context(|| format!("{} cannot be run", self.program.display()))?;

@@ -123,7 +123,10 @@ impl Terminal {
     fn nsclass(&self, line: &str) -> Setup {
         let dir = self.dir.path().display().to_string();
         let words = line.split_whitespace().map(|word| word.replace('@', &dir));
-        Program::named("nsclass").args(words).env("KUBECONFIG", format!("{dir}/none:{dir}/admin"))
+        Program::named("nsclass")
+            .args(words)
+            .env("KUBECONFIG", format!("{dir}/none:{dir}/admin"))
+            .env("KUBECACHEDIR", dir)
     }
 }
 

@@ -1,29 +1,38 @@
 //! Builds the programs with Go.
 
-use std::fs;
+use std::ffi::OsString;
 use std::path::Path;
 use std::process::Command;
+use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 
-use super::{Set, module};
+use super::{Set, cache_dir, module};
 use crate::process::{Launch, Process, ScratchDir};
 use crate::progress;
 
 /// Builds every program of `set` into the directory `to`.
 pub(super) fn build(set: &Set, go: &Path, version: &str, to: &Path) -> Result<()> {
-    let has_go = Command::new(go).arg("version").output().is_ok_and(|output| output.status.success());
-    ensure!(has_go, "install Go 1.26 or later");
     let scratch = ScratchDir::new("nsclass-go-build-")?;
+    // Otherwise each command of Go writes counters into the home directory.
+    let telemetry = ("TEST_TELEMETRY_DIR", OsString::from(scratch.path()));
+    let has_go =
+        Command::new(go).arg("version").envs([telemetry.clone()]).output().is_ok_and(|output| output.status.success());
+    ensure!(has_go, "install Go 1.26 or later");
     let log = scratch.path().join("log");
-    let mut args: Vec<_> = ["build", "-ldflags"].map(Into::into).into();
+    let mut args: Vec<_> = ["build", "-modcacherw", "-ldflags"].map(Into::into).into();
     // Without symbols for a debugger, a program is linked faster.
     args.push(format!("-s -w {}", (set.go.ldflags)(version)).into());
     args.push("-o".into());
     // A trailing slash makes Go take it as a directory.
     args.push(to.join("").into());
     args.extend(set.programs.iter().map(|(_, package)| package.into()));
+    let cache = cache_dir()?.join("go");
+    let unless_set = |name, dir| (name, env::var_os(name).unwrap_or_else(|| cache.join(dir).into()));
     let envs = [
+        telemetry,
+        unless_set("GOPATH", "path"),
+        unless_set("GOCACHE", "build"),
         ("CGO_ENABLED", "0".into()),
         ("GOWORK", "off".into()),
         // The compiler collects garbage less often. That takes more memory and less time.

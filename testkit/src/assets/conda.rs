@@ -72,14 +72,24 @@ pub(super) fn fetch(
     let (prefix, log) = (scratch.path().join("env"), scratch.path().join("log"));
     let create = ["create", "--yes", "--no-deps", "--override-channels", "--channel", "conda-forge", "--prefix"];
     let wanted = [prefix.clone().into(), format!("{package}={version}").into()];
+    // It writes into the home directory, so it gets one in our cache. The user's settings can name a mirror.
+    let home = cache_dir()?.join("conda/home");
+    fs::create_dir_all(&home)?;
+    let settings =
+        |name: &str, file| (name.into(), env::var_os(name).or_else(|| Some(env::home_dir()?.join(file).into())));
     let process = Process::start(Launch {
         name: "micromamba".to_owned(),
         program: micromamba.to_owned(),
         args: create.map(Into::into).into_iter().chain(wanted).collect(),
-        // It gives up within seconds, because there can be another source.
         envs: vec![
+            settings("CONDARC", ".condarc"),
+            settings("MAMBARC", ".mambarc"),
+            ("MAMBA_ROOT_PREFIX".into(), Some(home.join("root").into())),
+            ("HOME".into(), Some(home.into())),
+            ("XDG_CACHE_HOME".into(), None),
+            // It gives up soon, because there can be another source.
             ("MAMBA_REMOTE_CONNECT_TIMEOUT_SECS".into(), Some("5".into())),
-            ("MAMBA_REMOTE_MAX_RETRIES".into(), Some("0".into())),
+            ("MAMBA_REMOTE_MAX_RETRIES".into(), Some("2".into())),
         ],
         dir: None,
         stdout: log.clone(),

@@ -75,6 +75,7 @@ async fn c93_kubectl_removes_no_key_with_a_patch_unless_the_plan_says_so() -> Re
     let kubectl = |arguments: &[&str], text: &str| {
         std::fs::write(file, text)?;
         let mut kubectl = std::process::Command::new(assets::find(&assets::KUBECTL)?.join("kubectl"));
+        kubectl.env("HOME", dir.path());
         let done = kubectl.env("KUBECONFIG", &kubeconfig).args(arguments).args(["-f", file]).output()?;
         ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
         Ok(())

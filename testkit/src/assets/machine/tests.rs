@@ -1,7 +1,6 @@
 //! The order of the sources. The makers' server is a directory, and scripts take the places of micromamba and Go.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 use std::thread;
 
@@ -9,6 +8,7 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::assets::cache::run;
+#[cfg(target_os = "linux")]
 use crate::assets::download::checksum_like;
 use crate::assets::sets::Release;
 use crate::assets::{ANY, KUBERNETES, KUSTOMIZE, PINNED};
@@ -36,8 +36,9 @@ impl Stage {
     fn install(&self, program: &str, flag: &str, script: &str) -> Result<()> {
         let file = self.dir.path().join(program);
         let parse = format!("while [ $# -gt 0 ]; do [ \"$1\" = {flag} ] && out=$2; shift; done");
-        fs::write(&file, format!("#!/bin/sh\n[ \"$1\" = version ] && exit\n{parse}\n{script}\n"))?;
-        Ok(fs::set_permissions(&file, fs::Permissions::from_mode(0o755))?)
+        let script = format!("#!/bin/sh\nset -u\n[ \"${{1#--}}\" = version ] && exit\n{parse}\n{script}\n");
+        // A file that this process writes cannot be run while the new child of another test still has it open.
+        run(Command::new("sh").args(["-c", "printf %s \"$1\" >\"$0\" && chmod +x \"$0\""]).arg(file).arg(script))
     }
 
     fn install_go(&self) -> Result<()> {
@@ -49,6 +50,7 @@ impl Stage {
     }
 
     /// Publishes an archive, and pins its checksum.
+    #[cfg(target_os = "linux")]
     fn publish(&mut self) -> Result<()> {
         let (dir, inner) = (self.dir.path(), format!("v{}", self.pinned));
         fs::create_dir(dir.join(&inner))?;
