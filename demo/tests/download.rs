@@ -1,6 +1,7 @@
 //! `cargo demo -- --download` with a server on loopback. The unit tests of the harness have the downloads that succeed.
 //!
 //! Because this package has an integration test, `cargo test` compiles the demo before the first test, and not in the middle of the suites.
+#![cfg(target_os = "linux")] // Kubernetes releases its servers only for Linux.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -117,6 +118,17 @@ async fn a_wrong_checksum_is_an_error() -> Result<()> {
     machine.serve(u64::MAX)?;
     let error = machine.failure().await?;
     ensure!(error.contains("wrong checksum of ") && error.contains("/kubernetes-server-linux-"), "{error}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_download_is_tried_three_times() -> Result<()> {
+    let machine = Machine::new()?;
+    machine.publish(b"something else")?;
+    let (server, dir) = (machine.server.try_clone()?, machine.dir.path().to_owned());
+    thread::spawn(move || [1, 1, u64::MAX].into_iter().try_for_each(|limit| respond(&server.accept()?.0, &dir, limit)));
+    let error = machine.failure().await?;
+    ensure!(error.contains("wrong checksum of "), "the file has not arrived: {error}");
     Ok(())
 }
 

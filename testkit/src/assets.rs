@@ -1,8 +1,7 @@
 //! The programs that the demo and the tests run, such as the control plane and Helm.
 //!
 //! They come from the first source that works: the directory in `KUBEBUILDER_ASSETS`, the user's cache directory, the makers' releases,
-//! conda-forge, and a build from the Go modules under `testkit/control-plane`. If all fail, the error says what to install; tests are
-//! never skipped.
+//! conda-forge, and a build from the Go modules under `testkit/control-plane`. If all fail, the error says what to install.
 
 mod build;
 mod cache;
@@ -82,7 +81,8 @@ pub fn find_all() -> Result<()> {
     // Downloading and unpacking leave most of the processor to Go.
     let packages = thread::spawn(|| {
         crate::browser::programs()?;
-        [&CURL, &PROMETHEUS, &PS, &SSH, &SSHD].into_iter().try_for_each(|package| find_debian(package).map(drop))
+        crate::git_server::Ssh::prepare()?;
+        [&CURL, &PROMETHEUS, &PS].into_iter().try_for_each(|package| find_debian(package).map(drop))
     });
     for set in [&KUBERNETES, &ETCD, &KUBECTL, &HELM, &KUSTOMIZE, &SOPS, &AGE, &ACTIONLINT] {
         find(set)?;

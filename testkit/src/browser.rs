@@ -29,8 +29,11 @@ pub mod key {
     pub const DOWN: &str = "\u{e015}";
 }
 
-/// No window, and no questions to other machines about updates and news.
-const FLAGS: [&str; 8] = [
+/// No window, and no questions to other machines about updates and news. The sandbox needs user namespaces, and the pages are our own.
+/// A container has little shared memory.
+const FLAGS: [&str; 10] = [
+    "--no-sandbox",
+    "--disable-dev-shm-usage",
     "--headless",
     "--hide-scrollbars",
     "--disable-gpu",
@@ -68,7 +71,8 @@ impl Browser {
             let output = dir.path().join(name);
             let args = args.into_iter().map(OsString::from).collect();
             // It writes to the home directory, whatever the profile is.
-            let envs = vec![("HOME".into(), Some(dir.path().into())), ("XDG_DATA_HOME".into(), None)];
+            let mut envs = ["HOME", "TMPDIR"].map(|name| (name.into(), Some(dir.path().into()))).to_vec();
+            envs.extend(["XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"].map(|name| (name.into(), None)));
             let (name, stdout, stderr) = (name.to_owned(), output.clone(), output);
             Process::start(Launch { name, program, args, envs, dir: Some(dir.path().to_owned()), stdout, stderr })
         };
@@ -76,8 +80,6 @@ impl Browser {
         let mut flags = FLAGS.map(str::to_owned).to_vec();
         flags.push(format!("--user-data-dir={}", dir.path().join("profile").display()));
         flags.push(format!("--remote-debugging-port={}", debugged.number));
-        // Chromium refuses to run as root with its sandbox.
-        flags.extend(rustix::process::geteuid().is_root().then(|| "--no-sandbox".to_owned()));
         let chromium = launch("chromium", chromium, flags)?;
         let driver = launch("chromedriver", chromedriver, vec![format!("--port={}", port.number)])?;
         // Any HTTP client would do.
@@ -175,12 +177,17 @@ impl Browser {
 }
 
 /// The browser and its driver; blocks while they are downloaded.
-pub(crate) fn programs() -> Result<[PathBuf; 2]> {
-    // Chrome first: Ubuntu allows its sandbox, but not that of a Chromium from outside its packages.
+///
+/// # Errors
+/// If they are not installed, and cannot be downloaded.
+pub fn programs() -> Result<[PathBuf; 2]> {
+    // Chrome first: on Ubuntu, Chromium is a snap, which cannot be unpacked either.
     let browser = find_installed("google-chrome").or_else(|| find_installed("chromium"));
     if let Some(installed) = browser.zip(find_installed("chromedriver")) {
         return Ok(installed.into());
     }
+    let is_ubuntu = fs::read_to_string("/etc/os-release").is_ok_and(|release| release.contains("ubuntu"));
+    ensure!(!is_ubuntu, "google-chrome and chromedriver must be on PATH");
     let dir = find_debian(&BROWSER)?;
     Ok([dir.join("chromium"), dir.join("chromedriver")])
 }

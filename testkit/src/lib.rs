@@ -46,6 +46,7 @@ pub use gitea::Gitea;
 pub use http::{http_get, http_send};
 pub use install::until_rule_denies;
 pub use interrupt::Interrupts;
+pub use nsclass_needs::lacks;
 pub use operator::{OPERATOR_NAMESPACE, Operator, OperatorOptions};
 pub use process::{Process, ScratchDir};
 pub use program::{Program, nsclass};

@@ -53,6 +53,7 @@ pub struct Process {
 impl Process {
     pub(crate) fn start(launch: Launch) -> Result<Self> {
         let Launch { name, program, args, envs, dir, stdout, stderr } = launch;
+        nsclass_needs::raise_open_files();
         let mut command = match setpriv() {
             Some(setpriv) => {
                 let mut command = Command::new(setpriv);

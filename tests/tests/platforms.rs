@@ -15,7 +15,7 @@ use kube::runtime::watcher::{Config, Event};
 use nsclass_shared::mutex::lock;
 use nsclass_shared::runtime::{client_of, watch_cluster};
 use nsclass_testkit::webhook::ServingFiles;
-use nsclass_testkit::{ControlPlane, Identity, OPERATOR_NAMESPACE, Program, World, http_get};
+use nsclass_testkit::{ControlPlane, Identity, OPERATOR_NAMESPACE, Program, World, http_get, lacks};
 use serde_json::json;
 
 /// Lists `ConfigMap`s of these sizes through a server that refuses the requests with these numbers. Returns the page size
@@ -82,6 +82,7 @@ async fn both_processes_answer_over_ipv6_and_ipv4() -> Result<()> {
     config.webhook.certificate_directory = files.dir().to_owned();
     let file = cp.dir().join("dual-stack.yaml");
     std::fs::write(&file, config.to_string())?;
+    let has_ipv6 = !lacks(std::net::TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).context("loopback has no IPv6"));
     for (binary, port) in [("nsclass-controller", "starting address="), ("nsclass-webhook", "admission=")] {
         let program = Program::named(binary).args(["--log-format=text", "--config"]).arg(&file);
         let program = program.env("KUBECONFIG", cp.kubeconfig("dual-stack", &Identity::Admin)?).start().await?;
@@ -90,7 +91,8 @@ async fn both_processes_answer_over_ipv6_and_ipv4() -> Result<()> {
             let address = log.split_once(word).and_then(|(_, rest)| rest.split_whitespace().next());
             anyhow::Ok(address.context("no address")?.parse::<SocketAddr>()?.port())
         };
-        for ip in [IpAddr::from(Ipv6Addr::LOCALHOST), Ipv4Addr::LOCALHOST.into()] {
+        for ip in has_ipv6.then_some(IpAddr::from(Ipv6Addr::LOCALHOST)).into_iter().chain([Ipv4Addr::LOCALHOST.into()])
+        {
             let is_ready = async || {
                 let (status, body) = http_get((ip, logged("starting address=")?).into(), "/readyz").await?;
                 ensure!(status == 200, "{body}");

@@ -136,7 +136,7 @@ fn unpack(package: &str, to: &Path) -> Result<()> {
         for (option, dir) in [("State::Lists", &*lists), ("Cache", state.path()), ("Cache::Archives", &archives)] {
             command.arg("-o").arg(format!("Dir::{option}={}", dir.display()));
         }
-        command.args(["-o", "Debug::NoLocking=true", "--quiet", "--yes"]);
+        command.args(["-o", "Debug::NoLocking=true", "-o", "Acquire::Retries=2", "--quiet", "--yes"]);
         command
     };
     run(apt_get().arg("update"))?;

@@ -8,6 +8,7 @@ use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use ring::digest::{self, SHA256, SHA512};
@@ -20,6 +21,9 @@ use crate::progress;
 
 /// Lines of a checksum, and the path of its file on the server.
 pub(super) const CHECKSUMS: &str = include_str!("../../control-plane/checksums.txt");
+
+/// A download is tried three times, because the next source can be a long build.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// A file is not the one that we expect. That ends the search, because another source would hide it.
 #[derive(Debug, thiserror::Error)]
@@ -44,7 +48,11 @@ pub(super) fn download(set: &Set, release: &Release, version: &str, checksums: &
 
     let scratch = ScratchDir::new_in(to, "download-")?;
     let file = scratch.path().join("file");
-    curl(&address, &file)?;
+    let again = |_| {
+        std::thread::sleep(RETRY_PAUSE);
+        curl(&address, &file)
+    };
+    curl(&address, &file).or_else(again).or_else(again)?;
     let found = checksum_like(expected, &file)?;
     ensure!(found == expected, WrongChecksum { address, expected: expected.to_owned(), found });
 

@@ -1,5 +1,6 @@
 //! A real sshd on loopback, with keys made for it.
 
+use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -7,13 +8,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
+use rustix::process::geteuid;
 
 use super::origin::{NAME, Origin};
-use crate::assets::{SSH, SSHD, find_debian};
+use crate::assets::{SSH, SSHD, find_debian, find_nss_wrapper};
 use crate::control_plane::Port;
 use crate::process::{Launch, Process, ScratchDir};
 
-/// A running sshd that accepts one key, for the user who runs the tests. Killed on drop.
+/// A running sshd that accepts one key, and has no root. Killed on drop.
 #[derive(Debug)]
 pub struct Ssh {
     process: Option<Process>,
@@ -25,18 +27,29 @@ pub struct Ssh {
 }
 
 impl Ssh {
+    /// Finds what a server needs; blocks while that is downloaded.
+    ///
+    /// # Errors
+    /// When something is missing and cannot be downloaded.
+    pub fn prepare() -> Result<()> {
+        if geteuid().is_root() {
+            find_nss_wrapper()?;
+        }
+        find_debian(&SSHD).and(find_debian(&SSH)).map(drop)
+    }
+
     /// Serves `origin`.
     ///
     /// # Errors
     /// When sshd is missing and cannot be downloaded, or does not get ready; with the end of its log.
     pub async fn start(origin: &Origin) -> Result<Self> {
-        let programs = tokio::task::spawn_blocking(|| find_debian(&SSHD)).await??;
-        let client = tokio::task::spawn_blocking(|| find_debian(&SSH)).await??;
+        tokio::task::spawn_blocking(Self::prepare).await??;
+        let (programs, client) = (find_debian(&SSHD)?, find_debian(&SSH)?);
         let dir = ScratchDir::new("nsclass-sshd-")?;
         let git = dir.path().join("git");
         fs::write(&git, format!("#!/bin/sh\nPATH=\"$PATH:{}\" exec git \"$@\"\n", client.display()))?;
         fs::set_permissions(git, fs::Permissions::from_mode(0o755))?;
-        let user = text(Command::new("id").arg("-un"))?;
+        let user = if geteuid().is_root() { "git".to_owned() } else { text(Command::new("id").arg("-un"))? };
         keygen(&dir.path().join("host"), "")?;
         keygen(&dir.path().join("client"), "")?;
         fs::copy(dir.path().join("client.pub"), dir.path().join("authorized"))?;
@@ -107,13 +120,13 @@ impl Ssh {
     async fn serve(&mut self) -> Result<()> {
         let dir = self.dir.path();
         let config = dir.join("config");
-        fs::write(&config, configuration(dir, self.port.number))?;
-        let sshd = self.programs.join("sshd");
-        let (program, args) = if self.user == "root" { contained(dir, &sshd, &config)? } else { plain(&sshd, &config) };
+        fs::write(&config, configuration(dir, self.port.number) + &newer_options(&self.programs))?;
+        let mut command = if geteuid().is_root() { as_another_user(dir)? } else { Vec::new() };
+        command.extend([self.programs.join("sshd").into(), "-De".into(), "-f".into(), config.into()]);
         let process = Process::start(Launch {
             name: "sshd".into(),
-            program,
-            args: args.into_iter().map(Into::into).collect(),
+            program: command.remove(0).into(),
+            args: command,
             envs: Vec::new(),
             dir: None,
             stdout: dir.join("log"),
@@ -137,29 +150,34 @@ fn configuration(dir: &Path, port: u16) -> String {
     let _ = write!(
         config,
         "ListenAddress 127.0.0.1\nPort {port}\nHostKey {dir}/host\nPidFile none\nAuthorizedKeysFile {dir}/authorized\n\
-         StrictModes no\nUsePAM no\nPasswordAuthentication no\nKbdInteractiveAuthentication no\nPermitRootLogin prohibit-password\n\
+         StrictModes no\nUsePAM no\nPasswordAuthentication no\nKbdInteractiveAuthentication no\n\
          PrintMotd no\nPrintLastLog no\nUseDNS no\nMaxStartups 100\n"
     );
     config
 }
 
-fn plain(sshd: &Path, config: &Path) -> (PathBuf, Vec<String>) {
-    (sshd.to_owned(), vec!["-D".into(), "-e".into(), "-f".into(), config.display().to_string()])
+/// Since OpenSSH 9.8, sshd has further programs, and penalises the failed logins that our tests make.
+fn newer_options(programs: &Path) -> String {
+    let parts = [("SshdSessionPath", "sshd-session"), ("SshdAuthPath", "sshd-auth")].map(|(option, name)| {
+        let file = programs.join("../usr/lib/openssh").join(name);
+        if file.is_file() { format!("{option} {}\n", file.display()) } else { String::new() }
+    });
+    let trial = Command::new(programs.join("sshd")).args(["-G", "-f", "/dev/null"]).output();
+    let has_penalties =
+        trial.is_ok_and(|it| String::from_utf8_lossy(&it.stdout).to_lowercase().contains("persourcepenalties"));
+    parts.concat() + if has_penalties { "PerSourcePenalties no\n" } else { "" }
 }
 
-/// As root, sshd needs a user and a directory that only the installed package creates. They are mounted in a mount namespace of its own.
-fn contained(dir: &Path, sshd: &Path, config: &Path) -> Result<(PathBuf, Vec<String>)> {
-    let users = fs::read_to_string("/etc/passwd")?;
-    let passwd = dir.join("passwd");
-    fs::write(&passwd, format!("{users}sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin\n"))?;
-    let script = format!(
-        "mount --bind {} /etc/passwd && mount -t tmpfs tmpfs /run && mkdir -m 755 /run/sshd && exec {} -D -e -f {}",
-        passwd.display(),
-        sshd.display(),
-        config.display()
-    );
-    let args = ["--mount", "--", "/bin/sh", "-c", &script];
-    Ok((PathBuf::from("unshare"), args.map(str::to_owned).into()))
+/// The beginning of a command for the user `git`, who can use the files of root. As root, sshd would need a user and a directory that
+/// only its installed package creates.
+fn as_another_user(dir: &Path) -> Result<Vec<OsString>> {
+    fs::write(dir.join("passwd"), format!("git:x:65534:65534::{}:/bin/sh\n", dir.display()))?;
+    fs::write(dir.join(".gitconfig"), "[safe]\ndirectory = *\n")?;
+    let words = "setpriv --reuid=65534 --regid=65534 --clear-groups --pdeathsig=KILL --securebits=+no_setuid_fixup \
+                 --inh-caps=+dac_override --ambient-caps=+dac_override env NSS_WRAPPER_GROUP=/etc/group";
+    let files = [("LD_PRELOAD", find_nss_wrapper()?), ("NSS_WRAPPER_PASSWD", dir.join("passwd"))];
+    let variables = files.map(|(name, file)| format!("{name}={}", file.display()).into());
+    Ok(words.split(' ').map(OsString::from).chain(variables).collect())
 }
 
 fn keygen(path: &Path, passphrase: &str) -> Result<()> {

@@ -11,6 +11,7 @@ use kube::api::{Patch, PatchParams, PostParams};
 use nsclass_testkit::audit::Mark;
 use nsclass_testkit::{
     Browser, ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, OperatorOptions, Program, eventually, http_get,
+    lacks,
 };
 use serde_json::{Value, json};
 
@@ -89,11 +90,14 @@ impl Stage {
         cp.once("stage", async || Self::start(cp).await).await
     }
 
-    /// A browser with this page.
-    pub(super) async fn browser(&self, path: &str) -> Result<Browser> {
+    /// A browser with this page. Nothing if the machine has none.
+    pub(super) async fn browser(&self, path: &str) -> Result<Option<Browser>> {
+        if lacks(nsclass_testkit::browser::programs()) {
+            return Ok(None);
+        }
         let browser = Browser::start().await?;
         browser.open(&self.dashboard.address(path)).await?;
-        Ok(browser)
+        Ok(Some(browser))
     }
 
     async fn start(cp: &'static ControlPlane) -> Result<Self> {

@@ -3,9 +3,10 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
+use nsclass_testkit::assets::{PROMETHEUS, find_debian};
 use nsclass_testkit::webhook::{Caller, ServingFiles, Webhook};
 use nsclass_testkit::{
-    ControlPlane, Operator, OperatorOptions, Prometheus, World, check_metrics, eventually, http_get,
+    ControlPlane, Operator, OperatorOptions, Prometheus, World, check_metrics, eventually, http_get, lacks,
 };
 use serde_json::json;
 
@@ -27,6 +28,9 @@ fn ensure_documented(exposition: &str) -> Result<()> {
 
 #[tokio::test]
 async fn s52_prometheus_scrapes_both_processes_and_promtool_accepts_the_metrics() -> Result<()> {
+    if lacks(find_debian(&PROMETHEUS)) {
+        return Ok(());
+    }
     let cp = ControlPlane::shared("installation").await?;
     let config = json!({ "scope": { "namespaceSelector": { "matchLabels": { "team": "in" } } } }).to_string();
     let files = ServingFiles::new()?;

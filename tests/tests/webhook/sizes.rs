@@ -2,9 +2,8 @@
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{Patch, PatchParams};
-use nsclass_testkit::ControlPlane;
-use nsclass_testkit::eventually;
 use nsclass_testkit::webhook::{ServingFiles, Webhook};
+use nsclass_testkit::{ControlPlane, eventually, lacks};
 use serde_json::{Value, json};
 
 use crate::webhook::raw::{RawClient, review};
@@ -54,8 +53,6 @@ async fn bad09_too_many_items_or_bytes_are_denied_with_the_limit() -> Result<()>
 
 #[tokio::test]
 async fn a11_32_concurrent_large_reviews_stay_within_the_memory_limit() -> Result<()> {
-    /// What the chart gives the container, in megabytes.
-    const LIMIT: f64 = 128.0;
     // A webhook of its own: large reviews could displace those of other tests.
     let (cp, files) = (ControlPlane::shared("webhook").await?, ServingFiles::new()?);
     let webhook = Webhook::start(cp, &files, "").await?;
@@ -64,7 +61,14 @@ async fn a11_32_concurrent_large_reviews_stay_within_the_memory_limit() -> Resul
     let answers = client.post_all(&review(&full(900_000)), 32).await;
     ensure!(answers.iter().all(|status| [200, 408, 503, 504].contains(status)), "{answers:?}");
     ensure!(client.post(&review(&full(100))).await? == 200, "a small review after them failed");
-    let peak = webhook.program().peak_memory()?;
-    ensure!(peak < LIMIT, "{peak} MB at the peak");
+    ensure_within_memory_limit(&webhook)
+}
+
+/// Checks that the webhook has never needed more memory than the chart gives its container.
+pub(super) fn ensure_within_memory_limit(webhook: &Webhook) -> Result<()> {
+    if !lacks(std::fs::metadata("/proc/self").context("the peak of memory is read from /proc")) {
+        let peak = webhook.program().peak_memory()?;
+        ensure!(peak < 128.0, "{peak} MB at the peak");
+    }
     Ok(())
 }

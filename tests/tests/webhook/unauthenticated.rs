@@ -8,10 +8,8 @@ use nsclass_testkit::webhook::{ServingFiles, Webhook};
 use serde_json::json;
 
 use crate::webhook::raw::{RawClient, head, review, review_of};
+use crate::webhook::sizes::ensure_within_memory_limit;
 use crate::webhook::stage::config_map;
-
-/// The chart's limit, in MB.
-const LIMIT: f64 = 128.0;
 
 #[tokio::test]
 async fn a11_reviews_with_millions_of_values_stay_within_the_memory_limit() -> Result<()> {
@@ -31,8 +29,7 @@ async fn a11_reviews_with_millions_of_values_stay_within_the_memory_limit() -> R
     ] {
         let answers = client.post_all(&body, 12).await;
         ensure!(answers.iter().all(|status| [200, 400, 408, 503, 504].contains(status)), "{answers:?}");
-        let peak = webhook.program().peak_memory()?;
-        ensure!(peak < LIMIT, "{peak} MB at the peak");
+        ensure_within_memory_limit(&webhook)?;
     }
     Ok(())
 }

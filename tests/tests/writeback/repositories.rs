@@ -5,6 +5,8 @@ mod budgets;
 mod crashes;
 mod credentials;
 mod folders;
+#[cfg(target_os = "linux")] // Only Linux has mount namespaces.
+mod full_disk;
 mod names;
 mod overlays;
 mod people;

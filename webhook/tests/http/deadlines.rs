@@ -111,6 +111,7 @@ async fn bad04_an_incomplete_handshake_is_aborted() {
 
 #[tokio::test]
 async fn bad04_a_thousand_idle_connections_are_closed_and_do_not_delay_others() {
+    let Some(_room) = crate::port::room_for_a_crowd().await else { return };
     let port = Port::open().await;
     let mut silent = Vec::new();
     for _ in 0..900 {

@@ -31,11 +31,21 @@ use rustls::{
     sign::{CertifiedKey, SingleCertAndKey},
 };
 use serde_json::Value;
-use tokio::{net::TcpListener, task::JoinHandle};
+use tokio::{
+    net::TcpListener,
+    sync::{Mutex, MutexGuard},
+    task::JoinHandle,
+};
 use tokio_util::sync::CancellationToken;
 
 /// A path that no real validator uses.
 pub(crate) const MAPS: &str = "/admit/configmaps";
+
+/// For a test that holds both ends of a thousand connections. Only one runs at a time. Nothing if the machine does not allow that many.
+pub(crate) async fn room_for_a_crowd() -> Option<MutexGuard<'static, ()>> {
+    static ROOM: Mutex<()> = Mutex::const_new(());
+    if nsclass_needs::lacks(nsclass_needs::open_files(3000)) { None } else { Some(ROOM.lock().await) }
+}
 
 /// The running port.
 pub(crate) struct Port {
@@ -59,6 +69,7 @@ impl Port {
     }
 
     pub(crate) async fn with(max_in_flight: usize, client_ca: Option<&Path>) -> Self {
+        nsclass_needs::raise_open_files();
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let (address, metrics) = (listener.local_addr().unwrap(), Metrics::new().unwrap());
         let (asked, settled) = (Arc::default(), Arc::default());

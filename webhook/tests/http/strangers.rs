@@ -1,8 +1,6 @@
 //! Untrusted clients cannot block the API server.
 
-use std::net::Ipv4Addr;
-
-use tokio::{net::TcpSocket, time::sleep};
+use tokio::time::sleep;
 
 use crate::{
     client::{Connection, post_head},
@@ -46,15 +44,17 @@ async fn a11_incomplete_bodies_are_dropped_if_memory_is_needed() {
     assert_eq!(stuck[0].answer().await.unwrap().decides_nothing().status, 503);
 }
 
+#[cfg(target_os = "linux")] // macOS has only one loopback address.
 #[tokio::test]
 async fn a12_an_address_with_too_many_connections_loses_only_its_own() {
+    let Some(_room) = crate::port::room_for_a_crowd().await else { return };
     let port = Port::open().await;
     let mut known = Connection::open(&port).await;
     assert_eq!(known.post(MAPS, &create("ours", "a")).await.status, 200);
     let mut crowd = Vec::new();
     for _ in 0..1_100 {
-        let socket = TcpSocket::new_v4().unwrap();
-        socket.bind((Ipv4Addr::new(127, 0, 0, 2), 0).into()).unwrap();
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 2], 0).into()).unwrap();
         crowd.push(socket.connect(port.address).await.unwrap());
     }
     assert_eq!(Connection::open(&port).await.post(MAPS, &create("ours", "a")).await.status, 200);

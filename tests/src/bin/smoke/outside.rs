@@ -46,7 +46,7 @@ fn prepare(dir: &Path, args: &Args) -> Result<Inputs> {
         assets::find_in(assets::PINNED, set)?;
     }
     assets::find_debian(&assets::PROMETHEUS)?;
-    assets::find_debian(&assets::SSHD)?;
+    nsclass_testkit::git_server::Ssh::prepare()?;
     let helm = assets::find(&assets::HELM)?.join("helm");
     let mut images = Images::new()?.with_profile(&args.profile);
     let Image { archive: image, id } = images.operator(TAG, dir)?;

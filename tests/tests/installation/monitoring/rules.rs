@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
+use nsclass_testkit::assets::{PROMETHEUS, find_debian};
 use nsclass_testkit::helm::chart_file;
-use nsclass_testkit::{ScratchDir, promtool};
+use nsclass_testkit::{ScratchDir, lacks, promtool};
 use serde_json::{Value, json};
 
 use crate::installation::monitoring::scenarios::{HEALTHY, SCENARIOS, Scenario, healthy};
@@ -61,6 +62,9 @@ async fn judged(rules: &str, scenarios: &[&Scenario]) -> Result<(bool, String)> 
 
 #[tokio::test]
 async fn promtool_accepts_the_rules() -> Result<()> {
+    if lacks(find_debian(&PROMETHEUS)) {
+        return Ok(());
+    }
     let dir = ScratchDir::new("nsclass-alerts-")?;
     fs::write(dir.path().join("alerts.yaml"), alerts_text()?)?;
     let (is_content, said) = promtool(dir.path(), &["check", "rules", "--lint-fatal", "alerts.yaml"]).await?;
@@ -70,6 +74,9 @@ async fn promtool_accepts_the_rules() -> Result<()> {
 
 #[tokio::test]
 async fn each_alert_fires_only_in_its_scenarios() -> Result<()> {
+    if lacks(find_debian(&PROMETHEUS)) {
+        return Ok(());
+    }
     for alert in alerts()? {
         let times = SCENARIOS.iter().filter(|one| one.alert == name(&alert)).flat_map(|one| one.at);
         let both: BTreeSet<bool> = times.map(|(_, fires)| *fires).collect();
@@ -86,6 +93,9 @@ async fn each_alert_fires_only_in_its_scenarios() -> Result<()> {
 
 #[tokio::test]
 async fn the_scenarios_detect_alerts_that_always_or_never_fire() -> Result<()> {
+    if lacks(find_debian(&PROMETHEUS)) {
+        return Ok(());
+    }
     let rules: Value = serde_saphyr::from_str(&alerts_text()?)?;
     for alert in &alerts()? {
         let scenarios: Vec<&Scenario> = SCENARIOS.iter().filter(|one| one.alert == name(alert)).collect();

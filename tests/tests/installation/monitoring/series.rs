@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::licence::SigningKey;
+use nsclass_testkit::assets::{PROMETHEUS, find_debian};
 use nsclass_testkit::webhook::{Caller, ServingFiles, Webhook};
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Prometheus, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Prometheus, World, eventually, lacks};
 use serde_json::{Value, json};
 
 use crate::installation::monitoring::dashboard::queries;
@@ -78,6 +79,9 @@ async fn answered(prometheus: &Prometheus, about: &str, query: &str) -> Result<(
 
 #[tokio::test]
 async fn alerts_and_dashboard_use_only_existing_metrics() -> Result<()> {
+    if lacks(find_debian(&PROMETHEUS)) {
+        return Ok(());
+    }
     let cp = ControlPlane::shared("installation").await?;
     let stage = stage(cp).await?;
     let mut asked = BTreeSet::new();

@@ -40,7 +40,11 @@ async fn f52_the_api_server_leaves_a_standby_for_the_leader() -> Result<()> {
     service.send_to(&[audit_address(&standby)?, audit_address(&leader)?]);
     let accepted = format!("{BATCHES}{{result=\"taken\"}}");
     until_counted(&leader, &accepted).await?;
-    ensure!(standby.metric(&accepted).await.unwrap_or_default() < 1.0, "the standby has accepted events");
+    let (_, metrics) = standby.get("/metrics").await?;
+    ensure!(
+        nsclass_testkit::series_value(&metrics, &accepted)?.unwrap_or_default() < 1.0,
+        "the standby has accepted events"
+    );
     Ok(())
 }
 

@@ -1,6 +1,5 @@
-//! The worker is killed, or its disk is full.
+//! The worker is killed.
 
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -10,9 +9,6 @@ use nsclass_testkit::eventually;
 use nsclass_testkit::git_server::{Fault, Https, Origin};
 
 use crate::writeback::repositories::stage::{FILES, Leads, Live, Stage, Wanted, https, local};
-
-/// Set if this process has a mount namespace of its own.
-const CONTAINED: &str = "NSCLASS_WRITEBACK_SUITE_CONTAINED";
 
 #[tokio::test]
 async fn fault_a_killed_worker_loses_and_repeats_no_change() -> Result<()> {
@@ -112,53 +108,4 @@ async fn fault_a_locked_or_damaged_clone_is_repaired() -> Result<()> {
     stage.arrived(&origin).await?;
     ensure!(origin.log()?.len() == 3, "{:?}", origin.log()?);
     stage.stop().await
-}
-
-#[tokio::test]
-#[cfg_attr(not(target_os = "linux"), ignore = "only Linux has mount namespaces")]
-async fn fault_a_full_disk_is_reported_and_writes_continue_when_there_is_space() -> Result<()> {
-    if std::env::var_os(CONTAINED).is_none() {
-        return contained("fault_a_full_disk_is_reported_and_writes_continue_when_there_is_space").await;
-    }
-    let disk = tempfile::tempdir()?;
-    let mount = |options: &str| -> Result<()> {
-        let status = Command::new("mount").args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(disk.path()).status()?;
-        ensure!(status.success(), "mount {options}: {status}");
-        Ok(())
-    };
-    mount("size=2m")?;
-    let mut noise = String::new();
-    noise.extend((0..60_000_u64).map(|n| format!("{:x}", n.wrapping_mul(0x9e37_79b9_7f4a_7c15))));
-    let origin = Origin::with(&[FILES, &[("noise.txt", &noise[..])]].concat())?;
-    let fill = disk.path().join("fill");
-    std::fs::write(&fill, vec![7_u8; 1_800_000])?;
-    let live = Live::changed();
-    let wanted = Wanted { directory: Some(disk.path().join("copies")), ..Wanted::default() };
-    let stage = Stage::start(local(&origin)?, &live, wanted).await?;
-    let report = stage.report("it is reported", |report| report.synced.reason.as_str() == "DiskFull").await?;
-    ensure!(report.synced.message.contains("writeback.directory"), "{report:?}");
-    std::fs::remove_file(&fill)?;
-    stage.arrived(&origin).await?;
-    stage.stop().await?;
-    ensure!(Command::new("umount").arg(disk.path()).status()?.success());
-    Ok(())
-}
-
-/// Runs one test of this binary where it may mount: as root in a mount namespace, otherwise in a user namespace.
-async fn contained(test: &str) -> Result<()> {
-    let (_, module) = module_path!().split_once("::").context("no module")?;
-    let (test, binary) = (format!("{module}::{test}"), std::env::current_exe()?);
-    let output = tokio::task::spawn_blocking(move || {
-        let mut command = Command::new("unshare");
-        command.args(["--user", "--map-root-user", "--mount", "--"]).arg(binary).args([
-            "--exact",
-            &test,
-            "--nocapture",
-        ]);
-        command.env(CONTAINED, "1").output()
-    })
-    .await??;
-    let said = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
-    ensure!(output.status.success() && said.contains("1 passed"), "{said}");
-    Ok(())
 }

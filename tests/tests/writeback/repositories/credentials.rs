@@ -6,6 +6,7 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 use nsclass_testkit::git_server::{Https, Origin, Right, Ssh};
+use nsclass_testkit::lacks;
 use nsclass_writeback::change::Remote;
 use nsclass_writeback::rules::credentials::Credentials;
 use nsclass_writeback::rules::url::Transport;
@@ -117,6 +118,9 @@ async fn bad20_a_missing_repository_is_reported() -> Result<()> {
 
 #[tokio::test]
 async fn f55_ssh_needs_a_known_key_and_a_known_host() -> Result<()> {
+    if lacks(Ssh::prepare()) {
+        return Ok(());
+    }
     let origin = Origin::with(FILES)?;
     let mut ssh = Ssh::start(&origin).await?;
     let live = Live::changed();
@@ -143,6 +147,9 @@ async fn f55_ssh_needs_a_known_key_and_a_known_host() -> Result<()> {
 
 #[tokio::test]
 async fn bad20_a_key_with_a_passphrase_is_refused() -> Result<()> {
+    if lacks(Ssh::prepare()) {
+        return Ok(());
+    }
     let origin = Origin::with(FILES)?;
     let ssh = Ssh::start(&origin).await?;
     let refused = over_ssh(&ssh, &ssh.locked()?, &ssh.known_hosts()?).unwrap_err().to_string();
