@@ -44,7 +44,7 @@ jobs:
       - run: sudo --preserve-env env "PATH=$PATH" cargo dist-files -- --writeback
       # The caches are saved without root.
       - run: sudo chown -R "$USER" target ~/.cache ~/.cargo ~/go
-      - uses: actions/upload-artifact@v4.6.2
+      - uses: actions/upload-artifact@v7.0.1
         with:
           name: ${{ matrix.runner }}
           path: dist/
@@ -66,7 +66,7 @@ jobs:
       - run: |
           rustup target add "$ARCH-apple-darwin"
           cargo dist-files -- tool "$ARCH-apple-darwin"
-      - uses: actions/upload-artifact@v4.6.2
+      - uses: actions/upload-artifact@v7.0.1
         with:
           name: macos-${{ matrix.arch }}
           path: dist/
@@ -90,7 +90,7 @@ jobs:
           cosign-release: v3.0.4
       - run: go install github.com/anchore/syft/cmd/syft@v1.44.0
       # Both Linux jobs have the chart and checksums, which the last step replaces.
-      - uses: actions/download-artifact@v4.3.0
+      - uses: actions/download-artifact@v8.0.1
         with:
           path: dist
           merge-multiple: true

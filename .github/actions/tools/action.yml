@@ -8,8 +8,8 @@ runs:
       with:
         go-version: "1.26"
         cache-dependency-path: testkit/control-plane/*/go.sum
-    - uses: Swatinem/rust-cache@v2.8.1
-    - uses: actions/cache@v4.3.0
+    - uses: Swatinem/rust-cache@v2.9.1
+    - uses: actions/cache@v5.0.1
       with:
         path: ~/.cache/nsclass
         key: programs-${{ runner.os }}-${{ runner.arch }}-${{ github.job }}-${{ hashFiles('testkit/control-plane/*/go.sum', 'testkit/control-plane/checksums.txt') }}
