@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 19] = [
+const KEPT: [&str; 20] = [
     "/metadata/uid",
     "/metadata/annotations/nsclass.io~1expired",
     "/metadata/annotations/nsclass.io~1expires-at",
@@ -41,6 +41,7 @@ const KEPT: [&str; 19] = [
     "/status/revision",
     "/status/rollout/previous",
     "/status/rollout/step",
+    "/status/waitsUntil",
 ];
 
 #[tokio::test]
