@@ -43,8 +43,7 @@ pub(crate) fn backticks(text: &str, least: usize) -> String {
 
 /// One argument of a shell command.
 pub(crate) fn shell(word: &str) -> String {
-    let is_plain = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./=:@,".contains(c));
-    if is_plain { word.to_owned() } else { format!("'{}'", one_line(word).replace('\'', r"'\''")) }
+    nsclass_shared::text::shell_word(&one_line(word))
 }
 
 #[cfg(test)]

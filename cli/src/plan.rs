@@ -9,6 +9,7 @@
 
 mod access;
 mod adopt;
+mod bind;
 mod check;
 mod effect;
 mod files;
@@ -48,6 +49,7 @@ use crate::preview::classes::{Classes, Environment, class_of, with_class};
 use crate::preview::existing::ExistingObjects;
 use crate::preview::items;
 use crate::preview::reader::{Operator, Reader};
+use crate::preview::roles::KnownRoles;
 use crate::words;
 use check::Server;
 use effect::Comparison;
@@ -69,8 +71,8 @@ Examples:
   nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
   nsclass plan -f classes/ --fail-on blocked,removals   # for a pipeline
 
-The command only reads, with your own permissions: it lists namespaces, bindings and classes, during
-a rollout also the revisions in the operator's namespace, and says what it could not see.
+The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles,
+during a rollout also the revisions in the operator's namespace, and says what it could not see.
 It assumes that nobody changed the objects by hand, and that the API server accepts every change.
 With --check, it sends the changes as dry runs. This requires the permission to write the objects,
 and the verb manage on namespaceclassbindings. With --adopt, it also reads the objects that the
@@ -131,7 +133,7 @@ enum Format {
 enum FailOn {
     /// An object cannot be applied
     Blocked,
-    /// An object or a namespace is deleted, also if only a wrong order or the end of a suspension does that, or a namespace loses its Pod Security level
+    /// An object or a namespace is deleted, also if only a wrong order or the end of a suspension does that, a namespace loses its Pod Security level, or an edit of a class takes the last subject from a role binding
     Removals,
 }
 
@@ -179,7 +181,18 @@ async fn plan(command: &Plan) -> Result<Report> {
     }
     let (mut namespaces, (bindings, notes)) = tokio::try_join!(reader.namespaces(only), reader.bindings(only))?;
     reader.notes.extend(notes);
-    let environment = reader.environment(&command.operator, classes.values().chain(changed.values())).await?;
+    let mut environment = reader.environment(&command.operator, classes.values().chain(changed.values())).await?;
+    let mut server = Server { client: reader.client.clone(), kinds: reader.kinds.clone(), controller: None };
+    if classes.values().chain(changed.values()).any(access::has_role_bindings) {
+        environment.roles =
+            KnownRoles::read(&server.client, &files.cluster_roles, |note| reader.notes.push(note)).await;
+        if command.check.is_some() {
+            server.controller =
+                bind::Controller::find(&server.client, &environment.settings.config, &files.cluster_roles).await;
+            let note = "the controller's rights cannot be read; nsclass rbac-check says whether it may bind the roles";
+            reader.notes.extend(server.controller.is_none().then(|| note.to_owned()));
+        }
+    }
     let written = files.namespaces()?;
     let guarded = &environment.settings.guarded;
     let mut written = manifests::apply(&reader.client, written, &mut namespaces, guarded, &mut reader.notes).await?;
@@ -195,7 +208,6 @@ async fn plan(command: &Plan) -> Result<Report> {
         labelled: command.namespace.clone().zip(command.class.clone()),
     };
     let cluster = Cluster { classes, namespaces, bindings };
-    let server = Server { client: reader.client.clone(), kinds: reader.kinds.clone() };
     let adopt::Found { existing, warnings } = if command.adopt {
         adopt::find(&server, &cluster, &edit, &environment).await?
     } else {
@@ -206,6 +218,7 @@ async fn plan(command: &Plan) -> Result<Report> {
     report.removed_on_resume = timing::on_resume(&cluster, &edit, &environment, &report);
     report.blocked_items =
         items::check(&server.client, &*environment.kinds, &cluster.classes, &edit.changed, &mut report.notes).await;
+    report.blocked_items.extend(items::missing_roles(&environment.roles, &edit.changed));
     if command.adopt {
         report.adoption = Some(report.adoption());
     } else if cluster.namespaces.iter().any(|namespace| edit.may_adopt(namespace)) {
@@ -361,6 +374,11 @@ fn compare<'a>(
     });
     let bound = |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
     let mut report = groups.report(bound, environment.settings.config.removals.pace_percent);
+    if report.access.iter().any(|access| access.change == access::Direction::Loses) {
+        report
+            .notes
+            .extend(access::mistyped_keys(&edit.changed, cluster.namespaces.iter().chain(edit.namespaces.values())));
+    }
     let named: BTreeSet<&String> = cluster.namespaces.iter().filter_map(|it| it.labels().get(HOME_LABEL)).collect();
     let is_of_claims =
         |it: &&WatchedNamespace| is_home(it) || it.labels().contains_key(HOME_LABEL) || named.contains(&it.name_any());

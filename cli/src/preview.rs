@@ -7,4 +7,5 @@ pub(crate) mod grant;
 pub(crate) mod items;
 pub(crate) mod live;
 pub(crate) mod reader;
+pub(crate) mod roles;
 pub(crate) mod simulation;

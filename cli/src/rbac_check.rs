@@ -3,6 +3,7 @@
 mod classes;
 pub(crate) mod holder;
 mod kinds;
+mod recorded;
 mod role;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,11 +15,12 @@ use clap::Args as ClapArgs;
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use kube::Client;
 use nsclass_shared::class::rights::grant::Spelled;
-use nsclass_shared::class::rights::{Needed, Object, Verb, needed_by_controller};
+use nsclass_shared::class::rights::{Object, Verb, needed_by_controller};
 
 use crate::cluster::block_on;
 use crate::connection::connect;
-use crate::output::Output;
+use crate::output::{Output, print_warning};
+use crate::preview::roles::KnownRoles;
 use classes::Class;
 use holder::Holder;
 use kinds::Resources;
@@ -35,6 +37,7 @@ The output is YAML: comments with the missing permissions, and for each class a 
 permissions that the class needs. Its label grants them to the controller of the instance. For an
 object that the class copies, there are also a Role and a RoleBinding in the namespace of that object.
 A role that exists keeps its rules, because other classes and removed items can still need them.
+Objects that wait for their removal count too, also if their class is gone.
 With --roles, only the roles in those files are known.
 Standard error says what the roles grant. Without --roles, the command creates SubjectAccessReviews for
 the controller's ServiceAccount, which requires the permission to do so.
@@ -74,7 +77,7 @@ fn account(text: &str) -> Result<[String; 2], String> {
 /// A permission that a class needs, the items that need it, and whether the controller has it.
 struct Requirement {
     right: Spelled,
-    needed: Needed,
+    purposes: Vec<String>,
     is_granted: bool,
 }
 
@@ -104,26 +107,37 @@ pub(crate) fn run(command: &RbacCheck, out: &mut Output) -> Result<ExitCode> {
 
 async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
     let client: Option<Client> = if command.roles.is_empty() { Some(connect().await?) } else { None };
+    let documents = crate::input::read(&command.files, command.recursion)?;
     let classes = match &client {
         Some(client) if command.files.is_empty() => {
             classes::of_cluster(client).await.context("cannot list NamespaceClasses")?
         }
-        _ => classes::with_included(classes::of_files(&command.files, command.recursion)?, client.as_ref()).await?,
+        _ => classes::with_included(classes::of_files(&command.files, &documents)?, client.as_ref()).await?,
     };
     let resources = match &client {
         Some(client) => Resources::of_cluster(client),
         None => Resources::of_file(command.api_resources.as_deref())?,
     };
-    let holder = match client {
-        Some(client) => Holder::Account(client, command.service_account.clone()),
+    let holder = match &client {
+        Some(client) => Holder::Account(client.clone(), command.service_account.clone()),
         None => Holder::of_files(&command.roles, command.recursion)?,
     };
     let mut verdicts = Vec::new();
     for class in &classes {
-        let mut verdict = judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?;
+        verdicts.push(judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?);
+    }
+    if let Some(client) = &client {
+        recorded::add(&mut verdicts, command, client, &resources, &holder).await?;
+        let roles: Vec<_> = documents.into_iter().map(|it| it.value).filter(|it| it["kind"] == "ClusterRole").collect();
+        let roles = KnownRoles::read(client, &roles, |note| print_warning(&note)).await;
+        for Class { name, compiled } in &classes {
+            roles.missing_in(compiled).iter().for_each(|finding| print_warning(&format!("class {name}: {finding}")));
+        }
+    }
+    for verdict in &mut verdicts {
         let places: BTreeSet<_> =
             verdict.requirements.iter().map(|it| it.right.namespace.clone()).chain([None]).collect();
-        let name = role::name(command, &class.name);
+        let name = role::name(command, &verdict.class);
         for place in places {
             if let Some(namespace) = &place {
                 holder.check_binding(&name, namespace).await?;
@@ -131,7 +145,6 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
             let rules = holder.role(&name, place.as_deref()).await?;
             verdict.existing.insert(place, rules);
         }
-        verdicts.push(verdict);
     }
     Ok(verdicts)
 }
@@ -167,7 +180,8 @@ async fn judge(class: &Class, resources: &Resources, holder: &Holder) -> Result<
         // Instead of escalate or bind, the controller could have all permissions that the role grants. But these change with
         // the class.
         let is_granted = holder.has(&right).await?;
-        verdict.requirements.push(Requirement { right, needed, is_granted });
+        let purposes = needed.items.into_iter().map(|item| item.label).collect();
+        verdict.requirements.push(Requirement { right, purposes, is_granted });
     }
     Ok(verdict)
 }

@@ -153,6 +153,12 @@ impl Metrics {
         Ok(metrics)
     }
 
+    /// Registers a gauge that its caller keeps, because this struct cannot get further fields.
+    pub(crate) fn add_access_remains(&self) -> prometheus::Result<IntGauge> {
+        let gauge = IntGauge::new("nsclass_access_remains", "Namespaces in which access that should be gone is not.")?;
+        self.registry.register(Box::new(gauge.clone())).map(|()| gauge)
+    }
+
     fn register(&self) -> prometheus::Result<()> {
         let all: [Box<dyn Collector>; 20] = [
             Box::new(self.passes.clone()),

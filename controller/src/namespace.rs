@@ -7,6 +7,7 @@ pub(crate) mod execute;
 pub(crate) mod observe;
 pub(crate) mod reconcile;
 pub(crate) mod recover;
+pub(crate) mod roles;
 pub(crate) mod scope;
 pub(crate) mod selection;
 mod workers;

@@ -25,6 +25,7 @@ mod recreate;
 pub mod render;
 mod repeat;
 pub mod rights;
+mod roles;
 pub mod schema;
 pub mod selection;
 mod settings;

@@ -2,6 +2,7 @@
 //! [`Cluster`]. The controller, `nsclass plan` and the histories each implement that trait, and call [`reconcile`].
 //!
 //! Read `pass.rs` first, which has the order of things, and then `record/rules.rs`, which says when something is deleted.
+//! `record/access.rs` says when a group loses access.
 //!
 //! | folder | its part |
 //! | --- | --- |
@@ -43,9 +44,10 @@ pub use live::altered::{admission_changed, altered, opened};
 pub use live::host::with_fields;
 pub use live::object::{Held, LiveObject, Ownership};
 pub use live::pull_secrets::{has_pull_secrets, with_pull_secrets};
+pub use live::role_binding::{cluster_role_of, is_role_binding};
 pub use live::{content, fields, marks};
 pub use pace::classes::Paces;
-pub use pass::cluster::{Cluster, Confirmation};
+pub use pass::cluster::{Cluster, Confirmation, Trial};
 pub use pass::look::is_read_whole;
 pub use pass::reconcile;
 pub use pass::step::{Inspected, ObjectRef, Outcome, Precondition, Refusal, Step};

@@ -4,6 +4,7 @@
 
 mod admin;
 mod args;
+mod cluster_roles;
 mod connect;
 mod handshake;
 mod kinds;
@@ -27,6 +28,7 @@ mod watch;
 
 pub use admin::{Readiness, serve_admin};
 pub use args::{CommonArgs, ConfigSource, Format, LoadError};
+pub use cluster_roles::ClusterRoles;
 pub use connect::{
     ClusterChoice, FoundCluster, UNUSABLE, WATCH_SECONDS, client_of, cluster, connect, ensure_supported, tcp, transport,
 };

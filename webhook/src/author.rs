@@ -1,5 +1,5 @@
 //! Checks whether the author of a change has the permissions that the change requires (admission.md A01). Except for
-//! reading a new namespace, this is the webhook's only request to the API server.
+//! reading a new namespace or role, this is the webhook's only request to the API server.
 //!
 //! If a tool applies classes from Git, its permissions are checked. Restrict who can merge there.
 

@@ -8,14 +8,15 @@ mod schemas;
 mod state;
 mod stored;
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use arc_swap::ArcSwap;
 use futures::{
     FutureExt,
-    future::{BoxFuture, join, try_join},
+    future::{BoxFuture, join3, try_join},
 };
 pub(crate) use items::ItemChecks;
+use kube::Client;
 use nsclass_shared::{
     class::{
         ReadClass,
@@ -26,9 +27,11 @@ use nsclass_shared::{
     config::Settings,
     kinds::Kinds,
     names::{GROUP, SUSPEND_ANNOTATION},
+    runtime::ClusterRoles,
     text::first_few,
 };
 pub(crate) use stored::StoredClasses;
+use tokio::time::{Instant, timeout_at};
 
 use crate::{
     answer::Answer,
@@ -42,6 +45,9 @@ use crate::{
 /// The path for reviews of classes.
 pub const PATH: &str = "/admit/namespaceclasses";
 
+/// How long the API server may take to confirm that roles are missing.
+const ROLES_DEADLINE: Duration = Duration::from_millis(1500);
+
 /// Validates classes with the same code as the controller (admission.md A04).
 pub struct Classes<K> {
     settings: Arc<ArcSwap<Settings>>,
@@ -49,13 +55,14 @@ pub struct Classes<K> {
     authors: Option<Arc<Authors>>,
     stored: Option<StoredClasses>,
     items: Option<ItemChecks>,
+    roles: Option<(ClusterRoles, Client)>,
 }
 
 impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     /// `settings` are the current ones at each review, and `kinds` are those that the API server serves. Without
     /// `authors`, permissions are not checked.
     pub fn new(settings: Arc<ArcSwap<Settings>>, kinds: K, authors: Option<Arc<Authors>>) -> Self {
-        Self { settings, kinds, authors, stored: None, items: None }
+        Self { settings, kinds, authors, stored: None, items: None, roles: None }
     }
 
     /// Also checks each change against the other classes.
@@ -66,6 +73,11 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     /// Also checks items against the schemas of their kinds.
     pub(crate) fn checking(self, items: ItemChecks) -> Self {
         Self { items: Some(items), ..self }
+    }
+
+    /// Also warns about role bindings whose role does not exist.
+    pub(crate) fn with_roles(self, roles: ClusterRoles, client: Client) -> Self {
+        Self { roles: Some((roles, client)), ..self }
     }
 
     async fn decide(&self, request: &Request<'_>) -> Result<Answer, Failure> {
@@ -107,12 +119,14 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         findings.extend(state::bad_time(&new));
         let own = self.lacking(request, old.as_ref(), Some(&new));
         let of_author = try_join(own, self.lacking_to_suspend(request, old.as_ref(), &new));
-        let (of_author, of_controller) = join(of_author, self.lacking_in_controller(is_edited.then_some(&new))).await;
+        let edited = is_edited.then_some(&new);
+        let (of_author, of_controller, roles) =
+            join3(of_author, self.lacking_in_controller(edited), self.missing_roles(edited)).await;
         let (own, others) = of_author?;
         findings.extend(own.into_iter().chain(others));
         // A class that is refused needs no rights.
         let is_refused = findings.iter().any(Finding::is_error);
-        findings.extend(of_controller.filter(|_| !is_refused));
+        findings.extend(roles.into_iter().chain(of_controller).filter(|_| !is_refused));
         Ok(Answer::of_findings(findings))
     }
 
@@ -149,6 +163,18 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     ) -> Result<Vec<Finding>, Failure> {
         let Some(authors) = &self.authors else { return Ok(Vec::new()) };
         authors.check(request.user_info, needed(old, new)).await
+    }
+
+    /// Only warnings, because a role and its class can come in one commit.
+    async fn missing_roles(&self, edited: Option<&State<'_>>) -> Vec<Finding> {
+        let (Some((roles, client)), Some(State { class: Ok(class), .. })) = (&self.roles, edited) else {
+            return Vec::new();
+        };
+        let (mut warnings, deadline) = (Vec::new(), Instant::now() + ROLES_DEADLINE);
+        for (role, warning) in class.compiled.cluster_roles() {
+            warnings.extend((timeout_at(deadline, roles.lack(client, &role)).await == Ok(true)).then_some(warning));
+        }
+        warnings
     }
 
     /// A warning if the controller cannot apply an edited class. The chart names its account like the webhook's Service.

@@ -9,8 +9,8 @@ use nsclass_shared::{
     config::Settings,
     identity::Gvk,
     runtime::{
-        Listed, PairMetrics, Scope, ServedKinds, ServingPair, Supervisor, connect, follow_config, listen, serve_admin,
-        stop_on_signal,
+        ClusterRoles, Listed, PairMetrics, Scope, ServedKinds, ServingPair, Supervisor, connect, follow_config, listen,
+        serve_admin, stop_on_signal,
     },
 };
 use tokio_util::sync::CancellationToken;
@@ -64,11 +64,11 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         let kinds = kinds.clone();
         move |gvk: &Gvk| kinds.resource(gvk).map(|(resource, _)| resource.plural)
     }));
-    let (stored, items) = (StoredClasses::default(), ItemChecks::default());
+    let (stored, items, roles) = (StoredClasses::default(), ItemChecks::default(), ClusterRoles::default());
     let of_classes = webhook.author_checks.then(|| authors.clone());
     let of_classes = Classes::new(settings.clone(), kinds.clone(), of_classes).among(stored.clone());
     let validators = Validators::new(Arc::new(LiveScope::new(scope.clone(), client.clone())), metrics.clone())
-        .register(classes::PATH, of_classes.checking(items.clone()))
+        .register(classes::PATH, of_classes.checking(items.clone()).with_roles(roles.clone(), client.clone()))
         .register(writeback::PROVIDERS, writeback::providers(settings.clone()))
         .register(writeback::TARGETS, writeback::targets(settings.clone()))
         .register(writeback::RULES, writeback::Rules::<WatchRuleSpec>::new(authors.clone(), kinds.clone()))
@@ -94,6 +94,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     );
     tasks.spawn("serving pair", pair.clone().follow(webhook.certificate_directory, shutdown.clone()));
     tasks.spawn("watch classes", stored.follow(client.clone(), shutdown.clone()));
+    tasks.spawn("watch cluster roles", roles.follow(client.clone(), |_| (), shutdown.clone()));
     tasks.spawn("schemas", items.schemas.follow(client.clone(), shutdown.clone()));
     let home = config.operator_namespace.clone();
     tasks.spawn("watch revisions", items.revisions.follow(client.clone(), home, shutdown.clone()));

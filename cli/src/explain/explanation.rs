@@ -127,6 +127,8 @@ impl Seen {
         let seen = namespace.as_ref().filter(|_| missing.is_empty());
         let unbound = seen.filter(|_| binding.is_none()).and_then(|it| causes::unbound(it, classes));
         let mut notes: Vec<String> = missing.iter().chain(&unbound).cloned().collect();
+        let remaining = binding.as_ref().and_then(|it| it.status.as_ref()?.remaining_access());
+        notes.extend(remaining.into_iter().flat_map(str::lines).map(str::to_owned));
         notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, binding.as_deref(), classes)));
         if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace)) {
             let version = classes.version(class, namespace, binding.as_deref());

@@ -1,11 +1,18 @@
 //! Who gains and who loses which role in a namespace (class.md C86).
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kube::ResourceExt;
+use kube::api::DynamicObject;
 use nsclass_shared::api::NamespaceClassBinding;
+use nsclass_shared::class::ReadClass;
 use nsclass_shared::class::rights::RBAC_GROUP;
+use nsclass_shared::class::schema::nearest;
 use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::plan::{Failure, is_role_binding};
+use nsclass_shared::scope::WatchedNamespace;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -35,19 +42,27 @@ pub(super) fn changes(
     rendered: impl FnOnce() -> BTreeMap<ObjectIdentity, Arc<Value>>,
     binding: Option<&NamespaceClassBinding>,
     existing: &ExistingObjects,
+    failures: &[Failure],
 ) -> Vec<(Direction, Grant)> {
-    let is_binding = |object: &ObjectIdentity| object.group == RBAC_GROUP && object.kind.ends_with("RoleBinding");
-    if !changes.iter().any(|(object, _)| is_binding(object)) {
+    if !changes.iter().any(|(object, _)| is_role_binding(object)) {
         return Vec::new();
     }
     let inventory = binding.and_then(|binding| binding.status.as_ref()).map_or(&[][..], |status| &status.inventory);
     let exists = |object: &ObjectIdentity| inventory.iter().any(|entry| entry.is(object) && entry.was_created());
-    let managed = rendered().into_iter().filter(|(object, _)| is_binding(object) && exists(object));
+    let managed = rendered().into_iter().filter(|(object, _)| is_role_binding(object) && exists(object));
     let mut before: BTreeMap<_, _> = managed.map(|(object, manifest)| (object, Grant::all_in(&manifest))).collect();
     let mut after = before.clone();
-    for (object, change) in changes.iter().filter(|(object, _)| is_binding(object)) {
+    for (object, change) in changes.iter().filter(|(object, _)| is_role_binding(object)) {
         before.extend(existing.get(object).map(|found| ((*object).clone(), found.grants.clone())));
         match change {
+            // It keeps its old role, for the subjects that are still named.
+            Change::Updated(manifest) if failures.iter().any(|it| it.object.as_ref() == Some(object)) => {
+                let named = Grant::all_in(manifest);
+                after
+                    .entry((*object).clone())
+                    .or_default()
+                    .retain(|old| named.iter().any(|it| it.subject == old.subject));
+            }
             Change::Created(manifest) | Change::Updated(manifest) | Change::Adopted(manifest) => {
                 after.insert((*object).clone(), Grant::all_in(manifest));
             }
@@ -58,4 +73,46 @@ pub(super) fn changes(
     let [before, after] = [before, after].map(|all| all.into_values().flatten().collect::<BTreeSet<_>>());
     let gains = after.difference(&before).map(|grant| (Direction::Gains, grant.clone()));
     gains.chain(before.difference(&after).map(|grant| (Direction::Loses, grant.clone()))).collect()
+}
+
+/// The role bindings that these changes leave without subjects. `rendered` gives the objects of the class before and after its edit,
+/// both with the old keys of the namespace, so that a removed key does not count.
+pub(super) fn emptied(
+    changes: &[(&ObjectIdentity, &Change)],
+    rendered: impl FnOnce() -> [BTreeMap<ObjectIdentity, Arc<Value>>; 2],
+) -> Vec<String> {
+    let (rendered, is_empty) = (LazyCell::new(rendered), |binding: &Arc<Value>| binding["subjects"][0].is_null());
+    let is_emptied = |(object, change): &&(&ObjectIdentity, &Change)| {
+        is_role_binding(object)
+            && matches!(change, Change::Updated(manifest) if is_empty(manifest))
+            && rendered.each_ref().map(|all| all.get(object).map(is_empty)) == [Some(false), Some(true)]
+    };
+    changes.iter().filter(is_emptied).map(|(object, _)| object.readable()).collect()
+}
+
+/// Notes about the keys in grants that no namespace has.
+pub(super) fn mistyped_keys<'n>(
+    classes: &BTreeMap<String, DynamicObject>,
+    namespaces: impl Iterator<Item = &'n WatchedNamespace>,
+) -> BTreeSet<String> {
+    let keys = namespaces.flat_map(|it| it.labels().keys().chain(it.annotations().keys()));
+    let (keys, mut notes): (BTreeSet<&str>, _) = (keys.map(String::as_str).collect(), BTreeSet::new());
+    for (name, class) in classes {
+        let Ok(class) = ReadClass::of_value(name, class.data["spec"].clone()) else { continue };
+        for item in class.compiled.items().iter().filter(|item| item.gvk().group == RBAC_GROUP) {
+            let used = item.holders().chain(item.leaves().iter().flat_map(|leaf| leaf.template.variables()));
+            for key in used.filter_map(|variable| variable.key()).filter(|key| !keys.contains(key)) {
+                let offer = nearest(key, keys.iter().copied()).map(|it| format!("; did you mean {it}?"));
+                notes.insert(format!(
+                    "NamespaceClass {name}: no namespace has the key {key}{}",
+                    offer.unwrap_or_default()
+                ));
+            }
+        }
+    }
+    notes
+}
+
+pub(super) fn has_role_bindings(class: &DynamicObject) -> bool {
+    class.data["spec"]["resources"].as_array().into_iter().flatten().any(|item| item["roleRef"].is_object())
 }

@@ -11,13 +11,14 @@ use nsclass_shared::api::Host;
 use nsclass_shared::api_error::{Action, ApiError, Asked};
 use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::{FIELD_MANAGER, SOURCE_VERSION_ANNOTATION};
-use nsclass_shared::plan::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step};
+use nsclass_shared::plan::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, is_role_binding};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
+use super::bind::Controller;
 use super::effect::Effect;
 use super::report::{self, Group, Report};
 use super::{CHECKED_AT_ONCE, Check, Cluster, Edit};
@@ -32,6 +33,7 @@ use crate::preview::simulation::Simulation;
 pub(super) struct Server {
     pub(super) client: Client,
     pub(super) kinds: ServedKinds,
+    pub(super) controller: Option<Controller>,
 }
 
 /// Adds what the API server refuses to the groups, and splits those whose namespaces differ in that.
@@ -101,6 +103,11 @@ impl Server {
         if !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null() {
             return None;
         }
+        if let Some(controller) = self.controller.as_ref().filter(|_| is_role_binding(&object.identity))
+            && let Some(refusal) = controller.refusal(manifest).await
+        {
+            return Some(Outcome::Refused(refusal));
+        }
         let (api, resource) = match self.api(object).await {
             Ok(found) => found,
             Err(outcome) => return Some(outcome),
@@ -147,7 +154,8 @@ impl Server {
         };
         let read = async {
             let name = &object.identity.name;
-            let whole = if Host::of(&object.identity).is_some() { json!(api.get(name).await?) } else { Value::Null };
+            let is_needed = Host::of(&object.identity).is_some() || is_role_binding(&object.identity);
+            let whole = if is_needed { json!(api.get(name).await?) } else { Value::Null };
             Ok(LiveObject { whole, ..live(&with_managers(&self.client, &api, name).await?.metadata) })
         };
         match read.await {

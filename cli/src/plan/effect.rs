@@ -101,6 +101,8 @@ pub(crate) struct Compared {
     pub(crate) pending: Option<String>,
     /// The roles that subjects gain and lose. They are not part of the effect, which many namespaces share.
     pub(crate) access: Vec<(Direction, Grant)>,
+    /// The role bindings from which an edit of the class takes the last subject.
+    pub(crate) emptied: Vec<String>,
 }
 
 /// The cluster before and after a change.
@@ -155,7 +157,10 @@ impl Comparison<'_> {
                 problems: [first.problems(), second.problems()].map(|all| unknown(all, &mut known)).concat(),
             }
         });
-        let access = access::changes(&differing, || self.now.rendered(&old, before, stored), stored, self.existing);
+        let as_it_was = || self.now.rendered(&old, before, stored);
+        let access = access::changes(&differing, as_it_was, stored, self.existing, &then.failures);
+        let edited = if had == has { &differing[..] } else { &[] };
+        let emptied = access::emptied(edited, || [as_it_was(), self.next.rendered(&new, before, stored)]);
         let effect = Effect {
             class: has.or(had).unwrap_or_default().to_owned(),
             previous_class: had.filter(|had| has.is_some_and(|has| has != *had)).map(str::to_owned),
@@ -165,7 +170,7 @@ impl Comparison<'_> {
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
             earlier_revision,
         };
-        Compared { effect: Some(effect), pending, access }
+        Compared { effect: Some(effect), pending, access, emptied }
     }
 
     /// The earlier revision that a namespace has until the rollout of the change reaches it, and what that does.

@@ -16,11 +16,13 @@ use super::report::Report;
 use super::{Cluster, Edit, compare};
 use crate::preview::classes::Environment;
 use crate::preview::existing::{Existing, ExistingObjects};
+use crate::preview::roles::KnownRoles;
 
 /// What `nsclass plan` says about this spec, if it can read the objects that no class manages.
 fn plan(world: &World, name: &str, spec: &Spec) -> Report {
     let operator = &world.operator;
     let environment = Environment {
+        roles: KnownRoles::default(),
         settings: operator::settings(),
         kinds: Box::new(operator::kinds),
         sources: operator.sources(),

@@ -21,6 +21,9 @@ pub(crate) struct Report {
     /// Who gains and who loses which role.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) access: Vec<Access>,
+    /// The role bindings from which an edit of a class takes the last subject, each with its namespaces.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) emptied: BTreeMap<String, Vec<String>>,
     /// For each changed class, the namespaces that its selector matches and that have another class.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) other_class: BTreeMap<String, Vec<String>>,
@@ -87,6 +90,7 @@ pub(crate) struct Group {
 pub(crate) struct Groups {
     effects: HashMap<Effect, Vec<String>>,
     pending: BTreeMap<String, Vec<String>>,
+    emptied: BTreeMap<String, Vec<String>>,
     access: BTreeMap<(Direction, Grant), Vec<String>>,
     pub(crate) other_class: BTreeMap<String, Vec<String>>,
     pub(crate) suspended: Vec<String>,
@@ -94,7 +98,10 @@ pub(crate) struct Groups {
 }
 
 impl Groups {
-    pub(crate) fn add(&mut self, namespace: &str, Compared { effect, pending, access }: Compared) {
+    pub(crate) fn add(&mut self, namespace: &str, Compared { effect, pending, access, emptied }: Compared) {
+        for object in emptied {
+            self.emptied.entry(object).or_default().push(namespace.to_owned());
+        }
         for change in access {
             self.access.entry(change).or_default().push(namespace.to_owned());
         }
@@ -113,6 +120,7 @@ impl Groups {
             self.effects.entry(effect).or_default().extend(namespaces);
         }
         append(&mut self.pending, others.pending);
+        append(&mut self.emptied, others.emptied);
         append(&mut self.access, others.access);
         append(&mut self.other_class, others.other_class);
     }
@@ -124,6 +132,7 @@ impl Groups {
         let mut report = Report {
             groups: groups.collect(),
             access: access.collect(),
+            emptied: self.emptied,
             other_class: self.other_class,
             suspended: self.suspended,
             out_of_scope: self.out_of_scope,

@@ -76,7 +76,9 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
     };
     let resumed = (!report.removed_on_resume.is_empty())
         .then(|| format!("{}, when the suspension ends", first_few(&report.removed_on_resume, ", ")));
-    expired.into_iter().chain(resumed).chain(report.wrong_orders.iter().map(order))
+    let emptied = report.emptied.iter().map(|(object, namespaces)| format!("{object} in {}", places(namespaces)));
+    let emptied = (!report.emptied.is_empty()).then(|| format!("all subjects of {}", first_few(emptied, "; ")));
+    expired.into_iter().chain(emptied).chain(resumed).chain(report.wrong_orders.iter().map(order))
 }
 
 /// The last line of a plan with changes.

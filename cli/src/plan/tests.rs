@@ -10,12 +10,14 @@ use serde_json::{Value, json};
 use super::*;
 use crate::output::Color;
 use crate::preview::existing::Existing;
+use crate::preview::roles::KnownRoles;
 use effect::Action;
 use report::Group;
 
 fn environment() -> Environment {
     let kinds = |gvk: &Gvk| if gvk.kind == "ClusterRole" { Scope::ClusterScoped } else { Scope::Namespaced };
     Environment {
+        roles: KnownRoles::default(),
         settings: Config::default().settings().unwrap(),
         kinds: Box::new(kinds),
         sources: Sources::new(),

@@ -26,6 +26,7 @@ use nsclass_shared::wanted::{
     Catalog, ClassSnapshot, Lookups, ParsedClass, Subject, Wanted, class_after_deletion, class_label, selecting,
 };
 
+use super::roles::KnownRoles;
 use super::simulation::Simulation;
 use manifests::GeneralManifests;
 pub(crate) use manifests::{General, with_variables};
@@ -41,6 +42,7 @@ pub(crate) struct Environment {
     pub(crate) sources: Sources,
     /// For a class that is missing here, all namespaces are assumed to have its last revision.
     pub(crate) revisions: Revisions,
+    pub(crate) roles: KnownRoles,
     pub(crate) now: Timestamp,
 }
 
@@ -209,7 +211,7 @@ impl<'a> Classes<'a> {
         namespace: &'n WatchedNamespace,
         binding: Option<&Arc<NamespaceClassBinding>>,
     ) -> Simulation<'n> {
-        Simulation::new(self.situation(namespace, binding), namespace)
+        Simulation::new(self.situation(namespace, binding), namespace, self.environment.roles.clone())
     }
 }
 

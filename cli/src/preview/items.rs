@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use kube::Client;
 use kube::api::DynamicObject;
+use nsclass_shared::class::finding::Finding;
 use nsclass_shared::class::schema::is_built_in;
 use nsclass_shared::class::{CompiledItem, ReadClass};
 use nsclass_shared::kinds::{Kinds, Scope};
 use nsclass_shared::runtime::{SchemaReader, sentence};
 use serde::Serialize;
+
+use super::roles::KnownRoles;
 
 /// A mistake in a new or changed item.
 #[derive(Debug, Serialize)]
@@ -18,6 +21,12 @@ pub(crate) struct BlockedItem {
     pub(crate) path: String,
     /// The path, the item, what is wrong, and the remedy.
     pub(crate) message: String,
+}
+
+impl BlockedItem {
+    fn new(class: &str, finding: Finding) -> Self {
+        Self { class: class.to_owned(), message: finding.to_string(), path: finding.path }
+    }
 }
 
 /// The mistakes that the change brings in. Those in unchanged items, and those that can become right later, are notes.
@@ -50,16 +59,22 @@ pub(crate) async fn check(
         for item in items {
             for mistake in schemas.check(item, kinds.scope(item.gvk())) {
                 if mistake.is_error() && old.iter().all(|other| other.manifest() != item.manifest()) {
-                    blocked.push(BlockedItem {
-                        class: (*name).clone(),
-                        message: mistake.to_string(),
-                        path: mistake.path,
-                    });
+                    blocked.push(BlockedItem::new(name, mistake));
                 } else {
                     notes.push(format!("NamespaceClass {name}: {mistake}"));
                 }
             }
         }
+    }
+    blocked
+}
+
+/// The role bindings of the changed classes whose role does not exist.
+pub(crate) fn missing_roles(roles: &KnownRoles, changed: &BTreeMap<String, DynamicObject>) -> Vec<BlockedItem> {
+    let mut blocked = Vec::new();
+    for (name, class) in changed {
+        let Ok(class) = ReadClass::of_value(name, class.data["spec"].clone()) else { continue };
+        blocked.extend(roles.missing_in(&class.compiled).into_iter().map(|finding| BlockedItem::new(name, finding)));
     }
     blocked
 }

@@ -28,6 +28,7 @@ use super::classes::{Environment, Revisions};
 use crate::input;
 use crate::installation::Installation;
 use crate::pages;
+use crate::preview::roles::KnownRoles;
 
 /// The operator whose configuration applies.
 #[derive(Debug, Clone, clap::Args)]
@@ -121,7 +122,14 @@ impl Reader {
             }
         }
         self.kinds.learn(kinds).await.context("cannot discover the kinds of the API server")?;
-        Ok(Environment { settings, kinds: Box::new(self.kinds.clone()), sources, revisions, now: Timestamp::now() })
+        Ok(Environment {
+            roles: KnownRoles::default(),
+            settings,
+            kinds: Box::new(self.kinds.clone()),
+            sources,
+            revisions,
+            now: Timestamp::now(),
+        })
     }
 
     /// The specs in the stored revisions of each class whose namespaces may have an earlier one.

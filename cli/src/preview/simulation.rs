@@ -14,13 +14,14 @@ use nsclass_shared::names::{
     OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
 };
 use nsclass_shared::plan::{
-    Cluster, Confirmation, Decision, Failure, LiveObject, ObjectRef, Outcome, Precondition, Requeue, Situation, Step,
-    Waiting, reconcile, with_fields,
+    Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition, Requeue,
+    Situation, Step, Trial, Waiting, cluster_role_of, reconcile, with_fields,
 };
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
 use super::existing::{Existing, ExistingObjects};
+use super::roles::KnownRoles;
 
 /// The most passes of one simulation. Leaving a class takes two: one that waits, and one that removes.
 const MOST_PASSES: u8 = 4;
@@ -49,6 +50,7 @@ impl Change {
 /// The passes until the namespace has what it should have.
 pub(crate) struct Simulation<'a> {
     situation: Situation,
+    roles: KnownRoles,
     /// With the keys that were set on it.
     namespace: Cow<'a, WatchedNamespace>,
     /// Objects that an earlier simulation left behind.
@@ -69,8 +71,9 @@ pub(crate) struct Simulation<'a> {
 }
 
 impl<'a> Simulation<'a> {
-    pub(crate) fn new(situation: Situation, namespace: &'a WatchedNamespace) -> Self {
+    pub(crate) fn new(situation: Situation, namespace: &'a WatchedNamespace, roles: KnownRoles) -> Self {
         Self {
+            roles,
             binding: situation.observed.binding.clone(),
             situation,
             namespace: Cow::Borrowed(namespace),
@@ -246,6 +249,21 @@ impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
         let answer = (self.ask)(step).await.filter(|it| !(was_deleted && *it == Outcome::PreconditionFailed));
         let outcome = answer.unwrap_or_else(|| self.simulation.assume(step, self.existing));
         self.simulation.record(step, outcome)
+    }
+
+    async fn lacks_cluster_role(&mut self, name: &str) -> bool {
+        self.simulation.roles.lack(name)
+    }
+
+    async fn try_role_binding(&mut self, Desired { identity, version, manifest, .. }: &Desired) -> Trial {
+        let is_new = |role: &str| self.simulation.changes.keys().any(|it| it.kind == "ClusterRole" && it.name == role);
+        if cluster_role_of(manifest).is_some_and(|role| self.simulation.roles.lack(role) && !is_new(role)) {
+            return Trial::NoRole;
+        }
+        let object = ObjectRef { identity: identity.clone(), version: version.clone() };
+        let create =
+            Step::Apply { object, manifest: manifest.clone(), precondition: Precondition::Absent, force: true };
+        (self.ask)(&create).await.map_or(Trial::Passed, Trial::from)
     }
 
     async fn confirm(&mut self, _: Option<&NamespaceClassBinding>) -> Confirmation {

@@ -28,10 +28,10 @@ impl Class {
     }
 }
 
-/// Every class in these files.
-pub(super) fn of_files(files: &[PathBuf], recursion: input::Recursion) -> Result<Vec<Class>> {
+/// Every class in the documents of these files.
+pub(super) fn of_files(files: &[PathBuf], documents: &[input::Document]) -> Result<Vec<Class>> {
     let mut classes = Vec::new();
-    for document in input::read(files, recursion)?.iter().filter(|it| it.value["kind"] == "NamespaceClass") {
+    for document in documents.iter().filter(|it| it.value["kind"] == "NamespaceClass") {
         let name = document.value["metadata"]["name"].as_str().context("a NamespaceClass has no metadata.name");
         classes.push(
             name.and_then(|name| Class::of(name, document.value["spec"].clone()))

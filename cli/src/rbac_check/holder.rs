@@ -16,7 +16,7 @@ use crate::input;
 use crate::output::print_warning;
 
 /// The controller, as an account in a cluster or with rules from files.
-pub(super) enum Holder {
+pub(crate) enum Holder {
     /// A `ServiceAccount`, whose permissions the API server checks.
     Account(Client, [String; 2]),
     /// Rules, each with the namespace in which it applies, or for all, and with the name of its role.
@@ -91,7 +91,7 @@ impl Holder {
     }
 
     /// Whether it has the permission.
-    pub(super) async fn has(&self, right: &Spelled) -> Result<bool> {
+    pub(crate) async fn has(&self, right: &Spelled) -> Result<bool> {
         let (client, account) = match self {
             Self::Rules(rules) => {
                 let applies = |place: &Option<String>| place.is_none() || *place == right.namespace;

@@ -163,9 +163,9 @@ fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
         let named = namespace.as_ref().map_or(named.clone(), |namespace| format!("{named} in namespace {namespace}"));
         let Missing { verbs, items } = missing.entry(named).or_default();
         verbs.push(verb.as_str());
-        for item in &requirement.needed.items {
-            if !items.contains(&item.label.as_str()) {
-                items.push(&item.label);
+        for item in &requirement.purposes {
+            if !items.contains(&item.as_str()) {
+                items.push(item);
             }
         }
     }

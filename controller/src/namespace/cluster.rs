@@ -5,7 +5,7 @@ use std::time::Duration;
 use nsclass_shared::{
     api::NamespaceClassBinding,
     backoff::{jittered, random},
-    plan::{Cluster, Confirmation, Outcome, Step},
+    plan::{Cluster, Confirmation, Desired, Outcome, Step, Trial},
     wanted::Basis,
 };
 
@@ -13,6 +13,7 @@ use super::{
     confirm,
     execute::execute_by,
     observe::{self, ObserveError, observe},
+    roles,
     workers::Worker,
 };
 use crate::state::{context::Context, drift::PossibleDrift};
@@ -52,6 +53,14 @@ impl Cluster for RealCluster<'_> {
             outcome = execute_by(self.worker, self.context, self.name, step).await;
         }
         outcome
+    }
+
+    async fn lacks_cluster_role(&mut self, role: &str) -> bool {
+        roles::is_missing(self.context, self.name, role).await
+    }
+
+    async fn try_role_binding(&mut self, binding: &Desired) -> Trial {
+        self.worker.trial(&binding.identity, roles::trial(self.context, self.name, binding)).await
     }
 
     async fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> Confirmation {

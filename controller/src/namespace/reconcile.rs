@@ -111,6 +111,10 @@ async fn observe_and_run(
     if let Some(class) = context.removals.reconciled(name, &pass) {
         context.class_queue.add(&class);
     }
+    let [before, after] = [cached.binding.as_ref(), pass.binding()].map(|it| it?.status.as_ref()?.remaining_access());
+    if let (None, Some(message)) = (before, after) {
+        context.events.warn_of_namespace(name, conditions::ACCESS_REMAINS, message);
+    }
     cluster.error.map_or(Ok(Ran { pass, reason_before, retry_after: cluster.retry_after }), Err)
 }
 

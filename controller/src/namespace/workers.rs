@@ -15,7 +15,7 @@ use std::{
 use nsclass_shared::{
     identity::ObjectIdentity,
     mutex::lock,
-    plan::{Failure, Outcome, Refusal, Step},
+    plan::{Failure, Outcome, Refusal, Step, Trial},
     reason::Reason,
 };
 use tokio::{
@@ -108,10 +108,18 @@ impl Worker {
             }
             return outcome;
         };
-        self.ask(key, request).await.unwrap_or_else(|| {
-            self.held_back.extend(step.object().map(|object| object.identity.clone()));
-            Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message: NOT_SENT.to_owned() })
-        })
+        self.ask(key, request).await.unwrap_or_else(|| self.hold_back(step.object().map(|object| &object.identity)))
+    }
+
+    /// The same for the trial of a role binding.
+    pub(super) async fn trial(&mut self, object: &ObjectIdentity, request: impl Future<Output = Trial>) -> Trial {
+        let key = (object.group.clone(), object.kind.clone(), "trial");
+        self.ask(key, request).await.unwrap_or_else(|| self.hold_back(Some(object)).into())
+    }
+
+    fn hold_back(&mut self, object: Option<&ObjectIdentity>) -> Outcome {
+        self.held_back.extend(object.cloned());
+        Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message: NOT_SENT.to_owned() })
     }
 
     /// Whether an object has failed only because its request was not sent.

@@ -30,6 +30,7 @@ use crate::{
     metrics::Metrics,
     namespace::deferred_bindings,
     namespace::reconcile,
+    namespace::roles,
     namespace::scope,
     process::args::Args,
     process::definitions,
@@ -123,6 +124,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         let context = context.clone();
         follow_config(args, config, metrics, move |settings| reload::take(&context, settings), shutdown.clone())
     });
+    tasks.spawn("watch cluster roles", roles::watch(context.clone(), shutdown.clone()));
     tasks.spawn("licence", licence::watch(context.clone(), shutdown.clone()));
     tasks.spawn("usage", usage::report(context.clone(), shutdown.clone()));
     tasks.spawn("certificates", certs::run(certificates(&context), shutdown.clone()));
@@ -250,7 +252,14 @@ async fn write_events(context: Arc<Context>, shutdown: CancellationToken) -> any
 /// Updates the gauges that are computed from state.
 async fn count(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let depth = |depth: usize| i64::try_from(depth).unwrap_or(i64::MAX);
+    let access_remains = context.metrics.add_access_remains()?;
     loop {
+        let mut remaining = 0;
+        context.bindings.visit(|binding| {
+            let is_ours = binding.spec.instance == context.settings.load().config.instance;
+            remaining += i64::from(is_ours && binding.status.iter().any(|it| it.remaining_access().is_some()));
+        });
+        access_remains.set(remaining);
         let gauges = &context.metrics.queue_depth;
         gauges.with_label_values(&["namespaces"]).set(depth(context.namespace_queue.depth()));
         gauges.with_label_values(&["classes"]).set(depth(context.class_queue.depth()));

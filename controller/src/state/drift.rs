@@ -26,7 +26,7 @@ use nsclass_shared::{
     identity::{GroupKind, Gvk, ObjectIdentity},
     mutex::lock,
     plan::{Coverage, Report, Suspect},
-    runtime::Latch,
+    runtime::{ClusterRoles, Latch},
 };
 use tokio::{
     sync::watch::{Receiver, Sender},
@@ -76,6 +76,8 @@ pub struct Drift {
     pub unrecorded: Unrecorded,
     /// Set when a binding has fields of a `ServiceAccount` `default`.
     pub accounts_in_use: Latch,
+    /// The roles that role bindings can name.
+    pub(crate) cluster_roles: ClusterRoles,
     in_use: Mutex<InUse>,
     suspects: Mutex<Suspects>,
     watch_states: Mutex<WatchStates>,

@@ -115,10 +115,19 @@ impl Events {
         if is_routine(&summary, report, depth) {
             return self.count("dropped");
         }
-        let uid = self.scope.load().namespace(namespace).and_then(|namespace| namespace.uid());
         let version = format!("{}/{}", names::GROUP, names::VERSION);
         let class = class.map(|(name, uid)| reference(&version, "NamespaceClass", name, uid));
-        self.enqueue(Pending { about: reference("v1", "Namespace", namespace, uid), class, summary });
+        self.enqueue(Pending { about: self.about(namespace), class, summary });
+    }
+
+    /// Queues a warning about a namespace. Never waits.
+    pub(crate) fn warn_of_namespace(&self, namespace: &str, reason: &str, note: &str) {
+        self.record(self.about(namespace), reason, true, note.to_owned());
+    }
+
+    fn about(&self, namespace: &str) -> ObjectReference {
+        let uid = self.scope.load().namespace(namespace).and_then(|namespace| namespace.uid());
+        reference("v1", "Namespace", namespace, uid)
     }
 
     /// Queues an event about any object. Never waits.

@@ -34,6 +34,8 @@ struct Entry {
     search: bool,
     /// The API groups of kinds that are not served yet.
     waits_for: BTreeSet<String>,
+    /// The `ClusterRole`s that its role bindings have named.
+    roles: Vec<String>,
     /// Why it fails, as far as the log says.
     logged: String,
 }
@@ -89,6 +91,22 @@ impl RetryState {
         entry.failures
     }
 
+    /// Records that the namespace must be reconciled when this `ClusterRole` comes or goes.
+    pub(crate) fn note_role(&self, namespace: &str, role: &str) {
+        if let Some(entry) = self.entries().get_mut(namespace).filter(|it| it.roles.iter().all(|known| known != role)) {
+            entry.roles.push(role.to_owned());
+        }
+    }
+
+    /// The namespaces with this role.
+    pub(crate) fn with_role(&self, role: &str) -> Vec<String> {
+        self.entries()
+            .iter()
+            .filter(|(_, it)| it.roles.iter().any(|it| it == role))
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
     /// Whether the log does not say yet that the namespace fails for these reasons, or for none. It is assumed to say so afterwards.
     pub(crate) fn is_news(&self, namespace: &str, reasons: &str) -> bool {
         let mut entries = self.entries();
@@ -139,7 +157,14 @@ impl RetryState {
 
 impl Entry {
     fn new(next_check: Instant) -> Self {
-        Self { failures: 0, next_check, waits_for: BTreeSet::new(), search: false, logged: String::new() }
+        Self {
+            failures: 0,
+            next_check,
+            waits_for: BTreeSet::new(),
+            roles: Vec::new(),
+            search: false,
+            logged: String::new(),
+        }
     }
 }
 

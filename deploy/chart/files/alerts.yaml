@@ -174,6 +174,20 @@ groups:
         removal, undo the change: create the class again, set the labels again, or revert the edit. To speed it up, run
         nsclass allow-removals. The binding of each namespace says when its objects are removed.
       runbook_section: docs/reference/alerts.md#nsclassremovalswaiting
+  - alert: NsclassAccessRemains
+    expr: max by (namespace, app_kubernetes_io_instance) (nsclass_access_remains) > 0
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: Access that should be gone is not.
+      description: >-
+        A role, role binding or network policy could not be changed or deleted, or a backup has brought a grant back.
+      runbook: >-
+        kubectl get nscb shows the namespaces that are not ready. In kubectl describe nscb NAMESPACE, the condition
+        AccessRemains says who still has which role, and why. Correct that cause. If the access cannot wait, run the command
+        in the condition, which also ends the access of the other subjects of that role binding.
+      runbook_section: docs/reference/alerts.md#nsclassaccessremains
   - alert: NsclassRolloutHalted
     expr: max by (namespace, app_kubernetes_io_instance) (nsclass_rollouts_halted) > 0
     labels:

@@ -122,7 +122,8 @@ pub struct BindingStatus {
     /// `applied`, hashes of the last applied manifest and of the fields we then owned; `onDelete`, if the item sets it;
     /// `from`, the class that set it instead; `class`, the previous class of an object that waits to be removed;
     /// `renewed`, if it was in an earlier namespace with this name;
-    /// `revoked`, if it is a grant that was withdrawn; and `going`, if its removal has begun.
+    /// `revoked`, if it is a grant that was withdrawn; `awaitsRole`, if it is a role binding
+    /// whose new role has not been seen yet; and `going`, if its removal has begun.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "inventory_schema")]
     pub inventory: Vec<InventoryEntry>,
@@ -174,6 +175,11 @@ impl BindingStatus {
     /// When it is the turn of the namespace, if a large removal waits for that.
     pub fn waits_until(&self) -> Option<Timestamp> {
         self.unknown.get(WAITS_UNTIL)?.as_str()?.parse().ok()
+    }
+
+    /// The message of the condition `AccessRemains`, if access that should be gone is not.
+    pub fn remaining_access(&self) -> Option<&str> {
+        super::get_condition(&self.conditions, super::conditions::ACCESS_REMAINS).map(|it| it.message.as_str())
     }
 
     pub(crate) fn set_waits_until(&mut self, turn: Option<Timestamp>) {

@@ -14,6 +14,8 @@ pub const NAMESPACES_SELECTED: &str = "NamespacesSelected";
 pub const ROLLED_OUT: &str = "RolledOut";
 /// Of a class or a binding: large removals wait for their turn.
 pub const REMOVALS_WAITING: &str = "RemovalsWaiting";
+/// Of a binding, and only while it is true: access that should be gone is not.
+pub const ACCESS_REMAINS: &str = "AccessRemains";
 /// Of a class: some of its namespaces need a licence.
 pub const LICENCE_REQUIRED: &str = "LicenceRequired";
 /// Of a class, followed by a dot and the name of an instance: some of its namespaces belong to another one.

@@ -88,6 +88,15 @@ impl<'t> CompiledItem<'t> {
         &self.leaves
     }
 
+    /// The text of a field, if it is the same in every namespace, and not empty.
+    pub(crate) fn constant(&self, path: &[&str]) -> Option<String> {
+        let text = match self.leaves.iter().find(|leaf| leaf.path.matches(path)) {
+            Some(leaf) => leaf.template.constant(),
+            None => self.manifest.text(path).map(str::to_owned),
+        };
+        text.filter(|text| !text.is_empty())
+    }
+
     /// The labels of the namespaces that get it.
     pub fn when(&self) -> &Selector {
         &self.when
@@ -104,7 +113,7 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// The variables that can hold its own list, or that of a marked element.
-    pub(crate) fn holders(&self) -> impl Iterator<Item = &Variable> {
+    pub fn holders(&self) -> impl Iterator<Item = &Variable> {
         self.list.iter().chain(self.repeats.iter().flat_map(|repeat| &repeat.holders))
     }
 

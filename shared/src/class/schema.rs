@@ -74,7 +74,9 @@ impl Schemas {
         match (self.0.get(item.gvk()), scope) {
             (None, Scope::NotServed) => kind::check(item, &self.0.keys()).into_iter().collect(),
             (None, _) | (_, Scope::NotServed) => Vec::new(),
-            (Some(document), _) if is_built_in(&item.gvk().group) => fields::check(item, document),
+            (Some(document), _) if is_built_in(&item.gvk().group) => {
+                [fields::check(item, document), super::roles::wrong_kinds(item)].concat()
+            }
             (Some(document), _) => as_warnings(fields::check(item, document)),
         }
     }

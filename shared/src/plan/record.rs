@@ -3,6 +3,7 @@
 //! A pass [reads](Records::read) the stored entries into records once, changes only the records, and [writes](Records::write) them
 //! back whenever it stores the binding.
 
+pub(crate) mod access;
 pub(crate) mod compare;
 mod exceptions;
 pub(crate) mod fate;
@@ -12,7 +13,6 @@ pub(crate) mod locks;
 pub(crate) mod object;
 pub(crate) mod rules;
 mod update;
-mod withdrawn;
 
 use std::collections::BTreeMap;
 

@@ -2,6 +2,12 @@
 
 use std::fmt::Write;
 
+/// One argument of a shell command.
+pub fn shell_word(word: &str) -> String {
+    let is_plain = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./=:@,".contains(c));
+    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+}
+
 /// A name as one segment of a URL path. kube puts names into URLs as they are, so a `?` or `#` would lead to another object.
 /// Every name in a request needs this, unless it is known to be a DNS name.
 pub fn url_segment(name: &str) -> String {

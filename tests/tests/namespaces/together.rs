@@ -1,5 +1,6 @@
 //! Features of classes where they meet each other.
 
+mod access;
 mod exceptions;
 mod fields;
 mod includes;

@@ -18,6 +18,7 @@ use super::platform::{Place, Platform};
 use super::stored::is_unchanged;
 use crate::output::progress;
 use crate::preview::classes::{Classes, Environment};
+use crate::preview::roles::KnownRoles;
 
 /// A class that changes nothing in its namespaces.
 pub(super) struct Import<'p> {
@@ -32,6 +33,7 @@ pub(super) struct Import<'p> {
 /// Each round that does not end the loop takes an object or a namespace out for good.
 pub(super) fn import<'p>(platform: &'p Platform, name: &str) -> Result<Import<'p>> {
     let environment = Environment {
+        roles: KnownRoles::default(),
         settings: Config::default().settings()?,
         kinds: Box::new(|_: &Gvk| Scope::Namespaced),
         sources: Sources::new(),

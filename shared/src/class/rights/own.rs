@@ -152,6 +152,8 @@ impl Grant {
         // Some clusters require `delete` to change the owners of an object.
         let mark = named(LEASE_GROUP, "leases", &["get", "patch", "delete"], &[&own.lease]);
         let secrets = [&*own.secrets[0], &*own.secrets[1]];
+        // To know whether the role of a role binding exists (class.md C50).
+        let roles = rule(RBAC_GROUP, &["clusterroles"], &["list", "watch"]);
         match self {
             Self::ControllerCluster => vec![
                 // `patch` sets and removes the finalizer, and the labels and annotations of `namespaceMetadata`.
@@ -165,6 +167,7 @@ impl Grant {
                     &["get", "list", "watch", "create", "update", "delete", "manage"],
                 ),
                 rule("apiextensions.k8s.io", &["customresourcedefinitions"], &["get", "list", "watch"]),
+                roles,
                 // To detect another installation of the same instance by its Lease.
                 named(LEASE_GROUP, "leases", &["get"], &[&own.lease]),
             ],
@@ -227,6 +230,7 @@ impl Grant {
                 rule("", &["namespaces"], &["get", "list", "watch"]),
                 // To know which classes include which (admission.md A01, class.md C61).
                 rule(GROUP, &["namespaceclasses"], &["list", "watch"]),
+                roles,
                 // To check the permissions of the authors of classes and rules (admission.md A01, folders.md F58).
                 rule(REVIEW_GROUP, &["subjectaccessreviews"], &["create"]),
             ],

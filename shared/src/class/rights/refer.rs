@@ -3,7 +3,6 @@
 use super::{Object, RBAC_GROUP, Right, Verb};
 use crate::class::CompiledItem;
 use crate::identity::Gvk;
-use crate::manifest::Manifest;
 
 /// The kinds that a binding can refer to.
 const ROLES: [&str; 2] = ["ClusterRole", "Role"];
@@ -11,21 +10,11 @@ const ROLES: [&str; 2] = ["ClusterRole", "Role"];
 /// The permission to bind the role in `roleRef`. If its name is a template, all roles; if its kind is a template, both
 /// kinds.
 pub(super) fn bound_roles(item: &CompiledItem<'_>) -> Vec<Right> {
-    let name = field(item, "name");
-    let kinds = field(item, "kind").map_or(ROLES.map(str::to_owned).to_vec(), |kind| vec![kind]);
+    let name = item.constant(&["roleRef", "name"]);
+    let kinds = item.constant(&["roleRef", "kind"]).map_or(ROLES.map(str::to_owned).to_vec(), |kind| vec![kind]);
     let bind = |kind: String| {
         let gvk = Gvk { group: RBAC_GROUP.to_owned(), version: item.gvk().version.clone(), kind };
         Right { object: Object::Kind { gvk, namespace: None, name: name.clone() }, verb: Verb::Bind }
     };
     kinds.into_iter().map(bind).collect()
-}
-
-/// A field of `roleRef`, if it is the same in every namespace. An empty name would mean all roles, so it is ignored.
-fn field(item: &CompiledItem<'_>, key: &str) -> Option<String> {
-    let leaf = item.leaves().iter().find(|leaf| leaf.path.matches(&["roleRef", key]));
-    let text = match leaf {
-        Some(leaf) => leaf.template.constant(),
-        None => item.manifest().text(&["roleRef", key]).map(str::to_owned),
-    };
-    text.filter(|text| !text.is_empty())
 }

@@ -65,14 +65,6 @@ impl From<Observed> for Situation {
 }
 
 impl Situation {
-    /// What says which access the namespace should have: its class, or else its own revision (class.md C50).
-    pub(crate) fn access<'s>(&'s self, intent: &'s Intent) -> Option<&'s Rendering> {
-        match intent {
-            Intent::Hold(..) | Intent::Depart(..) if self.observed.allows_writes(intent) => self.own_access.as_deref(),
-            _ => intent.rendering(),
-        }
-    }
-
     /// The successor that the objects of a deleted class wait for.
     pub(crate) fn awaited_successor(&self) -> Option<&Successor> {
         self.successor.as_ref().filter(|successor| successor.is_usable || !self.observed.unpaced)

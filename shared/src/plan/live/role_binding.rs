@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use crate::class::rights::RBAC_GROUP;
-use crate::identity::ObjectIdentity;
+use crate::identity::{GroupKind, ObjectIdentity};
 
 /// Whether it is a `RoleBinding` or a `ClusterRoleBinding`.
-pub(crate) fn is_role_binding(object: &ObjectIdentity) -> bool {
+pub fn is_role_binding(object: &ObjectIdentity) -> bool {
     object.group == RBAC_GROUP && object.kind.ends_with("RoleBinding")
 }
 
@@ -16,12 +16,33 @@ pub(crate) fn has_other_role(live: &Value, manifest: &Value) -> bool {
     matches!(names, [Some(has), Some(wanted)] if has != wanted)
 }
 
-/// The subjects of the live object that the manifest has too, unless these are all of them.
-pub(crate) fn remaining_subjects<'l>(live: &'l Value, manifest: &Value) -> Option<Vec<&'l Value>> {
-    let is_same = |a: &Value, b: &Value| ["kind", "name", "namespace"].iter().all(|it| text(&a[it]) == text(&b[it]));
-    let (all, wanted) = (live["subjects"].as_array()?, manifest["subjects"].as_array().map_or(&[][..], Vec::as_slice));
-    let remaining: Vec<&Value> = all.iter().filter(|subject| wanted.iter().any(|it| is_same(it, subject))).collect();
-    (remaining.len() < all.len()).then_some(remaining)
+/// The name of the `ClusterRole` that a role binding gives.
+pub fn cluster_role_of(binding: &Value) -> Option<&str> {
+    binding["roleRef"]["name"].as_str().filter(|_| binding["roleRef"]["kind"] == "ClusterRole")
+}
+
+/// The role that a role binding gives.
+pub(crate) fn role_of(binding: &Value) -> ObjectIdentity {
+    let kind = GroupKind { group: RBAC_GROUP.to_owned(), kind: text(&binding["roleRef"]["kind"]).to_owned() };
+    let namespace = binding["metadata"]["namespace"].as_str().filter(|_| kind.kind == "Role");
+    ObjectIdentity::new(&kind, namespace, text(&binding["roleRef"]["name"]))
+}
+
+pub(crate) fn subjects(binding: &Value) -> &[Value] {
+    binding["subjects"].as_array().map_or(&[], Vec::as_slice)
+}
+
+/// Whether a manifest names this subject, in any spelling.
+pub(crate) fn names(manifest: &Value, subject: &Value) -> bool {
+    let home = |it: &Value| {
+        let named = it["namespace"].as_str().filter(|namespace| !namespace.is_empty());
+        named.unwrap_or(text(&manifest["metadata"]["namespace"])).to_owned()
+    };
+    subjects(manifest).iter().any(|it| {
+        it["name"] == subject["name"]
+            && text(&it["kind"]).eq_ignore_ascii_case(text(&subject["kind"]))
+            && (subject["kind"] != "ServiceAccount" || home(it) == home(subject))
+    })
 }
 
 fn text(value: &Value) -> &str {

@@ -4,8 +4,10 @@ mod object;
 
 use super::{Pass, Stop};
 use crate::class::rank::Rank;
+use crate::identity::ObjectIdentity;
+use crate::plan::live::role_binding::{is_role_binding, role_of};
 use crate::plan::record::object::{Hashes, ObjectRecord, State};
-use crate::plan::{ClassState, Cluster, Desired, Fate, Intent, Refusal, Repair, Waiting};
+use crate::plan::{ClassState, Cluster, Desired, Fate, Intent, ObjectRef, Outcome, Refusal, Repair, Step, Waiting};
 use crate::reason::Reason;
 use object::{Applied, Findings};
 
@@ -17,10 +19,44 @@ pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>, rank: Rank) -> Result
         match result {
             Ok(Applied::Written { uid, fields }) => record_success(pass, desired, uid, fields),
             Ok(Applied::Unchanged | Applied::NotRepaired) => {}
-            Err(refusal) => record_failure(pass, desired, refusal, findings),
+            Err(refusal) => {
+                record_failure(pass, desired, refusal, findings);
+                continue;
+            }
+        }
+        if is_role_binding(&desired.identity) {
+            check_role(pass, desired).await?;
         }
     }
     Ok(())
+}
+
+/// Fails a role binding that gives nothing. A missing `Role` counts only after a change of roles, because tenants may create it later.
+async fn check_role(pass: &mut Pass<'_, impl Cluster>, desired: &Desired) -> Result<(), Stop> {
+    let role = role_of(&desired.manifest);
+    let awaits = pass.records.object(&desired.identity).is_some_and(ObjectRecord::awaits_role);
+    let is_missing = match &*role.kind {
+        // A role of the class has its own failure.
+        _ if pass.intent().rendering().is_some_and(|class| class.has(&role)) => false,
+        "ClusterRole" => pass.cluster.lacks_cluster_role(&role.name).await,
+        "Role" if awaits => {
+            let read = Step::Read(ObjectRef { identity: role.clone(), version: desired.version.clone() });
+            pass.send(read).await? == Outcome::Read(None)
+        }
+        _ => false,
+    };
+    if is_missing {
+        let Refusal { reason, message } = missing_role(&role);
+        pass.fail(Some(&desired.identity), reason, message);
+    } else if let Some(record) = pass.records.object_mut(&desired.identity) {
+        record.set_awaits_role(false);
+    }
+    Ok(())
+}
+
+fn missing_role(role: &ObjectIdentity) -> Refusal {
+    let message = format!("its {} does not exist; create it, or correct roleRef", role.readable());
+    Refusal { reason: Reason::ApplyFailed, message }
 }
 
 /// The objects of one rank that the pass applies. Those whose item or class cannot be applied now are not created. They follow the keys
@@ -57,6 +93,8 @@ pub(super) fn objects<'a, C>(pass: &Pass<'a, C>, rank: Rank) -> Vec<&'a Desired>
         }
     }
     all.retain(|desired| desired.rank() == rank);
+    // Roles come before their bindings.
+    all.sort_by_key(|desired| is_role_binding(&desired.identity));
     all
 }
 
@@ -66,12 +104,17 @@ fn record_success<C>(pass: &mut Pass<'_, C>, desired: &Desired, uid: String, fie
     record.version.clone_from(&desired.version);
 }
 
-fn record_failure<C>(
-    pass: &mut Pass<'_, C>,
-    desired: &Desired,
-    Refusal { reason, message }: Refusal,
-    findings: Findings,
-) {
+fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal, findings: Findings) {
+    let is_outdated = pass.records.object(&desired.identity).is_some_and(|ObjectRecord { state, .. }| {
+        state.uid().is_some() && state.hashes().is_none_or(|applied| applied.manifest != desired.hash)
+    });
+    let was_refused = !matches!(refusal.reason, Reason::AdmissionChanged | Reason::NotOwned);
+    let gives_access = desired.rank() == Rank::Grant
+        || (desired.rank() == Rank::Restriction && desired.identity.kind.ends_with("NetworkPolicy"));
+    if findings.holders.is_some() || (is_outdated && was_refused && gives_access) {
+        pass.progress.note_remaining_access(&desired.identity, findings.holders, &refusal);
+    }
+    let Refusal { reason, message } = refusal;
     if let Some(state) = pass.records.object_mut(&desired.identity).map(|record| &mut record.state) {
         let has_uid = state.uid().is_some();
         // The object is ours. Each retry looks whether admission still changes it. One from a backup needs its UID, or its removal

@@ -2,7 +2,7 @@
 
 use super::{Pass, Stop};
 use crate::api::NamespaceClassBinding;
-use crate::plan::{Outcome, Situation, Step};
+use crate::plan::{Desired, Outcome, Refusal, Situation, Step};
 
 /// What a pass needs from outside: the API server and the pace of removals, or a model of them.
 pub trait Cluster {
@@ -12,6 +12,39 @@ pub trait Cluster {
     /// Checks with the API server what the pass began with: the namespace, its binding and its classes. `binding` is the last one
     /// that the pass has written or observed. A reconcile calls this at most once.
     fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> impl Future<Output = Confirmation>;
+
+    /// Whether a `ClusterRole` is known not to exist. The answer can come from a cache.
+    fn lacks_cluster_role(&mut self, _name: &str) -> impl Future<Output = bool> {
+        async { false }
+    }
+
+    /// Asks the API server whether this role binding could work in the place of the one that has its name. Changes nothing.
+    fn try_role_binding(&mut self, _binding: &Desired) -> impl Future<Output = Trial> {
+        async { Trial::Passed }
+    }
+}
+
+/// The result of [`Cluster::try_role_binding`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Trial {
+    /// Only its name is taken.
+    Passed,
+    /// Its role does not exist.
+    NoRole,
+    /// It would be refused, or there was no answer.
+    Refused(Refusal),
+}
+
+impl From<Outcome> for Trial {
+    /// From the outcome of a creation in a dry run. The API server finds that a name is taken only after all other checks.
+    fn from(outcome: Outcome) -> Self {
+        match outcome {
+            Outcome::Done | Outcome::Applied { .. } | Outcome::PreconditionFailed => Self::Passed,
+            Outcome::Busy { refusal, .. } => Self::Refused(refusal),
+            other => Self::Refused(other.into_refusal()),
+        }
+    }
 }
 
 /// Whether a pass may take something away.

@@ -2,6 +2,7 @@
 
 use super::{Pass, Stop};
 use crate::api::Host;
+use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::host;
 use crate::plan::live::role_binding::is_role_binding;
@@ -31,6 +32,10 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
         {
             let message =
                 "it has the operator's marks, but is not in the class; it is kept, because it may be restored data";
+            if Rank::of(&identity.group, &identity.kind) == Rank::Grant {
+                let why = Refusal { reason: Reason::Unrecorded, message: message.to_owned() };
+                pass.progress.note_remaining_access(identity, None, &why);
+            }
             pass.fail(Some(identity), Reason::Unrecorded, message.to_owned());
         }
     }

@@ -5,8 +5,10 @@ use serde_json::Value;
 
 use super::{Pass, Stop};
 use crate::class::rank::Rank;
+use crate::plan::live::role_binding::{is_role_binding, subjects};
 use crate::plan::record::object::ObjectRecord;
 use crate::plan::record::rules::Obstacles;
+use crate::plan::status::access::Holders;
 use crate::plan::{Cluster, Fate, LiveObject, Outcome, Ownership, Refusal, Step};
 use crate::reason::Reason;
 
@@ -21,9 +23,7 @@ pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let of_rank = |rank| move |object: &ObjectRecord| object.rank() == rank && !object.lifecycle.is_exception;
     let mut access_remains = false;
     for grant in leaving(pass, of_rank(Rank::Grant)) {
-        // One that only waits for finalizers is empty by now.
-        let is_refused = remove(pass, &grant).await?.is_some_and(|reason| reason != Reason::DeleteBlocked);
-        access_remains |= is_refused && grant.is_grant_to_delete();
+        access_remains |= remove(pass, &grant).await?;
     }
     pass.meet(Obstacles { access_remains, ..pass.obstacles });
     for rank in [Rank::Plain, Rank::Restriction] {
@@ -52,16 +52,21 @@ fn unrecorded_exceptions<C>(pass: &Pass<'_, C>) -> Vec<ObjectRecord> {
     if situation.observed.allows_writes(pass.intent()) { restored } else { Vec::new() }
 }
 
-/// Removes an object and its record. If the object stays, returns why.
-async fn remove(pass: &mut Pass<'_, impl Cluster>, record: &ObjectRecord) -> Result<Option<Reason>, Stop> {
-    let (identity, mut is_deleted) = (&record.identity, false);
-    if let Err(Refusal { reason, message }) = remove_live(pass, record, &mut is_deleted).await? {
-        pass.fail(Some(identity), reason, message);
-        return Ok(Some(reason));
+/// Removes an object and its record. Returns whether it is a grant whose deletion was refused.
+async fn remove(pass: &mut Pass<'_, impl Cluster>, record: &ObjectRecord) -> Result<bool, Stop> {
+    let (identity, mut is_deleted, mut holders) = (&record.identity, false, None);
+    if let Err(refusal) = remove_live(pass, record, &mut is_deleted, &mut holders).await? {
+        // One that only waits for finalizers is empty by now.
+        let still_grants = record.is_grant_to_delete() && refusal.reason != Reason::DeleteBlocked;
+        if still_grants {
+            pass.progress.note_remaining_access(identity, holders, &refusal);
+        }
+        pass.fail(Some(identity), refusal.reason, refusal.message);
+        return Ok(still_grants);
     }
     pass.progress.report.deleted.extend(is_deleted.then(|| identity.clone()));
     pass.records.objects.retain(|object| object.identity != *identity);
-    Ok(None)
+    Ok(false)
 }
 
 /// Reads the object, checks that it is ours, and deletes or releases it by its UID. Only a read proves that a deletion is finished.
@@ -69,6 +74,7 @@ async fn remove_live(
     pass: &mut Pass<'_, impl Cluster>,
     record: &ObjectRecord,
     is_deleted: &mut bool,
+    holders: &mut Option<Holders>,
 ) -> Result<Result<(), Refusal>, Stop> {
     let releases = record.lifecycle.is_exception || record.lifecycle.fate() == Fate::Release;
     let (mut just_deleted, mut is_emptied, mut conflicts) = (None, false, 0);
@@ -84,6 +90,7 @@ async fn remove_live(
             None if !is_ours(pass, record, &live) => return Ok(Ok(())),
             None => live.deleting_since.is_some(),
         };
+        *holders = is_role_binding(&record.identity).then(|| Holders::new(&live.whole, subjects(&live.whole)));
         let (object, uid) = (record.reference(), live.uid.clone());
         let step = if releases {
             Step::Disown { object, uid }

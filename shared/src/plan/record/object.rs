@@ -7,6 +7,8 @@ use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::ObjectRef;
 
+const AWAITS_ROLE: &str = "awaitsRole";
+
 /// An object of the inventory.
 #[derive(Clone, Debug)]
 pub(crate) struct ObjectRecord {
@@ -131,6 +133,17 @@ impl ObjectRecord {
             && entry.on_delete == self.lifecycle.retention.rule()
             && (entry.applied.is_empty() || self.state.hashes().is_some())
             && (entry.uid.is_empty() || self.state.uid().is_some())
+            && (entry.unknown.contains_key(AWAITS_ROLE) || !self.awaits_role())
+    }
+
+    /// Whether it is a role binding that was replaced for another role, and that role has not been seen yet.
+    pub(crate) fn awaits_role(&self) -> bool {
+        self.unknown.contains_key(AWAITS_ROLE)
+    }
+
+    pub(crate) fn set_awaits_role(&mut self, awaits: bool) {
+        self.unknown.remove(AWAITS_ROLE);
+        self.unknown.extend(awaits.then(|| (AWAITS_ROLE.to_owned(), true.into())));
     }
 
     pub(crate) fn reference(&self) -> ObjectRef {

@@ -3,8 +3,8 @@
 //! The rules read only the record and the situation. A rule that needs the live object goes into `remove_live` in `pass/remove.rs`,
 //! which checks just before a deletion that the object still has our marks and the recorded UID.
 //!
-//! One deletion is not decided here, because the class still has the object: `delete_to_recreate` in `pass/apply/object.rs` replaces
-//! an object in which an immutable field must change, or a role binding whose subjects cannot be removed.
+//! One deletion is not decided here, because the class still has the object: `pass/apply/object.rs` replaces an object in which
+//! an immutable field must change. For a role binding, `access.rs` decides that.
 
 use wildmatch::WildMatch;
 
@@ -137,7 +137,7 @@ fn is_withdrawn_but_orphaned(case: &Case<'_>) -> bool {
     is_withdrawn(case) && is_orphaned(case)
 }
 
-/// `record/withdrawn.rs` says when a grant is.
+/// `access.rs` says when a grant is.
 fn is_withdrawn(case: &Case<'_>) -> bool {
     matches!(case.record, Recorded::Object(object) if object.is_withdrawn)
 }
@@ -206,7 +206,7 @@ pub(crate) enum Recorded<'a> {
 impl<'a> Recorded<'a> {
     /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the class.
     ///
-    /// `update.rs` records it: `Delete` for a withdrawn grant, unless its item has an annotation; else `Orphan` for what is
+    /// `access.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation; else `Orphan` for what is
     /// [spared](crate::plan::Situation::spared); else the annotation of the item, or what the class said when the object left it.
     pub(crate) fn on_delete(self, of_class: OnDelete) -> OnDelete {
         match self.lifecycle().retention.rule() {
@@ -263,25 +263,10 @@ impl Rendering {
             || self.unknown_items().any(may_be_typo)
             || self.unnamed_grants.iter().any(matches)
     }
-
-    /// Whether the keys of the namespace no longer give this grant, and no update can make it give less.
-    pub(crate) fn no_longer_gives(&self, record: &ObjectRecord) -> bool {
-        let object = &record.identity;
-        let is_its = |(kind, name): &(GroupKind, String)| {
-            let is_its_kind =
-                kind.is(&object.group, &object.kind) || (self.unserved.contains(kind) && resembles(kind, object));
-            *name == object.name && is_its_kind
-        };
-        let mut updated = self.desired.iter().chain(self.waiting.iter().filter_map(Waiting::follows));
-        let lacks_key = self.waiting.iter().any(|item| item.withdrawn && item.is_named(object));
-        record.rank() == Rank::Grant
-            && (record.is_withdrawn || self.revoked.iter().any(is_its) || (lacks_key && !self.may_still_have(object)))
-            && !updated.any(|desired| desired.identity == *object)
-    }
 }
 
 /// Whether an unknown kind can be that of a grant with a typo.
-fn resembles(kind: &GroupKind, grant: &ObjectIdentity) -> bool {
+pub(super) fn resembles(kind: &GroupKind, grant: &ObjectIdentity) -> bool {
     kind.group == grant.group || kind.kind.eq_ignore_ascii_case(&grant.kind)
 }
 

@@ -24,7 +24,6 @@ impl Records {
         }
         if let Intent::Converge(goal) = intent {
             records.add_objects_of(goal);
-            records.withdraw_what_may_not_wait(situation, goal);
         }
         records.decide(situation, intent, obstacles);
         if let Intent::Converge(goal) = intent {
@@ -82,17 +81,22 @@ impl Records {
     fn remember_what_classes_say(&mut self, situation: &Situation, intent: &Intent) {
         let is_released =
             |object: &ObjectRecord| object.lifecycle.is_exception && situation.observed.allows_writes(intent);
+        let removal_waits = matches!(intent, Intent::Converge(goal) if self.removal_waits(&situation.observed, goal));
         for object in self.objects.iter_mut().filter(|object| !is_released(object)) {
-            object.note_withdrawal(situation, intent);
-            if !object.is_withdrawn && situation.spared.contains(&object.identity) {
-                object.lifecycle.retention.record(OnDelete::Orphan, situation.observed.bound_class());
-            }
+            object.note_access(situation, intent, removal_waits);
         }
         for field in self.fields.iter_mut().filter(|field| field.lifecycle.is_stale) {
             if situation.spared_fields.contains(&field.id) {
                 field.lifecycle.retention.record(OnDelete::Orphan, None);
             }
         }
+    }
+
+    /// Whether something that the namespace's class does not have waits for its turn.
+    fn removal_waits(&self, observed: &Observed, goal: &Convergence) -> bool {
+        let stale = self.objects.iter().filter(|it| !goal.rendering.has(&it.identity)).map(|it| &it.lifecycle);
+        let mut all = stale.chain(self.fields.iter().map(|field| &field.lifecycle));
+        observed.bound_class() == Some(&goal.class) && all.any(|it| it.removal.class().is_some())
     }
 
     /// Adds the new objects of the class. The recorded objects that it does not have are stale.

@@ -2,8 +2,8 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::{report, set, waiting};
-use crate::api::conditions::{IN_SCOPE, READY};
+use super::{access, report, set, waiting};
+use crate::api::conditions::{ACCESS_REMAINS, IN_SCOPE, READY};
 use crate::api::{Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, get_condition};
 use crate::plan::input::intent::departure;
 use crate::plan::record::Records;
@@ -84,6 +84,7 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     note_intent(status, observed, end.progress);
     note_ready(status, &binding.spec.class_name, observed, end);
     note_scope(observed, status);
+    access::note(status, observed, end.progress);
     waiting::note(&mut binding, end.records, *turn, observed.now);
     Some(binding)
 }
@@ -102,6 +103,7 @@ fn given_up(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceCla
     // The objects are no longer checked.
     set(status, READY, None, Reason::OutOfScope.as_str(), message, observed.now);
     waiting::clear(status);
+    access::clear(status);
     binding
 }
 
@@ -171,9 +173,11 @@ pub(crate) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceC
 pub(crate) fn only_repeats(stored: &NamespaceClassBinding, settled: &NamespaceClassBinding) -> bool {
     let without_numbers = |binding: &NamespaceClassBinding| {
         let mut binding = binding.clone();
-        let ready = binding.status.as_mut()?.conditions.iter_mut().find(|it| it.type_ == READY)?;
-        let words = ready.message.split(' ').filter(|word| !word.contains(|letter: char| letter.is_ascii_digit()));
-        ready.message = words.collect();
+        let conditions = binding.status.as_mut()?.conditions.iter_mut();
+        for said in conditions.filter(|it| [READY, ACCESS_REMAINS].contains(&it.type_.as_str())) {
+            let words = said.message.split(' ').filter(|word| !word.contains(|letter: char| letter.is_ascii_digit()));
+            said.message = words.collect();
+        }
         Some(binding)
     };
     let ready = stored.status.as_ref().and_then(|status| get_condition(&status.conditions, READY));

@@ -24,11 +24,12 @@ enum Wrong {
 use Wrong::{Gone, Is};
 
 /// Values for a day.
-const ALWAYS: [(&str, &str, &str); 25] = [
+const ALWAYS: [(&str, &str, &str); 26] = [
     ("nsclass_definitions_missing", "pod=\"controller-a\"", "0x1500"),
     // A watch ends with an error now and then.
     ("nsclass_watch_errors_total", "pod=\"controller-a\",kind=\"drift\"", "0x10 2x10 4x1480"),
     ("nsclass_removals_waiting", "pod=\"controller-a\"", "0x1500"),
+    ("nsclass_access_remains", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_rollouts_halted", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_leader", "pod=\"controller-a\"", "1x1500"),
     ("nsclass_leader", "pod=\"controller-b\"", "0x1500"),
@@ -228,6 +229,12 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
         about: "a class of forty namespaces is deleted",
         wrong: &[Is("nsclass_removals_waiting", "pod=\"controller-a\"", "0x9 37-1x36 0x1450")],
         at: &[("9m", false), ("11m", true), ("25m", true), ("60m", false)],
+    },
+    Scenario {
+        alert: "NsclassAccessRemains",
+        about: "a webhook keeps a group in its role binding for twenty minutes",
+        wrong: &[Is("nsclass_access_remains", "pod=\"controller-a\"", "0x9 1x20 0x1470")],
+        at: &[("12m", false), ("17m", true), ("40m", false)],
     },
     Scenario {
         alert: "NsclassRolloutHalted",

@@ -140,9 +140,10 @@ async fn fault11_c49_a_missing_permission_affects_only_its_own_items() -> Result
     operator.program().ensure_running()
 }
 
-/// The API server looks up only a role that its client may not bind, so an admin would not meet this refusal.
+/// The API server looks up only a role that its client may not bind, so an admin would not meet these refusals. This controller may
+/// not list roles either.
 #[tokio::test]
-async fn c50_a_role_binding_loses_its_old_role_although_the_new_one_does_not_exist() -> Result<()> {
+async fn c50_a_role_binding_keeps_its_role_if_the_new_one_is_missing_or_may_not_be_bound() -> Result<()> {
     let cp = ControlPlane::start(Options::default()).await?;
     let rules = "
 - { apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [get, list, watch, create, patch, delete] }
@@ -150,20 +151,24 @@ async fn c50_a_role_binding_loses_its_old_role_although_the_new_one_does_not_exi
 ---";
     cp.apply_yaml(&ROLE.replace("\n---", rules)).await?;
     let identity = Some(Identity::user(USER, &[]));
-    let _operator = Operator::start(&cp, OperatorOptions { identity, ..OperatorOptions::default() }).await?;
+    let operator = Operator::start(&cp, OperatorOptions { identity, ..OperatorOptions::default() }).await?;
     let world = World::new(&cp, "c50");
     world.class("std", items(&[grant()])).await?;
     world.namespace("pay").of_class("std").create().await?;
     world.ready("pay", "std").await?;
 
-    let mut typo = grant();
-    typo["roleRef"]["name"] = json!("veiw");
-    world.class("std", items(&[typo])).await?;
-    says(&world.not_ready("pay", "ApplyFailed").await?, &["its role veiw does not exist"])?;
     let grants = objects(&world, "pay", "rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings");
-    ensure!(grants.get_opt("team").await?.is_none(), "it still gives the old role");
+    let before = grants.get("team").await?;
+    for (role, reason, words) in
+        [("veiw", "ApplyFailed", "ClusterRole veiw does not exist"), ("edit", "Forbidden", "bind")]
+    {
+        let mut edit = grant();
+        edit["roleRef"]["name"] = json!(role);
+        world.class("std", items(&[edit])).await?;
+        says(&world.not_ready("pay", reason).await?, &[words])?;
+    }
     world.class("std", items(&[grant()])).await?;
     world.ready("pay", "std").await?;
-    ensure!(grants.get("team").await?.data["roleRef"]["name"] == "admin");
-    Ok(())
+    ensure!(grants.get("team").await? == before, "it was changed");
+    says(&operator.log()?, &["grant list and watch on clusterroles"])
 }

@@ -1,23 +1,21 @@
-//! The ordinary life of a class: withdrawn access goes first, nothing else goes until its successor is understood, and history does not
+//! The ordinary life of a class: withdrawn access goes at once, nothing else goes until its successor is understood, and history does not
 //! matter (class.md C50, C36, C05).
-
-use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use kube::api::{Patch, PatchParams, PostParams};
-use nsclass_testkit::{World, eventually, served, until_rule_denies};
+use nsclass_testkit::{World, eventually, served};
 use serde_json::{Value, json};
 
 use super::{GRANT, MAP, Object, POLICY, annotated, deny, item, map};
 use crate::namespaces::classes::stage::{Stage, ensure_maps, follows, items, says};
 
-const TEAMS: &str = "var.nsclass.io/teams";
-const RBAC: &str = "rbac.authorization.k8s.io";
+pub(super) const TEAMS: &str = "var.nsclass.io/teams";
+pub(super) const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// A role binding for all teams of the namespace.
-fn crew(role: &str) -> Value {
+pub(super) fn crew(role: &str) -> Value {
     let subjects = json!([{ "nsclass.io/for-each": TEAMS, "kind": "Group", "name": "{{ .Item }}" }]);
     item(
         GRANT,
@@ -26,11 +24,11 @@ fn crew(role: &str) -> Value {
     )
 }
 
-fn groups(names: &[&str]) -> Value {
+pub(super) fn groups(names: &[&str]) -> Value {
     names.iter().map(|name| json!({ "apiGroup": RBAC, "kind": "Group", "name": name })).collect()
 }
 
-async fn annotate(world: &World, short: &str, key: &str, value: &str) -> Result<()> {
+pub(super) async fn annotate(world: &World, short: &str, key: &str, value: &str) -> Result<()> {
     let patch = Patch::Merge(json!({ "metadata": { "annotations": { key: value } } }));
     Ok(world.namespaces().patch(&world.name(short), &PatchParams::default(), &patch).await.map(drop)?)
 }
@@ -85,85 +83,6 @@ async fn c50_a_tenant_keeps_no_subject_by_making_its_role_binding_invalid() -> R
     annotate(&world, "pay", "note", "a").await?;
     grant.has("/subjects", groups(&["stays", "new"])).await?;
     world.ready("pay", "std").await.map(drop)
-}
-
-#[tokio::test]
-async fn c50_a_role_binding_goes_if_a_webhook_keeps_failing_to_allow_the_removal_of_a_subject() -> Result<()> {
-    let world = Stage::open("c50-down").await?;
-    let class = world.class("std", items(&[crew("view")])).await?;
-    world.namespace("pay").of_class("std").annotation(TEAMS, "former,stays").create().await?;
-    follows(&world, "pay", &class).await?;
-    let name = world.name("pay");
-    let webhook = |operations: &[&str]| {
-        let webhook = json!({
-            "name": "down.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
-            "clientConfig": { "service": { "namespace": name, "name": "absent" } },
-            "namespaceSelector": { "matchLabels": { "kubernetes.io/metadata.name": name } },
-            "rules": [{ "apiGroups": [RBAC], "apiVersions": ["v1"], "operations": operations, "resources": ["rolebindings"] }],
-        });
-        let (version, kind) = ("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration");
-        json!({ "apiVersion": version, "kind": kind, "metadata": { "name": name }, "webhooks": [webhook] }).to_string()
-    };
-    world.cp.apply_yaml(&webhook(&["CREATE", "UPDATE"])).await?;
-    let (grant, dry_run) = (Object(&world, "pay", GRANT, "crew"), PatchParams::default().dry_run());
-    eventually("the webhook fails", async || {
-        let answer = grant.api().patch("crew", &dry_run, &Patch::Merge(json!({ "subjects": [] }))).await;
-        ensure!(answer.is_err_and(|error| error.to_string().contains("failed calling webhook")));
-        Ok(())
-    })
-    .await?;
-
-    let start = Instant::now();
-    annotate(&world, "pay", TEAMS, "stays").await?;
-    eventually("the role binding is deleted", async || {
-        ensure!(grant.api().get_opt("crew").await?.is_none(), "it exists");
-        Ok(())
-    })
-    .await?;
-    ensure!(start.elapsed() > Duration::from_secs(25), "a short failure took the access of all subjects");
-    world.cp.apply_yaml(&webhook(&["CONNECT"])).await?;
-    grant.has("/subjects", groups(&["stays"])).await.map(drop)
-}
-
-#[tokio::test]
-async fn c50_a_role_binding_goes_if_a_policy_refuses_to_remove_a_subject() -> Result<()> {
-    let world = Stage::open("c50-frozen").await?;
-    let class = world.class("std", items(&[crew("view")])).await?;
-    world.namespace("pay").of_class("std").annotation(TEAMS, "former,stays").create().await?;
-    follows(&world, "pay", &class).await?;
-    let name = world.name("pay");
-    let rule =
-        json!({ "apiGroups": [RBAC], "apiVersions": ["v1"], "operations": ["*"], "resources": ["rolebindings"] });
-    let policy = json!({
-        "matchConstraints": { "namespaceSelector": { "matchLabels": { "frozen": name } }, "resourceRules": [rule] },
-        "validations": [{ "expression": "request.operation == 'DELETE'", "message": "frozen" }],
-    });
-    for (kind, spec) in
-        [("Policy", policy), ("PolicyBinding", json!({ "policyName": name, "validationActions": ["Deny"] }))]
-    {
-        let (version, kind) = ("admissionregistration.k8s.io/v1", format!("ValidatingAdmission{kind}"));
-        let object = json!({ "apiVersion": version, "kind": kind, "metadata": { "name": name }, "spec": spec });
-        world.cp.apply_yaml(&object.to_string()).await?;
-    }
-    let (namespaces, now) = (world.namespaces(), PatchParams::default());
-    let frozen = |value: Option<&str>| Patch::Merge(json!({ "metadata": { "labels": { "frozen": value } } }));
-    namespaces.patch(&name, &now, &frozen(Some(&name))).await?;
-    let (grant, dry_run) = (Object(&world, "pay", GRANT, "crew"), PatchParams::default().dry_run());
-    until_rule_denies("denied request: frozen", async || grant.api().patch("crew", &dry_run, &frozen(None)).await)
-        .await?;
-
-    // New access only waits.
-    annotate(&world, "pay", TEAMS, "former,stays,new").await?;
-    world.not_ready("pay", "AdmissionDenied").await?;
-    grant.has("/subjects", groups(&["former", "stays"])).await?;
-    annotate(&world, "pay", TEAMS, "stays").await?;
-    eventually("the role binding is deleted", async || {
-        ensure!(grant.api().get_opt("crew").await?.is_none(), "it exists");
-        Ok(())
-    })
-    .await?;
-    namespaces.patch(&name, &now, &frozen(None)).await?;
-    grant.has("/subjects", groups(&["stays"])).await.map(drop)
 }
 
 #[tokio::test]

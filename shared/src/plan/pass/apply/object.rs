@@ -1,26 +1,24 @@
 //! The requests for one object of a class (class.md C31, C33, C34). Its record says which comes first. If another client gets in
 //! between, the next attempt begins with a read.
 
-use jiff::SignedDuration;
+mod role_binding;
+
 use serde_json::{Value, json};
 
-use crate::api::conditions::READY;
-use crate::api::{Adoption, Drift, Immutable, get_condition};
+use crate::api::{Adoption, Drift, Immutable};
 use crate::class::rank::Rank;
 use crate::names::{OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION};
 use crate::plan::input::exceptions::{names_object, released};
-use crate::plan::live::role_binding::{has_other_role, is_role_binding, remaining_subjects};
+use crate::plan::live::role_binding::is_role_binding;
 use crate::plan::live::{drift, fields};
 use crate::plan::pass::{Pass, Stop, binding};
-use crate::plan::record::object::State;
-use crate::plan::{Cluster, Desired, Inspected, LiveObject, Observed, Outcome, Ownership, Precondition, Refusal, Step};
+use crate::plan::record::object::{ObjectRecord, State};
+use crate::plan::status::access::Holders;
+use crate::plan::{Cluster, Desired, Inspected, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
 use crate::reason::Reason;
 
 /// If another client keeps creating and deleting the object, the next pass continues.
 const MOST_ATTEMPTS: u8 = 6;
-
-/// How long an error can count as temporary, such as that of a webhook that restarts.
-const TEMPORARY: SignedDuration = SignedDuration::from_secs(30);
 
 /// How an object is in the end, unless it has failed.
 #[derive(Debug)]
@@ -50,6 +48,8 @@ pub(super) struct Findings {
     pub(super) was_reduced: bool,
     /// The UID for which an update was sent.
     pub(super) updated_uid: Option<String>,
+    /// Who keeps a role that the manifest does not give them, after a role binding was read for that.
+    pub(super) holders: Option<Holders>,
 }
 
 /// How an attempt begins.
@@ -116,7 +116,9 @@ pub(super) async fn apply(
         (State::Applied { .. }, Some(_)) => Attempt::Inspect,
         _ => Attempt::Read,
     };
-    let is_doubtful = recorded.uid().is_none() && !pass.intent().rendering().is_some_and(|it| it.has(identity));
+    let is_being_replaced = pass.records.object(identity).is_some_and(ObjectRecord::awaits_role);
+    let is_doubtful =
+        recorded.uid().is_none() && !is_being_replaced && !pass.intent().rendering().is_some_and(|it| it.has(identity));
     let mut object = Object {
         pass,
         desired,
@@ -168,6 +170,7 @@ impl<C: Cluster> Object<'_, '_, C> {
         if self.is_doubtful {
             return Ok(Applied::NotRepaired);
         }
+        self.findings.updated_uid = None;
         // With the UID of its predecessor in the binding, a crash would leave an object that looks like that of others.
         if self.pass.records.object_mut(&self.desired.identity).is_some_and(|record| record.state.forget_uid()) {
             binding::write_ahead(self.pass).await?;
@@ -189,6 +192,9 @@ impl<C: Cluster> Object<'_, '_, C> {
             return Ok(Applied::NotRepaired);
         }
         self.has_owners = self.has_owners(&live);
+        if live.deleting_since.is_some() && is_role_binding(&self.desired.identity) && self.may_take(&live) {
+            self.reduce_deleted_role_binding(&live).await?;
+        }
         ensure_not_being_deleted(&live)?;
         let was_recorded = self.recorded.uid().is_some() || self.recorded.hashes().is_some();
         match self.ownership(&live) {
@@ -270,48 +276,25 @@ impl<C: Cluster> Object<'_, '_, C> {
 
     async fn after_failed_write(&mut self, outcome: Outcome) -> Break {
         let Desired { identity, settings, .. } = self.desired;
-        // The role is the only immutable field of a role binding.
-        let may_recreate = (settings.immutable == Immutable::Recreate || self.is_usurped || is_role_binding(identity))
-            && !identity.group_kind().holds_data();
+        let may_recreate =
+            (settings.immutable == Immutable::Recreate || self.is_usurped) && !identity.group_kind().holds_data();
         match outcome {
             Outcome::PreconditionFailed => Break::Retry(Attempt::Read),
+            Outcome::Refused(refusal) if is_role_binding(identity) => {
+                self.after_refused_role_binding(refusal).await.unwrap_or_else(Break::Stop)
+            }
             Outcome::Refused(Refusal { reason: Reason::ImmutableField, .. }) if may_recreate => {
                 Break::Retry(Attempt::Recreate)
-            }
-            Outcome::Refused(refusal) if is_role_binding(identity) && refusal.reason != Reason::KindUnreachable => {
-                self.withdraw_access().await.err().unwrap_or(Break::Fail(refusal))
             }
             other => Break::Fail(other.into_refusal()),
         }
     }
 
-    /// Takes from a role binding what its manifest no longer gives, although the API server refuses that manifest (class.md C50).
-    async fn withdraw_access(&mut self) -> Result<(), Break> {
-        let Outcome::Read(Some(live)) = self.pass.send(Step::Read(self.desired.reference())).await? else {
-            return Ok(());
-        };
-        if self.ownership(&live) != Ownership::Ours {
-            return Ok(());
-        }
-        if has_other_role(&live.whole, &self.desired.manifest) {
-            return Err(Break::Retry(Attempt::Recreate));
-        }
-        let Some(subjects) = remaining_subjects(&live.whole, &self.desired.manifest) else { return Ok(()) };
-        self.findings.was_reduced = true;
-        match self.pass.send(Step::patch(self.desired.reference(), &live.uid, json!({ "subjects": subjects }))).await? {
-            Outcome::Refused(refusal) if is_lasting(&refusal, &self.pass.situation.observed) => {
-                Err(Break::Retry(Attempt::Recreate))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// Deletes an object that no update can correct. This is the only deletion of an object that its class has.
+    /// Deletes an object that no update can correct.
     async fn delete_to_recreate(&mut self) -> Result<Applied, Break> {
         let live = self.read().await?;
         ensure_not_being_deleted(&live)?;
-        let ownership = self.ownership(&live);
-        if ownership != Ownership::Ours && !(ownership == Ownership::Foreign && self.is_usurped) {
+        if !self.may_take(&live) {
             return Err(if self.recorded.uid().is_some() {
                 fail(
                     Reason::NotOwned,
@@ -324,11 +307,12 @@ impl<C: Cluster> Object<'_, '_, C> {
                 )
             });
         }
-        if is_role_binding(&self.desired.identity) && !live.finalizers.is_empty() {
-            // A finalizer would keep the old role in effect.
-            self.pass.send(Step::Revoke { object: self.desired.reference(), uid: live.uid.clone() }).await?;
-        }
-        Err(match self.pass.send(Step::Delete { object: self.desired.reference(), uid: live.uid }).await? {
+        Err(self.delete(&live).await?)
+    }
+
+    /// Sends the deletion. Returns how to go on.
+    async fn delete(&mut self, live: &LiveObject) -> Result<Break, Stop> {
+        Ok(match self.pass.send(Step::Delete { object: self.desired.reference(), uid: live.uid.clone() }).await? {
             Outcome::Read(None) => Break::Retry(Attempt::Create),
             Outcome::DeleteAccepted | Outcome::PreconditionFailed => Break::Retry(Attempt::Read),
             other => Break::Fail(other.into_refusal()),
@@ -420,6 +404,12 @@ impl<C: Cluster> Object<'_, '_, C> {
         Step::Apply { object, manifest, precondition, force: self.force || self.desired.rank() == Rank::Grant }
     }
 
+    /// Whether the live object is ours, or has taken a name that only ours may have.
+    fn may_take(&self, live: &LiveObject) -> bool {
+        let ownership = self.ownership(live);
+        ownership == Ownership::Ours || (ownership == Ownership::Foreign && self.is_usurped)
+    }
+
     fn repairs(&self) -> bool {
         self.desired.settings.drift == Drift::Repair
     }
@@ -448,16 +438,6 @@ impl<C: Cluster> Object<'_, '_, C> {
             self.namespace_uid(),
         )
     }
-}
-
-/// Whether a retry is unlikely to succeed until the cause is corrected.
-fn is_lasting(refusal: &Refusal, observed: &Observed) -> bool {
-    let ready = observed.status().and_then(|status| get_condition(&status.conditions, READY));
-    let is_old = ready.is_some_and(|ready| {
-        ready.status == "False" && observed.now.duration_since(ready.last_transition_time.0) >= TEMPORARY
-    });
-    matches!(refusal.reason, Reason::InvalidManifest | Reason::Forbidden | Reason::AdmissionDenied)
-        || (refusal.reason == Reason::ApplyFailed && is_old)
 }
 
 fn ensure_not_being_deleted(live: &LiveObject) -> Result<(), Break> {

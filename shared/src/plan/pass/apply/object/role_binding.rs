@@ -1,0 +1,96 @@
+//! The requests for a role binding whose manifest was refused. `record/access.rs` decides which are sent (class.md C50).
+
+use serde_json::{Value, json};
+
+use super::{Attempt, Break, Object};
+use crate::plan::live::role_binding::{has_other_role, names, role_of, subjects};
+use crate::plan::pass::apply::missing_role;
+use crate::plan::pass::{Stop, binding};
+use crate::plan::record::access::{Access, Case, FailedUpdate, Role};
+use crate::plan::status::access::Holders;
+use crate::plan::{Cluster, LiveObject, Outcome, Refusal, Step, Trial};
+use crate::reason::Reason;
+
+impl<C: Cluster> Object<'_, '_, C> {
+    /// Takes from the live role binding what its manifest no longer gives, as far as that harms no subject that is still named.
+    pub(super) async fn after_refused_role_binding(&mut self, mut refusal: Refusal) -> Result<Break, Stop> {
+        let live = match self.pass.send(Step::Read(self.desired.reference())).await? {
+            Outcome::Read(Some(live)) if self.may_take(&live) => live,
+            // That attempt says why an object of others is not deleted.
+            Outcome::Read(Some(_)) if refusal.reason == Reason::ImmutableField => {
+                return Ok(Break::Retry(Attempt::Recreate));
+            }
+            _ => return Ok(Break::Fail(refusal)),
+        };
+        let (manifest, mut role) = (&self.desired.manifest, Role::Same);
+        if has_other_role(&live.whole, manifest) {
+            (role, refusal) = match self.obstacle_to_new_role().await {
+                Some(obstacle) => (Role::OtherThatFails, obstacle),
+                None => (Role::OtherThatWorks, refusal),
+            };
+        }
+        let (named, mut unnamed): (Vec<_>, Vec<_>) = subjects(&live.whole).iter().partition(|it| names(manifest, it));
+        let mut update = FailedUpdate { role, named: named.len(), unnamed: unnamed.len(), patch_has_failed: false };
+        let is_reported = loop {
+            match Case::Failed(update).decide() {
+                Access::Reduce if self.keep_only(&live, &named).await? => (update.unnamed, unnamed) = (0, Vec::new()),
+                Access::Reduce => update.patch_has_failed = true,
+                Access::Replace | Access::Delete => match self.delete_role_binding(&live, role).await? {
+                    Break::Fail(why) if update.role == Role::OtherThatWorks => {
+                        (update.role, refusal) = (Role::OtherThatFails, why);
+                    }
+                    Break::Fail(_) => break true,
+                    next => return Ok(next),
+                },
+                access => break access == Access::Report,
+            }
+        };
+        unnamed.extend(named.iter().filter(|_| role != Role::Same));
+        self.findings.holders = Some(Holders::new(&live.whole, unnamed.into_iter().filter(|_| is_reported)));
+        Ok(Break::Fail(refusal))
+    }
+
+    /// Why the new role binding cannot work, unless tenants control that.
+    async fn obstacle_to_new_role(&mut self) -> Option<Refusal> {
+        let role = role_of(&self.desired.manifest);
+        // A `Role` of the class that the controller may not create is missing through no fault of a tenant.
+        let failures = &self.pass.progress.report.failures;
+        let is_forbidden =
+            failures.iter().any(|it| it.object.as_ref() == Some(&role) && it.reason == Reason::Forbidden);
+        match self.pass.cluster.try_role_binding(self.desired).await {
+            Trial::Refused(refusal) if refusal.reason != Reason::QuotaExceeded => Some(refusal),
+            Trial::NoRole if role.namespace.is_none() || is_forbidden => Some(missing_role(&role)),
+            _ => None,
+        }
+    }
+
+    /// The record comes first, so that a pass after a crash creates the new role binding also if its class cannot be applied.
+    async fn delete_role_binding(&mut self, live: &LiveObject, role: Role) -> Result<Break, Stop> {
+        self.pass.confirm().await?;
+        if let Some(record) = self.pass.records.object_mut(&self.desired.identity).filter(|_| role != Role::Same) {
+            record.state.doubt();
+            record.set_awaits_role(true);
+            binding::write_ahead(self.pass).await?;
+        }
+        self.delete(live).await
+    }
+
+    /// A finalizer keeps a deleted role binding in effect. It loses the subjects that should not have its role.
+    pub(super) async fn reduce_deleted_role_binding(&mut self, live: &LiveObject) -> Result<(), Stop> {
+        let manifest = &self.desired.manifest;
+        let stays = |subject: &&Value| names(manifest, subject) && !has_other_role(&live.whole, manifest);
+        let (staying, mut going): (Vec<_>, Vec<_>) = subjects(&live.whole).iter().partition(stays);
+        if !going.is_empty() && self.keep_only(live, &staying).await? {
+            going.clear();
+        }
+        self.findings.holders = Some(Holders::new(&live.whole, going));
+        Ok(())
+    }
+
+    /// Returns whether the other subjects are gone.
+    async fn keep_only(&mut self, live: &LiveObject, subjects: &[&Value]) -> Result<bool, Stop> {
+        self.findings.was_reduced = true;
+        let patch = Step::patch(self.desired.reference(), &live.uid, json!({ "subjects": subjects }));
+        Ok(!matches!(self.pass.send(patch).await?, Outcome::Refused(_)))
+    }
+}

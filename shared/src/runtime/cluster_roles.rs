@@ -1,0 +1,94 @@
+//! Which `ClusterRole`s exist (class.md C50). For a process that may not list them, all do.
+
+use std::collections::BTreeSet;
+use std::mem::take;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+
+use futures::StreamExt;
+use k8s_openapi::api::rbac::v1::ClusterRole;
+use kube::api::ListParams;
+use kube::core::PartialObjectMeta;
+use kube::runtime::watcher::{Config, Event};
+use kube::{Api, Client, ResourceExt};
+use tokio_util::sync::CancellationToken;
+
+use super::{FailureLog, WATCH_SECONDS, watch_cluster};
+use crate::mutex::lock;
+
+/// The names of the roles. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct ClusterRoles(Arc<Mutex<Known>>);
+
+#[derive(Debug, Default)]
+struct Known {
+    names: BTreeSet<String>,
+    is_forbidden: bool,
+}
+
+impl ClusterRoles {
+    /// Whether a role is known not to exist. Only one that the watch has not seen costs a request, because it may be new.
+    pub async fn lack(&self, client: &Client, name: &str) -> bool {
+        let (is_seen, is_listed) = {
+            let known = lock(&self.0);
+            (known.is_forbidden || known.names.contains(name), !known.names.is_empty())
+        };
+        !is_seen && Self::lack_now(client, name).await.unwrap_or(is_listed)
+    }
+
+    /// Whether the API server says that a role does not exist. It needs only the rights of the watch.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub async fn lack_now(client: &Client, name: &str) -> kube::Result<bool> {
+        let name = name.replace('\\', r"\\").replace(',', r"\,").replace('=', r"\=");
+        let named = ListParams::default().fields(&format!("metadata.name={name}"));
+        match Api::<ClusterRole>::all(client.clone()).list_metadata(&named).await {
+            Err(kube::Error::Api(status)) if status.code == 403 => Ok(false),
+            listed => Ok(listed?.items.is_empty()),
+        }
+    }
+
+    /// Follows the roles until shutdown. After the first list, it calls `changed` with each name that comes or goes.
+    ///
+    /// # Errors
+    /// Never; this is the result of a supervised task.
+    pub async fn follow(
+        self,
+        client: Client,
+        changed: impl Fn(&str),
+        shutdown: CancellationToken,
+    ) -> anyhow::Result<()> {
+        let api = Api::<PartialObjectMeta<ClusterRole>>::all(client);
+        let mut events =
+            pin!(watch_cluster(api, Config::default().timeout(WATCH_SECONDS)).take_until(shutdown.cancelled()));
+        let (mut relist, mut log) = (BTreeSet::new(), FailureLog::default());
+        while let Some(event) = events.next().await {
+            let mut known = lock(&self.0);
+            known.is_forbidden &= event.is_err() || matches!(event, Ok(Event::Init));
+            match event {
+                Ok(Event::Init) => relist.clear(),
+                Ok(Event::InitApply(role)) => drop(relist.insert(role.name_any())),
+                Ok(Event::InitDone) => {
+                    let before = std::mem::replace(&mut known.names, take(&mut relist));
+                    before.symmetric_difference(&known.names).filter(|_| !before.is_empty()).for_each(|it| changed(it));
+                }
+                Ok(Event::Apply(role)) if known.names.insert(role.name_any()) => changed(&role.name_any()),
+                Ok(Event::Delete(role)) if known.names.remove(&role.name_any()) => changed(&role.name_any()),
+                Err(error) if FailureLog::status(&error).is_some_and(|status| status.code == 403) => {
+                    let is_news = !std::mem::replace(&mut known.is_forbidden, true);
+                    if is_news {
+                        tracing::warn!(
+                            "not checking that the roles of role bindings exist: grant list and watch on clusterroles"
+                        );
+                    }
+                }
+                Err(error) if log.is_news(&error) => {
+                    tracing::warn!(kind = "ClusterRole", %error, "watch failed; restarting it");
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+}
