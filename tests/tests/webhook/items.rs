@@ -34,6 +34,11 @@ fn typo() -> Value {
     policy(&json!({ "podSelecter": {} }))
 }
 
+fn grant([kind, role]: [&str; 2], subject: &str) -> Value {
+    let fields = json!({ "roleRef": { "kind": kind, "name": role }, "subjects": [{ "kind": subject, "name": "a" }] });
+    item("rbac.authorization.k8s.io/v1", "RoleBinding", fields)
+}
+
 /// The warnings of a request that must be allowed.
 async fn warnings(client: Client, method: Method, uri: String, body: &Value) -> Result<String> {
     let media = if method == Method::PATCH { "application/merge-patch+json" } else { "application/json" };
@@ -83,6 +88,8 @@ async fn a19_an_edit_is_refused_only_if_the_api_server_would_refuse_its_item() -
         (item("v1", "ResourceQuota", json!({ "spec": { "hard": { "pods": true } } })), "must be a string or a number"),
         (item("v1", "ResourceQuota", json!({ "spec": { "hard": { "memory": "64GB" } } })), "is not a quantity"),
         (item("networking.k8s.io/v1", "Networkpolicy", json!({})), "did you mean NetworkPolicy?"),
+        (grant(["Clusterrole", "view"], "Group"), "is not ClusterRole or Role"),
+        (grant(["ClusterRole", "view"], "group"), "is not Group or User or ServiceAccount"),
         (item("v1", "NetworkPolicy", json!({})), "did you mean networking.k8s.io/v1?"),
     ];
     for (item, words) in wrong {
@@ -199,6 +206,18 @@ async fn a27_a_class_gets_a_warning_while_the_controller_lacks_a_right_for_it() 
         let said = warnings_of_edit(&world, &edit).await?;
         ensure!(said.is_empty(), "{said}");
         Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a27_a_missing_cluster_role_is_only_a_warning() -> Result<()> {
+    let stage = Stage::open("a27-role").await?;
+    stage.create("std", &[config_map("a")]).await??;
+    let items = [grant(["ClusterRole", "view"], "Group"), grant(["ClusterRole", "admn,a=b"], "Group")];
+    ensure!(!warnings_of_edit(&stage, &items[..1]).await?.contains("does not exist"));
+    eventually("the webhook warns", async || {
+        says(&warnings_of_edit(&stage, &items[1..]).await?, &["roleRef.name", "admn,a=b", "does not exist"])
     })
     .await
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::helm::{Helm, RELEASE};
-use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Options, Program, World, eventually};
+use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Options, Program, World, eventually, says};
 use serde_json::json;
 
 use crate::installation::chart::installed::helm;
@@ -127,7 +127,37 @@ async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
     let (code, said) = (program.wait(GENEROUS).await?.code(), program.stderr()?);
     ensure!(code == Some(2) && said.contains("is for nsclass-system/nsclass-controller"), "{code:?}: {said}");
     ensure!(program.stdout()?.is_empty());
-    Ok(())
+    fs::write(file, CLASS.replace("name: edit", "name: admn"))?;
+    missing_roles_and_recorded_objects_count(&cp, &admin, file).await
+}
+
+/// `file` has a class with the role `admn`.
+async fn missing_roles_and_recorded_objects_count(cp: &ControlPlane, admin: &Path, file: &str) -> Result<()> {
+    let program = Program::named("nsclass").args(["rbac-check", "-f", file]).env("KUBECONFIG", admin).start().await?;
+    program.wait(GENEROUS).await?;
+    says(&program.stderr()?, &["ClusterRole \"admn\" does not exist"])?;
+
+    let namespace = "{ apiVersion: v1, kind: Namespace, metadata: { name: pay, labels: { nsclass.io/name: team } } }";
+    cp.apply_yaml(namespace).await?;
+    for (role, is_blocked) in [("name: edit", false), ("name: view", true)] {
+        fs::write(file, CLASS.replace("name: edit", role))?;
+        let plan =
+            Program::named("nsclass").args(["plan", "--check", "-f", file]).env("KUBECONFIG", admin).start().await?;
+        ensure!(plan.wait(GENEROUS).await?.code() == Some(1), "{}", plan.stderr()?);
+        ensure!(plan.stdout()?.contains("the controller may not bind") == is_blocked, "{}", plan.stdout()?);
+    }
+
+    let binding = json!({
+        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClassBinding", "metadata": { "name": "pay" },
+        "spec": { "namespaceName": "pay", "className": "pruned", "instance": "default" },
+        "status": { "inventory": [{ "version": "v1", "kind": "PodTemplate", "namespace": "pay", "name": "a" }] },
+    });
+    cp.apply_yaml(&binding.to_string()).await?;
+    let words = [
+        "class pruned: the controller cannot get, list, watch, patch, delete podtemplates",
+        "nsclass-default-class-pruned",
+    ];
+    says(&check(admin, &[]).await?.1, &words)
 }
 
 #[tokio::test]
