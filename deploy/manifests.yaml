@@ -1529,8 +1529,9 @@ spec:
                   `onDelete`, if the item sets it; `from`, the class that set it instead;
                   `class`, the previous class of an object that waits to be removed;
                   `renewed`, if it was in an earlier namespace with this name; `revoked`,
-                  if it is a grant that was withdrawn; and `going`, if its removal
-                  has begun.
+                  if it is a grant that was withdrawn; `awaitsRole`, if it is a role
+                  binding whose new role has not been seen yet; and `going`, if its
+                  removal has begun.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:
@@ -2473,6 +2474,7 @@ rules:
 - { apiGroups: [nsclass.io], resources: [namespaceclasses/status], verbs: [patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclassbindings], verbs: [get, list, watch, create, update, delete, manage] }
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list, watch] }
+- { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-default'], verbs: [get] }
 - { apiGroups: [admissionregistration.k8s.io], resources: [validatingwebhookconfigurations], verbs: [create] }
 - { apiGroups: [admissionregistration.k8s.io], resources: [validatingwebhookconfigurations], resourceNames: ['nsclass-default'], verbs: [get, list, watch, update] }
@@ -2492,6 +2494,7 @@ metadata:
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclasses], verbs: [list, watch] }
+- { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }
 - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
 
 ---
@@ -3429,41 +3432,6 @@ metadata:
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/version: 0.4.0
     helm.sh/chart: nsclass-0.4.0
-  name: nsclass-old-smoke
-spec:
-  failurePolicy: Ignore
-  matchConstraints:
-    objectSelector:
-      matchExpressions:
-      - key: nsclass.io/managed
-        operator: DoesNotExist
-    resourceRules:
-    - apiGroups:
-      - ""
-      apiVersions:
-      - v1
-      operations:
-      - CREATE
-      resourceNames:
-      - forged
-      resources:
-      - configmaps
-  validations:
-  - expression: request.userInfo.username != 'nsclass-smoke-tenant'
-    message: this nsclass cannot impersonate a tenant who forges the marks of version
-      0.3; use a newer nsclass
-
----
-# Source: nsclass/templates/cluster/policies.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  labels:
-    app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3669,23 +3637,6 @@ metadata:
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
-  validationActions:
-  - Deny
-
----
-# Source: nsclass/templates/cluster/policies.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  labels:
-    app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
-  name: nsclass-old-smoke
-spec:
-  policyName: nsclass-old-smoke
   validationActions:
   - Deny
 

@@ -79,8 +79,10 @@ pub fn spec() -> impl Strategy<Value = Spec> {
     let mistakes = [Mistake::Kind, Mistake::Field]
         .into_iter()
         .flat_map(|it| [(Item::Policy, it), (Item::Map, it), (Item::Crew, it)]);
-    let mistake =
-        prop::option::weighted(0.3, select(mistakes.chain([(Item::Policy, Mistake::Name)]).collect::<Vec<_>>()));
+    let mistake = prop::option::weighted(
+        0.3,
+        select(mistakes.chain([(Item::Policy, Mistake::Name), (Item::Crew, Mistake::Role)]).collect::<Vec<_>>()),
+    );
     (subsequence(ITEMS.to_vec(), 1..=ITEMS.len()), 0..3_u8, flags, rollout, mistake).prop_map(
         |(items, value, [includes, adopts, orphans, selects], rollout, mistake)| Spec {
             items,

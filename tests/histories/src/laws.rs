@@ -8,14 +8,14 @@ mod exceptions;
 mod removals;
 mod rollouts;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
 use nsclass_shared::plan::{Intent, Progress};
 
 use crate::World;
-use crate::model::{Item, Model, NAMESPACES};
+use crate::model::{Item, Model, NAMESPACES, ROLE, SIZE, USERS};
 use crate::operator::Operator;
 use crate::view::View;
 
@@ -24,6 +24,12 @@ use crate::view::View;
 pub(crate) struct Laws {
     pasts: BTreeMap<&'static str, Past>,
     halts: BTreeMap<String, rollouts::Halt>,
+    /// Each namespace when the operator last had nothing to do.
+    settled: BTreeMap<&'static str, View>,
+    /// The labels of each namespace after the last event.
+    labels: BTreeMap<&'static str, serde_json::Value>,
+    /// The namespaces whose guarded keys were ever changed, also by a restore.
+    with_other_keys: BTreeSet<&'static str>,
     leader: usize,
     /// When large removals began, for each leader and class.
     large_removals: BTreeMap<(usize, String), Vec<Timestamp>>,
@@ -38,8 +44,6 @@ struct Past {
     trace: Vec<View>,
     /// After the last reconcile that applied a class, as long as the namespace has that binding.
     applied: Option<View>,
-    /// After an outdated reconcile, the binding has the keys of one of these, until a class is applied again.
-    unsure: Vec<View>,
     /// Whether the last reconcile applied a class.
     follows_class: bool,
     /// Since when it has no class any more.
@@ -60,10 +64,8 @@ struct Reconcile<'a> {
     after: &'a View,
     /// Whether it applied a class.
     applies: bool,
-    /// Whether it did more than to prepare the binding, or to wait for the class to get its finalizer.
-    follows_keys: bool,
-    /// The grants that count as withdrawn, besides those whose key or element is missing.
-    withdrawn: Vec<Item>,
+    /// Whether its guarded keys were ever changed.
+    got_other_keys: bool,
 }
 
 impl Reconcile<'_> {
@@ -81,7 +83,11 @@ impl Reconcile<'_> {
 impl Laws {
     pub(crate) fn note_event(&mut self, operator: &Operator) {
         for (name, server) in &operator.servers {
-            self.pasts.entry(name).or_default().view = View::of(server);
+            let now = View::of(server);
+            let had = self.labels.insert(name, now.labels.clone()).unwrap_or_default();
+            let differs = [ROLE, SIZE, USERS].iter().any(|key| !had[key].is_null() && had[key] != now.labels[key]);
+            self.with_other_keys.extend(differs.then_some(*name));
+            self.pasts.entry(name).or_default().view = now;
         }
     }
 
@@ -91,7 +97,8 @@ impl Laws {
 
     /// The cluster is as it was when the laws were `earlier`.
     pub(crate) fn rewind(&mut self, earlier: Self) {
-        *self = Self { leader: self.leader + 1, ..earlier };
+        let Self { leader, labels, with_other_keys, .. } = std::mem::take(self);
+        *self = Self { leader: leader + 1, labels, with_other_keys, ..earlier };
     }
 
     /// Nothing stores any more that a rollout was halted.
@@ -100,7 +107,7 @@ impl Laws {
     }
 
     /// Caches that are out of date may create and change what the class once said, but take nothing away.
-    pub(crate) fn check_outdated_reconcile(&mut self, world: &World, name: &'static str, cached: View) {
+    pub(crate) fn check_outdated_reconcile(&mut self, world: &World, name: &'static str) {
         let past = self.pasts.get_mut(name).unwrap();
         let (before, after) = (std::mem::take(past), View::of(&world.operator.servers[name]));
         let model = &world.model;
@@ -111,17 +118,14 @@ impl Laws {
             before: &before.view,
             after: &after,
             applies: false,
-            follows_keys: false,
-            withdrawn: Vec::new(),
+            got_other_keys: self.with_other_keys.contains(name),
         };
         removals::check_confirmed(&reconcile);
         exceptions::check_confirmed(&reconcile);
         let leaves_since = after.leaves_since.or(before.leaves_since);
-        let mut unsure = before.unsure;
-        unsure.extend(before.applied.into_iter().chain([after.with_labels(cached.labels)]));
         let removal_begun_by = after.is_removing.then(|| before.removal_begun_by.unwrap_or(self.leader));
         let fails_since = after.fails_since;
-        *past = Past { fails_since, view: after, leaves_since, unsure, removal_begun_by, ..Past::default() };
+        *past = Past { fails_since, view: after, leaves_since, removal_begun_by, ..Past::default() };
     }
 
     pub(crate) fn take_trace(&mut self, namespace: &str) -> Vec<View> {
@@ -140,11 +144,8 @@ impl Laws {
             (past.applied, past.origins, past.fails_since) = Default::default();
         }
         let applies = matches!(ended.intent(), Intent::Converge(_));
-        let follows_keys =
-            applies || matches!(ended.intent(), Intent::Hold(..) | Intent::Depart(..) | Intent::Leave(..));
-        let withdrawn = removals::withdrawn(model, &before, &after, past);
-        let reconcile =
-            Reconcile { world, model, name, before: &before, after: &after, applies, follows_keys, withdrawn };
+        let got_other_keys = self.with_other_keys.contains(name);
+        let reconcile = Reconcile { world, model, name, before: &before, after: &after, applies, got_other_keys };
         if model.is_suspended(before.class()) || !before.is_in_scope() {
             let is_same = (&before.things, &before.labels) == (&after.things, &after.labels);
             reconcile.law(is_same, "nothing changes while suspended or out of scope (C08, C39)");
@@ -152,7 +153,6 @@ impl Laws {
         if model.is_suspended(&before.bound) {
             reconcile.law(before.things == after.things, "the objects of a suspended class stay as they are (C39)");
         }
-        access::check(&reconcile, past);
         exceptions::check(&reconcile);
         removals::check(&reconcile, past);
         contents::check(&reconcile, past);
@@ -171,7 +171,6 @@ impl Laws {
             reconcile.law(is_due, "no namespace goes before the time that was announced, under any leader (C47)");
         }
         past.follows_class = applies;
-        past.unsure.retain(|_| !applies);
         past.applied = applies.then(|| after.clone()).or(past.applied.take());
         past.trace.push(after.clone());
         past.view = after;
@@ -182,9 +181,11 @@ impl Laws {
     }
 
     /// When the operator has done all that it can do now.
-    pub(crate) fn check_settled(&self, world: &World) {
+    pub(crate) fn check_settled(&mut self, world: &World) {
         for name in NAMESPACES {
+            let before = self.settled.insert(name, self.pasts[name].view.clone()).unwrap_or_default();
             contents::check_settled(&self.at_rest(world, name));
+            access::check(&Reconcile { before: &before, ..self.at_rest(world, name) });
         }
     }
 
@@ -204,8 +205,7 @@ impl Laws {
             before: view,
             after: view,
             applies: *follows_class,
-            follows_keys: false,
-            withdrawn: Vec::new(),
+            got_other_keys: self.with_other_keys.contains(name),
         }
     }
 }

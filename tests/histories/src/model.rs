@@ -21,6 +21,7 @@ pub const OUTSIDE: &str = "outside";
 pub const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
 /// The API server refuses an object with this field.
 pub const UNKNOWN_FIELD: &str = "typo";
+pub const MISSING_ROLE: &str = "admn";
 const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// What a class can give to a namespace.
@@ -153,6 +154,8 @@ pub enum Mistake {
     Name,
     /// There is a field that the kind does not have.
     Field,
+    /// Its `ClusterRole` does not exist.
+    Role,
 }
 
 /// A class. The default is that of the product.
@@ -177,7 +180,11 @@ impl Spec {
 
     /// The role of [`Item::Crew`], which an edit or a switch can change.
     pub fn role(&self) -> &'static str {
-        if self.value == 0 { "admin" } else { "view" }
+        match self.value {
+            _ if self.mistake_in(Crew) == Some(Mistake::Role) => MISSING_ROLE,
+            0 => "admin",
+            _ => "view",
+        }
     }
 
     pub fn rolls(&self) -> bool {
@@ -259,7 +266,7 @@ impl Spec {
             Some(Mistake::Kind) => object["kind"] = json!(kind.to_lowercase()),
             Some(Mistake::Name) => object["metadata"]["name"] = json!("{{ .Namespace.Labels.missing }}"),
             Some(Mistake::Field) => object[UNKNOWN_FIELD] = json!(true),
-            None => {}
+            Some(Mistake::Role) | None => {}
         }
         Some(object)
     }

@@ -18,7 +18,8 @@ use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
 use nsclass_shared::names::{CLASS_LABEL, FINALIZER, RENDERED_ANNOTATION, SELECTED_ANNOTATION};
 use nsclass_shared::plan::{
-    Cluster, Confirmation, ObjectRef, Outcome, Paces, Progress, Search, Situation, Step, Suspect, damage, reconcile,
+    Cluster, Confirmation, Desired, ObjectRef, Outcome, Paces, Progress, Search, Situation, Step, Suspect, Trial,
+    damage, reconcile,
 };
 use nsclass_shared::rollout::Checkpoint;
 use nsclass_shared::scope::{Index, Snapshot, Verdict, WatchedNamespace};
@@ -26,8 +27,9 @@ use nsclass_shared::wanted::{Basis, Catalog, Lookups, ParsedClass, Subject, Want
 use serde_json::{Value, json};
 
 use crate::at_once;
-use crate::model::{Item, NAMESPACES, OUTSIDE};
+use crate::model::{Item, MISSING_ROLE, NAMESPACES, OUTSIDE};
 use crate::server::Server;
+use crate::server::answer::invalid;
 
 /// The stored classes.
 #[derive(Clone, Default)]
@@ -304,6 +306,17 @@ impl Cluster for InMemory<'_> {
         let having = || bindings.filter(|binding| binding.has_objects_of(class)).count();
         let percent = settings.config.removals.pace_percent;
         paces.ask(self.name, class, having, percent, *now).map_or(Outcome::Done, Outcome::Wait)
+    }
+
+    async fn lacks_cluster_role(&mut self, name: &str) -> bool {
+        name == MISSING_ROLE
+    }
+
+    async fn try_role_binding(&mut self, Desired { manifest, .. }: &Desired) -> Trial {
+        if manifest["roleRef"]["name"] == MISSING_ROLE {
+            return Trial::NoRole;
+        }
+        invalid(manifest).map_or(Trial::Passed, Trial::from)
     }
 
     async fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> Confirmation {

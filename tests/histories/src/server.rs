@@ -1,6 +1,6 @@
 //! One namespace in an API server in memory, with its binding and its cluster-scoped objects.
 
-mod answer;
+pub(crate) mod answer;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

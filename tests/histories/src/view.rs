@@ -16,8 +16,9 @@ pub struct View {
     pub things: Things,
     /// Those that the operator manages.
     pub managed: Things,
-    /// Those that a backup has brought with the operator's marks, and that the binding does not record.
-    pub(crate) restored: Vec<Item>,
+    /// Those for which the binding says `Orphan`.
+    pub(crate) orphans: Vec<Item>,
+    pub(crate) uid: String,
     /// The class in the binding, and its revision.
     pub bound: String,
     pub revision: Option<Revision>,
@@ -39,7 +40,8 @@ pub struct View {
 impl View {
     pub fn of(server: &Server) -> Self {
         let labels = server.host(Host::Namespace).map(|it| it.json["metadata"]["labels"].clone()).unwrap_or_default();
-        let mut view = Self { labels, ..Self::default() };
+        let uid = server.host(Host::Namespace).map(|it| it.uid().to_owned()).unwrap_or_default();
+        let mut view = Self { labels, uid, ..Self::default() };
         if let Some(exceptions) =
             server.host(Host::Namespace).and_then(|it| it.json["metadata"]["annotations"].get(EXCEPT))
         {
@@ -79,7 +81,8 @@ impl View {
             let content =
                 subjects.map_or(content.clone(), |names| format!("{content}:{}", names.collect::<Vec<_>>().join(",")));
             view.managed.extend(is_managed.then(|| (thing, content.clone())));
-            view.restored.extend((!is_managed && !thing.is_field() && object.is_marked()).then_some(thing));
+            let on_delete = server.entry(&identity).map(|entry| entry.on_delete.unwrap_or(view.on_delete));
+            view.orphans.extend((on_delete == Some(OnDelete::Orphan)).then_some(thing));
             view.things.insert(thing, content);
             let field = |key: &str| server.status()?.fields.iter().find(|it| it.id.key == key).map(|it| &it.class);
             let class = match thing {
@@ -91,10 +94,6 @@ impl View {
             view.waiting.extend(class.filter(|class| !class.is_empty()).map(|class| (thing, class.clone())));
         }
         view
-    }
-
-    pub(crate) fn with_labels(&self, labels: Value) -> Self {
-        Self { labels, ..self.clone() }
     }
 
     /// The class in its label.
@@ -114,10 +113,9 @@ impl View {
         get_condition(&self.conditions, "Ready").is_some_and(|condition| condition.reason == reason)
     }
 
-    /// Whether it is one of the reasons why the namespace is not ready. The message names those after the first.
-    pub(crate) fn mentions(&self, reason: &str) -> bool {
-        let names = |it: &Condition| it.message.contains(&format!("For {reason}:"));
-        self.has_reason(reason) || get_condition(&self.conditions, "Ready").is_some_and(names)
+    /// Whether the message of a condition has this text.
+    pub fn mentions(&self, kind: &str, text: &str) -> bool {
+        get_condition(&self.conditions, kind).is_some_and(|condition| condition.message.contains(text))
     }
 
     /// The time in the condition `RemovalsWaiting`.

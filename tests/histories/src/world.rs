@@ -20,6 +20,7 @@ use crate::operator::{Input, Operator};
 use crate::server::Server;
 use crate::view::View;
 
+#[derive(Clone)]
 pub struct World {
     pub operator: Operator,
     pub model: Model,
@@ -119,7 +120,10 @@ impl World {
             }
             self.reconcile_classes();
             if before == self.operator.version() {
-                return self.laws.check_settled(self);
+                let mut laws = std::mem::take(&mut self.laws);
+                laws.check_settled(self);
+                self.laws = laws;
+                return;
             }
         }
         panic!("the operator writes although nothing changes");
@@ -183,7 +187,7 @@ impl World {
         for name in NAMESPACES {
             self.operator.reconcile_namespace(name, usize::MAX, Some(&cached));
             let mut laws = std::mem::take(&mut self.laws);
-            laws.check_outdated_reconcile(self, name, View::of(&cached.servers[name]));
+            laws.check_outdated_reconcile(self, name);
             self.laws = laws;
         }
         self.inputs.clear();

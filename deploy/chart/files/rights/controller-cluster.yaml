@@ -4,4 +4,5 @@
 - { apiGroups: [nsclass.io], resources: [namespaceclasses/status], verbs: [patch] }
 - { apiGroups: [nsclass.io], resources: [namespaceclassbindings], verbs: [get, list, watch, create, update, delete, manage] }
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list, watch] }
+- { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-{{ .Values.instance }}'], verbs: [get] }

@@ -25,14 +25,12 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
         let is_ours = !thing.is_field()
             && object.is_some_and(crate::server::Object::is_marked)
             && before.things[thing] != "theirs";
-        let is_ours = is_ours || reconcile.is_restored_and_withdrawn(*thing);
         let is_same = after.things.get(thing) == before.things.get(thing);
         reconcile.law(is_same || adopts || is_ours, "what others made is not taken over (C33, C56)");
     }
     check_whole(reconcile);
-    // If the API server refuses the manifest, subjects are only withdrawn. Another law checks that (C50).
-    let is_applied =
-        |it: &Definition<'_>| it.content.is_some() && it.spec.mistake_in(Item::Crew) != Some(Mistake::Field);
+    // If the API server refuses the manifest, or its role is missing, subjects are only withdrawn. Another law checks that (C50).
+    let is_applied = |it: &Definition<'_>| it.content.is_some() && it.spec.mistake_in(Item::Crew).is_none();
     if let Some(subjects) = after.managed.get(&Item::Crew).filter(|_| defined.get(&Item::Crew).is_some_and(is_applied))
     {
         reconcile
@@ -115,7 +113,7 @@ fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Cl
     };
     // Others made it (C33, C50, C56), its item is wrong (C36), or its source does not exist (C64).
     (after.has_unmanaged(thing) && (!spec.adopts || has_other_role))
-        || spec.mistake_in(thing) == Some(Mistake::Field)
+        || spec.mistake_in(thing).is_some()
         || (thing == Item::Login && !has_source)
 }
 

@@ -5,10 +5,7 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{Past, Reconcile};
-use crate::model::{
-    GRANTS, GUARDRAILS, Item, Model, ROLE, SIZE, USERS, defines, gives, has_unknown_kind, misnames, parts,
-};
-use crate::view::View;
+use crate::model::{GRANTS, GUARDRAILS, Item, SIZE, defines, gives, has_unknown_kind, misnames, parts};
 
 /// The class that defined a thing.
 #[derive(Clone)]
@@ -21,46 +18,17 @@ pub(super) struct Origin {
 }
 
 impl Reconcile<'_> {
-    /// Marks show that a restored grant is ours (C44), and its old role goes also if the new one is refused (C50).
-    pub(super) fn is_restored_and_withdrawn(&self, thing: Item) -> bool {
-        self.before.restored.contains(&thing) && self.withdrawn.contains(&thing)
-    }
-
-    /// What it lost, but for withdrawn grants. These go at once, whatever their class says (C47, C50, C69).
+    /// What it lost, but for grants that may go at once: in a namespace whose guarded keys were changed, and beside a removal that
+    /// waits (C47, C50). The laws of access say who must keep a grant.
     fn removed(&self) -> impl Iterator<Item = Item> {
-        self.lost().filter(|thing| !(thing.is_withdrawn(&self.after.labels) || self.withdrawn.contains(thing)))
+        let is_later = |grant| self.before.says("RemovalsWaiting", "True") && !self.before.waiting.contains_key(&grant);
+        self.lost().filter(move |thing| !(GRANTS.contains(thing) && (self.got_other_keys || is_later(*thing))))
     }
-}
-
-/// The grants that may go without a turn although the keys would give them: one that an edit removes while the namespace waits, and, when a
-/// key changes, one that was to go anyway or whose item is not understood (C47, C50). So does one that gets another role, also if
-/// the API server refuses its successor.
-pub(super) fn withdrawn(model: &Model, before: &View, after: &View, past: &Past) -> Vec<Item> {
-    let differs = |last: &View| {
-        [SIZE, ROLE, USERS].iter().any(|key| !last.labels[key].is_null() && last.labels[key] != after.labels[key])
-    };
-    // The binding keeps the last value of a key that an item lacks, also if its object is an exception.
-    let lacks_key = |last: &View| {
-        last.labels[ROLE].is_null() && (last.mentions("RenderFailed") || Item::Grant.is_excepted(&last.labels))
-    };
-    let has_changed_keys = past.applied.iter().chain(&past.unsure).any(|last| differs(last) || lacks_key(last));
-    // What waits can be gone already.
-    let waits = !before.waiting.is_empty() || before.says("RemovalsWaiting", "True");
-    let is_later = |grant: &Item| waits && !before.waiting.contains_key(grant) && before.bound == after.bound;
-    let crew = model
-        .revision(after.class(), after.revision)
-        .and_then(|it| defines(it, "", &after.labels)?.remove(&Item::Crew));
-    let has_new_role =
-        crew.zip(before.things.get(&Item::Crew)).is_some_and(|(crew, had)| !had.contains(crew.spec.role()));
-    GRANTS
-        .into_iter()
-        .filter(|grant| has_changed_keys || is_later(grant) || (*grant == Item::Crew && has_new_role))
-        .collect()
 }
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
-    let is_ours = |thing| before.managed.contains_key(&thing) || reconcile.is_restored_and_withdrawn(thing);
+    let is_ours = |thing| before.managed.contains_key(&thing);
     reconcile.law(reconcile.lost().all(is_ours), "it deletes only what it manages (C40)");
     let has_lost = reconcile.removed().next().is_some();
     reconcile.law(!has_lost || !after.says("RemovalsWaiting", "True"), "a namespace that waits has lost nothing (C47)");

@@ -19,6 +19,11 @@ fn refused(reason: Reason, message: &str) -> Outcome {
     Outcome::Refused(Refusal { reason, message: message.to_owned() })
 }
 
+/// The refusal of a manifest that can never be written.
+pub(crate) fn invalid(manifest: &Value) -> Option<Outcome> {
+    manifest.get(UNKNOWN_FIELD).map(|_| refused(Reason::InvalidManifest, "unknown field"))
+}
+
 impl Object {
     /// The object as it would be with this manifest.
     fn with(&self, manifest: &Value) -> Value {
@@ -81,8 +86,8 @@ impl Server {
                 let there = server.objects.get_mut(&object.identity).unwrap();
                 if there.json["roleRef"] != manifest["roleRef"] {
                     return refused(Reason::ImmutableField, "roleRef");
-                } else if !manifest[UNKNOWN_FIELD].is_null() {
-                    return refused(Reason::InvalidManifest, "unknown field");
+                } else if let Some(refusal) = invalid(manifest) {
+                    return refusal;
                 }
                 (there.json, there.extended) = (there.with(manifest), None);
                 Outcome::Applied { uid: uid.clone(), fields: there.fields.unwrap_or_default().into(), extended: false }
@@ -150,8 +155,8 @@ impl Server {
 
     fn apply(&mut self, identity: &ObjectIdentity, manifest: &Value, precondition: &Precondition) -> Outcome {
         self.ensure_recorded(identity);
-        if !manifest[UNKNOWN_FIELD].is_null() {
-            return refused(Reason::InvalidManifest, "unknown field");
+        if let Some(refusal) = invalid(manifest) {
+            return refusal;
         }
         match (precondition, self.objects.get(identity)) {
             (Precondition::Absent, None) => {

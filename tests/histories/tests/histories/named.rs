@@ -236,14 +236,15 @@ fn c50_a_grant_that_an_included_class_orphans_is_withdrawn_when_its_namespace_re
 }
 
 #[test]
-fn c50_a_restored_role_binding_loses_its_old_role_although_the_new_one_is_refused() {
+fn c50_a_restored_role_binding_keeps_its_old_role_while_the_new_one_is_refused() {
     let mut world = world(spec(&[Policy, Crew]));
     let restore = Event::Recreate { namespace: "n3", from_backup: true, with_binding: false };
     let refused = Spec { value: 1, mistake: Some((Crew, Mistake::Field)), ..spec(&[Crew]) };
     play(&mut world, [Event::Write("one", spec(&[Level])), restore]);
     assert!(world.view("n3").has_unmanaged(Crew));
     play(&mut world, [Event::Write("one", refused)]);
-    assert_eq!(world.view("n3").things.get(&Crew), None);
+    assert_eq!(world.view("n3").things[&Crew], "one-0-admin:a,b,ops");
+    assert!(world.view("n3").mentions("AccessRemains", "ClusterRole admin"));
 }
 
 #[test]
