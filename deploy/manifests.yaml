@@ -1530,8 +1530,8 @@ spec:
                   `class`, the previous class of an object that waits to be removed;
                   `renewed`, if it was in an earlier namespace with this name; `revoked`,
                   if it is a grant that was withdrawn; `awaitsRole`, if it is a role
-                  binding whose new role has not been seen yet; and `going`, if its
-                  removal has begun.
+                  binding whose new role has not been seen yet; `elsewhere`, if it
+                  is in another namespace; and `going`, if its removal has begun.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:
@@ -1763,9 +1763,10 @@ spec:
                     type: object
                   labels:
                     additionalProperties:
-                      maxLength: 63
+                      maxLength: 1024
                       type: string
-                    description: The labels, at most 50.
+                    description: The labels, at most 50. Their values, and those of
+                      annotations, can use trusted variables.
                     maxProperties: 50
                     type: object
                 type: object
@@ -1991,6 +1992,15 @@ spec:
                     maxItems: 20
                     type: array
                     x-kubernetes-list-type: atomic
+                type: object
+              values:
+                additionalProperties:
+                  maxLength: 4096
+                  type: string
+                description: Constants that the items and `namespaceMetadata` of this
+                  class use as `.Values.<key>`. At most 100, each with at most 4096
+                  characters.
+                maxProperties: 100
                 type: object
             type: object
           status:

@@ -128,7 +128,7 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     out.line(format!("\n{}", out.paint(Style::Strong, "Objects")))?;
     for Explained { identity, faults, others, kept_because, .. } in objects {
         let mark = if faults.is_empty() { out.paint(Style::Good, "ok") } else { out.paint(Style::Bad, "!!") };
-        out.line(format!("  {mark} {}", identity.readable()))?;
+        out.line(format!("  {mark} {}{}", identity.readable(), identity.place(name)))?;
         let kept = kept_because.map(|reason| format!("it is kept, because {reason}"));
         for state in faults.iter().chain(&kept).chain(others) {
             out.line(format!("       {}", one_line(state)))?;

@@ -273,7 +273,8 @@ impl Edit {
             metadata.generation = old.and_then(|old| old.generation).map(|generation| generation + 1);
             // An apply keeps the status. A spec that differs only by the defaults of the API server is no new revision.
             let mut data = classes.get(name).map(|old| old.data.clone()).unwrap_or_default();
-            let spec = |data: &Value| ClassSpec::deserialize(&data["spec"]).ok();
+            let spec =
+                |data: &Value| Some((ClassSpec::deserialize(&data["spec"]).ok()?, data["spec"]["values"].clone()));
             if spec(&data).is_none_or(|old| Some(old) != spec(&class.data)) {
                 data["spec"] = class.data["spec"].clone();
             }

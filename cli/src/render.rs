@@ -100,10 +100,14 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
     };
     let Ok(version) = Version::of::<Infallible>(&catalog, &|_, _| Ok(None), &settings, &class_name, target);
     let mut rendered = version.rendered(target, &lookups, &settings);
-    for object in take_exceptions(&mut rendered, &Exceptions::of(&namespace.labels, &namespace.annotations)) {
+    for object in
+        take_exceptions(&mut rendered, &namespace.name, &Exceptions::of(&namespace.labels, &namespace.annotations))
+    {
         out.complain(Style::Quiet, "note", &format!("{object} is an exception in this namespace"));
     }
     add_missing(&mut findings, &rendered, &settings);
+    let (metadata, failed_keys) = class.compiled.render_metadata(&target.variables(&lookups, &class_name));
+    findings.extend(failed_keys.into_iter().map(|(_, finding)| finding));
     add_mistakes(&mut findings, mistakes(&class, &kinds));
     for finding in &findings {
         say(out, finding, kinds.is_ready());
@@ -114,7 +118,6 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
     for finding in rendered.left_out.iter().flat_map(|grant| &grant.findings) {
         out.complain(Style::Bad, "error", &format!("left out of the object: {finding} ({})", finding.reason));
     }
-    let metadata = class.compiled.namespace_metadata();
     let own = (!metadata.is_empty()).then(|| metadata.manifest(&namespace.name));
     out.objects(&own.iter().cloned().chain(rendered.objects.iter().map(|it| json!(it.manifest))).collect::<Vec<_>>())?;
     if let Some(own) = &own {
@@ -130,14 +133,17 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
 }
 
 /// Removes the objects that the class does not manage in the namespace, and returns their names.
-fn take_exceptions(rendered: &mut Rendered, exceptions: &Exceptions) -> BTreeSet<String> {
+fn take_exceptions(rendered: &mut Rendered, namespace: &str, exceptions: &Exceptions) -> BTreeSet<String> {
     let mut taken = BTreeSet::new();
     let mut stays = |gvk: &Gvk, name: &str| {
         let is_excepted = exceptions.covers(&gvk.group_kind(), name);
         taken.extend(is_excepted.then(|| format!("{} {name}", gvk.kind)));
         !is_excepted
     };
-    rendered.objects.retain(|object| stays(&object.gvk, &object.name));
+    rendered.objects.retain(|object| {
+        object.manifest["metadata"].get("namespace").is_some_and(|it| it != namespace)
+            || stays(&object.gvk, &object.name)
+    });
     for items in [&mut rendered.withheld, &mut rendered.left_out] {
         items.retain(|item| item.name.as_ref().is_none_or(|name| stays(&item.gvk, name)));
     }

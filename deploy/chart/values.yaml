@@ -40,7 +40,8 @@ policy:
   allow: []
   # Denied kinds, in addition to the built-in rules.
   deny: []
-  # Kinds that are allowed although a built-in rule denies them.
+  # Kinds that are allowed although a built-in rule denies them. An entry such as `argoproj.io/*/AppProject in argocd` instead lets
+  # classes put that kind into that namespace.
   permit: []
   # Labels and annotations of namespaces that grants can use, in addition to those under var.nsclass.io/. The chart also
   # adds them to the admission policy that keeps tenants from setting them.

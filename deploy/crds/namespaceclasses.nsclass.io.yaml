@@ -141,11 +141,13 @@ spec:
                       maxLength: 4096
                     maxProperties: 50
                   labels:
-                    description: The labels, at most 50.
+                    description: >-
+                      The labels, at most 50. Their values, and those of annotations, can use trusted
+                      variables.
                     type: object
                     additionalProperties:
                       type: string
-                      maxLength: 63
+                      maxLength: 1024
                     maxProperties: 50
               namespaceSelector:
                 description: |-
@@ -360,6 +362,15 @@ spec:
                       minimum: 0
                       pattern: ^([0-9]|[1-9][0-9]|100)%$
                       x-kubernetes-int-or-string: true
+              values:
+                description: >-
+                  Constants that the items and `namespaceMetadata` of this class use as
+                  `.Values.<key>`. At most 100, each with at most 4096 characters.
+                type: object
+                additionalProperties:
+                  type: string
+                  maxLength: 4096
+                maxProperties: 100
           status:
             description: The state of the namespaces of this class. Only the controller writes it.
             type: object

@@ -32,6 +32,7 @@ pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, ClassSpec, ClassStatus, Drift, Immutable, NamespaceClass, OnDelete};
 pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;
+pub(crate) use crd::{LONGEST_VALUE, MOST_VALUES};
 pub use crd::{crds, namespace_class_binding_crd, namespace_class_crd, writeback_crds};
 pub use delay::{BadDelay, OptOutDelay};
 pub use exception::{Exception, ExceptionCounts, ExceptionState};

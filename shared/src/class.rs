@@ -46,14 +46,14 @@ pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
 pub use repeat::Repeat;
 pub use settings::{IncludedKeys, ItemSettings};
 
-use crate::api::{Adoption, NamespaceMetadata, OnDelete};
+use crate::api::{Adoption, FieldId, NamespaceMetadata, OnDelete};
 use crate::class::budget::{
     MAX_CLASS_BYTES, MAX_CLIENT_SIDE_BYTES, MAX_ITEMS, MAX_LEVELS, MAX_OBJECT_BYTES, MAX_TEMPLATE_PATHS,
 };
 use crate::class::finding::{Finding, ItemRef, Reason, Severity};
 use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
-use crate::class::template::Variable;
+use crate::class::template::{Template, Values, Variable};
 use crate::json::Json;
 use crate::scope::Selector;
 use crate::text::excerpt;
@@ -70,6 +70,8 @@ pub struct CompiledClass<'t> {
     on_delete: OnDelete,
     items: Vec<CompiledItem<'t>>,
     namespace_metadata: NamespaceMetadata,
+    /// Those of its values that have variables.
+    key_templates: Vec<(FieldId, Template)>,
     included_keys: IncludedKeys,
     selector: Option<Selector>,
     canary: Option<Selector>,
@@ -79,7 +81,11 @@ pub struct CompiledClass<'t> {
 impl CompiledClass<'static> {
     /// Parses the items of a class. Errors are in [`CompiledClass::findings`].
     pub fn compile(name: &str, resources: &[Value]) -> Self {
-        Self::of_items(name, resources.iter().map(|resource| Json::copied(resource, MAX_LEVELS)).collect())
+        Self::of_items(
+            name,
+            resources.iter().map(|resource| Json::copied(resource, MAX_LEVELS)).collect(),
+            &Values::default(),
+        )
     }
 }
 
@@ -98,22 +104,26 @@ impl<'t> CompiledClass<'t> {
             included_keys: IncludedKeys::new(),
             items,
             namespace_metadata: NamespaceMetadata::default(),
+            key_templates: Vec::new(),
             selector: None,
             canary: None,
             findings,
         }
     }
 
-    fn of_items(name: &str, resources: Vec<Json<'t>>) -> Self {
+    fn of_items(name: &str, mut resources: Vec<Json<'t>>, values: &Values) -> Self {
         if let Some(broken) = too_many_items(resources.len()) {
             return Self::over_budget(name, broken);
         }
         let mut findings: Vec<Finding> = too_long(name).into_iter().collect();
         let (mut items, mut bytes, mut room) = (Vec::with_capacity(resources.len()), 0, MAX_TEMPLATE_PATHS);
+        for resource in &mut resources {
+            item::fill(resource, values);
+        }
         // An exact count reads every byte, and few classes come near a limit.
         let counted = resources.iter().map(Json::most_bytes).sum::<usize>() > MAX_OBJECT_BYTES;
         for (index, resource) in resources.into_iter().enumerate() {
-            let outcome = item::compile(index, resource, counted, &mut room);
+            let outcome = item::compile(index, resource, values, counted, &mut room);
             bytes += outcome.bytes;
             items.extend(outcome.item);
             findings.extend(outcome.findings);
@@ -143,7 +153,7 @@ impl<'t> CompiledClass<'t> {
         &self.items
     }
 
-    /// The labels and annotations for the namespace itself.
+    /// The labels and annotations for the namespace itself, with their variables.
     pub fn namespace_metadata(&self) -> &NamespaceMetadata {
         &self.namespace_metadata
     }
@@ -186,19 +196,22 @@ impl<'t> CompiledClass<'t> {
             && self.namespace_metadata.is_empty()
     }
 
+    fn templates(&self) -> impl Iterator<Item = &Template> {
+        let of_items = self.items.iter().flat_map(CompiledItem::leaves).map(|leaf| &leaf.template);
+        of_items.chain(self.key_templates.iter().map(|(_, template)| template))
+    }
+
     /// Whether the name or the UID of the namespace goes through a function.
     pub fn transforms_identity(&self) -> bool {
-        let leaves = self.items.iter().flat_map(CompiledItem::leaves);
-        leaves
-            .flat_map(|leaf| leaf.template.transformed())
+        self.templates()
+            .flat_map(Template::transformed)
             .any(|it| matches!(it, Variable::NamespaceName | Variable::NamespaceUid))
     }
 
     /// Whether a template or a list uses an annotation of the namespace.
     pub fn reads_annotations(&self) -> bool {
-        let leaves = self.items.iter().flat_map(CompiledItem::leaves);
         let mut variables =
-            leaves.flat_map(|leaf| leaf.template.variables()).chain(self.items.iter().flat_map(CompiledItem::holders));
+            self.templates().flat_map(Template::variables).chain(self.items.iter().flat_map(CompiledItem::holders));
         variables.any(|variable| matches!(variable, Variable::NamespaceAnnotation(_)))
     }
 

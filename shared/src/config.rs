@@ -171,6 +171,11 @@ impl Config {
         let public_keys = self.gate.public_keys()?;
         let PolicyConfig { allow, deny, permit, guarded_keys } = &self.policy;
         let policy = Policy::new(allow, deny, permit)?;
+        crate::class::policy::refuse_target(
+            permit,
+            |target| target == self.operator_namespace,
+            "cannot name the operator's namespace",
+        )?;
         let guarded = GuardedKeys::new(guarded_keys)?.with_scope(self.scope.selector_labels());
         Ok(Settings { config: self, scope, policy, guarded, public_keys })
     }

@@ -71,6 +71,16 @@ impl ObjectIdentity {
         if text::is_plain_name(name) { format!("{kind} {name}") } else { format!("{kind} {name:?}") }
     }
 
+    /// Its namespace, if it has another one than `home`.
+    pub fn elsewhere(&self, home: &str) -> Option<&str> {
+        self.namespace.as_deref().filter(|namespace| *namespace != home)
+    }
+
+    /// What follows its name in a message about the namespace `home`: nothing, or its own namespace.
+    pub fn place(&self, home: &str) -> String {
+        self.elsewhere(home).map(|namespace| format!(" in namespace {namespace}")).unwrap_or_default()
+    }
+
     /// The name as a request needs it.
     pub fn url_name(&self) -> String {
         text::url_segment(&self.name)

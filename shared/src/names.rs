@@ -51,6 +51,12 @@ pub const WHEN_ANNOTATION: &str = "nsclass.io/when";
 
 /// Annotation on an item: `NAMESPACE/NAME` of the `Secret` or `ConfigMap` that it copies (class.md C64).
 pub const FROM_ANNOTATION: &str = "nsclass.io/from";
+/// On an item of a custom kind: the paths of the lists that may be `[]` (class.md C27).
+pub const ALLOW_EMPTY_ANNOTATION: &str = "nsclass.io/allow-empty";
+/// A mark of an object that is in another namespace than the one that it belongs to (class.md C26).
+pub const ELSEWHERE_ANNOTATION: &str = "nsclass.io/elsewhere";
+/// On an object of others: the name of another namespace whose class may adopt it.
+pub const ADOPT_FOR_ANNOTATION: &str = "nsclass.io/adopt-for";
 
 /// Annotation on a copy: the keys that it takes from its source, as `KEY` or `KEY=NEW`, with commas (class.md C68).
 pub const KEYS_ANNOTATION: &str = "nsclass.io/keys";

@@ -7,6 +7,7 @@ mod hex;
 mod name;
 mod plain;
 mod remedy;
+mod typo;
 
 pub(crate) use compare::{order, same};
 pub(crate) use excerpt::excerpt;
@@ -17,3 +18,5 @@ pub(crate) use name::is_plain_name;
 pub use name::{shell_word, url_segment};
 pub use plain::without_debug;
 pub use remedy::{before_remedy, with_remedy};
+pub(crate) use typo::distance;
+pub use typo::nearest;

@@ -25,7 +25,6 @@ use kube::ResourceExt;
 use crate::api::NamespaceClassBinding;
 use crate::class::CompiledClass;
 use crate::class::template::Variable;
-use crate::class::variables::Variables;
 use crate::config::Settings;
 use crate::names::{EXCEPT_ANNOTATION, HOME_LABEL};
 use crate::plan::{
@@ -161,8 +160,9 @@ impl<'a> Wanted<'a> {
             situation.except(Exceptions::of(namespace.labels(), annotations));
         }
         if let Some(target) = target {
+            records::check_permits(&mut situation, settings);
             records::spare(&mut situation, catalog, settings, target);
-            let today = Variables::live(target.name, target.uid, target.labels, lookups.annotations, "");
+            let today = target.variables(lookups, "");
             records::compare_keys(&mut situation, settings, &today);
         }
         situation.own_access = own.and_then(|(own, target)| own.access(target, lookups, settings)).map(Arc::new);

@@ -19,6 +19,9 @@ use crate::eventually::eventually;
 /// Field manager of the tests, which is not the operator's.
 pub const TEST_ADMIN: &str = "test-admin";
 
+/// What the classes in `deploy/examples/platforms` need of other products.
+pub const STAND_INS: &str = include_str!("../stand-ins.yaml");
+
 impl ControlPlane {
     /// [`install_crds`] as the admin.
     ///

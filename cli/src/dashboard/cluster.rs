@@ -41,6 +41,7 @@ pub(super) struct Class {
     /// The kind and the name of each of its own items.
     pub(super) items: Vec<[String; 2]>,
     pub(super) includes: Vec<String>,
+    pub(super) values: Vec<String>,
     pub(super) rollout: Option<Rollout>,
 }
 
@@ -80,7 +81,9 @@ impl State {
 }
 
 fn kind_and_name(item: &Value) -> [String; 2] {
-    [&item["kind"], &item["metadata"]["name"]].map(|text| text.as_str().unwrap_or_default().to_owned())
+    let [kind, name] = [&item["kind"], &item["metadata"]["name"]].map(|text| text.as_str().unwrap_or_default());
+    let place = item["metadata"]["namespace"].as_str().map(|namespace| format!(" in namespace {namespace}"));
+    [kind.to_owned() + &place.unwrap_or_default(), name.to_owned()]
 }
 
 impl Cluster {
@@ -90,6 +93,8 @@ impl Cluster {
             status: ClassStatus::of(&class).unwrap_or_default(),
             items: class.data["spec"]["resources"].as_array().into_iter().flatten().map(kind_and_name).collect(),
             rollout: serde_json::from_value(class.data["spec"]["rollout"].clone()).ok(),
+            // Only their keys, because a value can fill a Secret.
+            values: class.data["spec"]["values"].as_object().into_iter().flat_map(|all| all.keys().cloned()).collect(),
             includes: serde_json::from_value(class.data["spec"]["includes"].clone()).unwrap_or_default(),
         });
     }

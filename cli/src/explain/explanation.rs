@@ -63,7 +63,7 @@ impl Explanation {
         let object = |Explained { identity, class, faults, others, is_leaving, .. }: &Explained| {
             json!({
                 "group": identity.group, "kind": identity.kind, "name": identity.name, "class": class,
-                "problems": faults, "otherManagers": others, "leaving": is_leaving,
+                "problems": faults, "otherManagers": others, "leaving": is_leaving, "namespace": identity.namespace,
             })
         };
         let failure = |Failure { object, reason, message }: &Failure| {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use kube::ResourceExt;
 use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
@@ -195,7 +196,7 @@ impl Comparison<'_> {
         let (old, new) = (self.now.manifests([old, new], before), self.next.manifests([new, old], after));
         let describe = |(object, change)| Change {
             reason: simulation.decisions.get(object).filter(|it| it.fate().leaves()).map(|it| it.reason()),
-            ..self.describe(object, change, &old, &new)
+            ..self.describe(object, &after.name_any(), change, &old, &new)
         };
         changes.into_iter().map(describe).collect()
     }
@@ -203,6 +204,7 @@ impl Comparison<'_> {
     fn describe(
         &mut self,
         object: &ObjectIdentity,
+        home: &str,
         change: &simulation::Change,
         old: &BTreeMap<ObjectIdentity, General>,
         new: &BTreeMap<ObjectIdentity, General>,
@@ -229,7 +231,7 @@ impl Comparison<'_> {
             }
             _ => Arc::default(),
         };
-        let object = format!("{} {}", object.kind, with_variables(name.unwrap_or(&object.name)));
+        let object = format!("{} {}{}", object.kind, with_variables(name.unwrap_or(&object.name)), object.place(home));
         Change { object, action, diff, fields, reason: None }
     }
 }

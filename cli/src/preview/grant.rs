@@ -1,5 +1,6 @@
 //! What a role binding gives.
 
+use nsclass_shared::names::ELSEWHERE_ANNOTATION;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -14,8 +15,12 @@ impl Grant {
     /// What a role binding gives. Other objects give nothing.
     pub(crate) fn all_in(binding: &Value) -> Vec<Self> {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let everywhere = if binding["kind"] == "ClusterRoleBinding" { " for the whole cluster" } else { "" };
-        let role = format!("{} {}{everywhere}", text(&binding["roleRef"]["kind"]), text(&binding["roleRef"]["name"]));
+        let place = match binding["metadata"]["annotations"].get(ELSEWHERE_ANNOTATION) {
+            Some(_) => format!(" for namespace {}", text(&binding["metadata"]["namespace"])),
+            None if binding["kind"] == "ClusterRoleBinding" => " for the whole cluster".to_owned(),
+            None => String::new(),
+        };
+        let role = format!("{} {}{place}", text(&binding["roleRef"]["kind"]), text(&binding["roleRef"]["name"]));
         let grant = |subject: &Value| {
             let home = Some(text(&subject["namespace"]))
                 .filter(|home| subject["kind"] == "ServiceAccount" && !home.is_empty());

@@ -14,9 +14,9 @@ use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::conditions;
 use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::class::copy::{Content, Source, Sources};
+use nsclass_shared::class::{CompiledItem, ReadClass};
 use nsclass_shared::config::Settings;
-use nsclass_shared::identity::Gvk;
-use nsclass_shared::names::{FROM_ANNOTATION, REVISION_LABEL};
+use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
 use nsclass_shared::runtime::sentence;
@@ -107,14 +107,10 @@ impl Reader {
             };
             revisions.insert(class.clone(), stored.iter().filter_map(parse).collect());
         }
-        let items: Vec<&Value> = specs.into_iter().filter_map(|spec| spec["resources"].as_array()).flatten().collect();
         let (mut kinds, mut sources) = (BTreeSet::new(), Sources::new());
-        for item in items {
-            kinds.extend(Gvk::of_manifest(item).ok());
-            let from = item["metadata"]["annotations"][FROM_ANNOTATION].as_str().and_then(|from| from.split_once('/'));
-            if let Some((namespace, name)) = from {
-                let kind = item["kind"].as_str().unwrap_or_default();
-                let source = Source { kind: kind.to_owned(), namespace: namespace.to_owned(), name: name.to_owned() };
+        for class in specs.into_iter().filter_map(|spec| ReadClass::of_value("", spec.clone()).ok()) {
+            kinds.extend(class.compiled.items().iter().map(|item| item.gvk().clone()));
+            for source in class.compiled.items().iter().filter_map(CompiledItem::source).collect::<Vec<_>>() {
                 if let Entry::Vacant(entry) = sources.entry(source) {
                     let found = self.source(entry.key()).await;
                     entry.insert(found);

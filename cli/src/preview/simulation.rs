@@ -10,8 +10,8 @@ use kube::ResourceExt;
 use nsclass_shared::api::{Host, NamespaceClassBinding};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{
-    LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION, OBJECT_NAMESPACE_LABEL,
-    OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
+    ELSEWHERE_ANNOTATION, LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION,
+    OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
 };
 use nsclass_shared::plan::{
     Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition, Requeue,
@@ -177,7 +177,10 @@ impl<'a> Simulation<'a> {
         Some(LiveObject {
             uid: entry.uid.clone(),
             labels: [(OBJECT_NAMESPACE_LABEL.to_owned(), self.situation.observed.name.clone())].into(),
-            annotations: annotations.into(),
+            annotations: annotations
+                .into_iter()
+                .chain(entry.is_elsewhere().then(|| (ELSEWHERE_ANNOTATION.into(), "true".into())))
+                .collect(),
             ..LiveObject::default()
         })
     }

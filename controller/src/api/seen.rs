@@ -26,7 +26,9 @@ const MOST_TEXT: usize = 1 << 10;
 /// The maximum number of names in a list, for messages.
 const MOST_NAMES: usize = 10;
 /// The labels and annotations that show who owns an object, how it was applied, and whether it must stay.
-const KEPT: [&str; 9] = [
+const KEPT: [&str; 11] = [
+    names::ADOPT_FOR_ANNOTATION,
+    names::ELSEWHERE_ANNOTATION,
     names::ON_DELETE_ANNOTATION,
     names::MANAGED_LABEL,
     names::OBJECT_CLASS_LABEL,

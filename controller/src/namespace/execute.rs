@@ -62,28 +62,32 @@ async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
             let patch = json!({ "metadata": { "uid": uid, "labels": { names::PROTECTED_LABEL: value } } });
             patch_namespace(context, name, patch).await
         }
-        Step::Read(object) => match requests::read(&context.scoped(), &context.kinds, object).await {
-            // The namespace left the scope or was deleted after this reconcile began.
-            Ok(Scoped::OutOfScope | Scoped::Unknown) => Outcome::Stale,
-            Ok(Scoped::InScope(found)) => {
-                if found.is_none() {
-                    // The watch misses a deletion while it is down.
-                    context.drift.unrecorded.remove(name, &object.identity);
+        Step::Read(object) => {
+            match requests::read(&context.scoped().for_objects_of(name), &context.kinds, object).await {
+                // The namespace left the scope or was deleted after this reconcile began.
+                Ok(Scoped::OutOfScope | Scoped::Unknown) => Outcome::Stale,
+                Ok(Scoped::InScope(found)) => {
+                    if found.is_none() {
+                        // The watch misses a deletion while it is down.
+                        context.drift.unrecorded.remove(name, &object.identity);
+                    }
+                    Outcome::Read(found.map(Box::new))
                 }
-                Outcome::Read(found.map(Box::new))
+                Err(error) => match context.kinds.resource(&object.gvk()) {
+                    Some((resource, _)) => {
+                        api_errors::outcome(error.source(), Action::Read, &object.identity, &resource)
+                    }
+                    None => api_errors::unknown_kind(error.source(), Action::Read),
+                },
             }
-            Err(error) => match context.kinds.resource(&object.gvk()) {
-                Some((resource, _)) => api_errors::outcome(error.source(), Action::Read, &object.identity, &resource),
-                None => api_errors::unknown_kind(error.source(), Action::Read),
-            },
-        },
+        }
         Step::Inspect { object, manifest, exact, marks } => {
-            content::inspect(context, object, manifest, *exact, *marks).await
+            content::inspect(context, name, object, manifest, *exact, *marks).await
         }
         Step::Apply { object, manifest, precondition, force } => {
-            apply(context, object, manifest, precondition, *force).await
+            apply(context, name, object, manifest, precondition, *force).await
         }
-        Step::Replace { object, uid, manifest } => content::replace(context, object, uid, manifest).await,
+        Step::Replace { object, uid, manifest } => content::replace(context, name, object, uid, manifest).await,
         Step::Revoke { object, uid } => {
             merge(
                 context,
@@ -115,6 +119,7 @@ fn ask_pace(context: &Context, namespace: &str, class: &str) -> Outcome {
 
 async fn apply(
     context: &Context,
+    owner: &str,
     object: &ObjectRef,
     manifest: &Value,
     precondition: &Precondition,
@@ -127,7 +132,7 @@ async fn apply(
     let mut body = match precondition {
         _ if !has_pull_secrets(&object.identity) => Value::clone(manifest),
         Precondition::Absent => with_pull_secrets(manifest, None),
-        Precondition::Uid(_) => match content::read(context, object).await {
+        Precondition::Uid(_) => match content::read(context, owner, object).await {
             Ok(found) => found.manifest_for(object, manifest).into_owned(),
             Err(Outcome::Read(None)) => return Outcome::PreconditionFailed,
             Err(outcome) => return outcome,
@@ -218,6 +223,8 @@ fn without_marks(uid: &str) -> Value {
             names::OBJECT_ANNOTATION,
             names::OWNER_UID_ANNOTATION,
             names::DRIFT_ANNOTATION,
+            names::ELSEWHERE_ANNOTATION,
+            names::ADOPT_FOR_ANNOTATION,
             names::RENDERED_ANNOTATION,
             names::SOURCE_VERSION_ANNOTATION,
             names::PULL_SECRETS_ANNOTATION,

@@ -6,11 +6,13 @@ use std::collections::BTreeSet;
 use kube::{ResourceExt, api::ListParams};
 use nsclass_shared::{
     api::InventoryEntry,
+    class::CompiledItem,
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names,
     plan::{ObjectRef, Search},
     runtime::{PAGE, Scoped, ScopedClient},
+    wanted::Catalog,
 };
 
 use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Context};
@@ -18,7 +20,7 @@ use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Con
 /// All objects with our labels for this namespace, of every kind that a class or an inventory names. Others can copy
 /// these labels, so the plan then checks who owns each object.
 ///
-/// If the namespace `is_gone`, this finds the cluster-scoped objects for the clean-up, which does not depend on the scope
+/// If the namespace `is_gone`, this finds its objects outside it for the clean-up, which does not depend on the scope
 /// (class.md C42).
 pub async fn search(context: &Context, namespace: &str, is_gone: bool) -> Search {
     let mut found = Vec::new();
@@ -59,27 +61,46 @@ async fn list(
         return Ok(Scoped::InScope(()));
     }
     let Some((resource, scope)) = context.kinds.resource(gvk) else { return Ok(Scoped::InScope(())) };
-    let place = (scope == Scope::Namespaced).then_some(namespace);
-    if is_gone && place.is_some() {
-        return Ok(Scoped::InScope(()));
+    let mut places = BTreeSet::from([None]);
+    if scope == Scope::Namespaced {
+        places = targets(context, gvk)
+            .into_iter()
+            .chain([namespace.to_owned()])
+            .filter(|it| !is_gone || it != namespace)
+            .map(Some)
+            .collect();
     }
-    let client = ScopedClient::new(metadata_only(&context.client), context.scope.handle().clone());
+    let client =
+        ScopedClient::new(metadata_only(&context.client), context.scope.handle().clone()).for_objects_of(namespace);
     let selector = format!("{}=true,{}={namespace}", names::MANAGED_LABEL, names::OBJECT_NAMESPACE_LABEL);
-    let mut page = ListParams::default().labels(&selector).limit(PAGE);
-    loop {
-        let list = match client.list::<Seen>(&resource, place, &page).await? {
-            Scoped::InScope(list) => list,
-            outside => return Ok(outside.map(drop)),
-        };
-        for object in list.items {
-            let identity = ObjectIdentity::new(&gvk.group_kind(), place, &object.name_any());
-            found.push((ObjectRef { identity, version: gvk.version.clone() }, *object.live));
-        }
-        match list.metadata.continue_.filter(|token| !token.is_empty()) {
-            Some(token) => page = page.continue_token(&token),
-            None => return Ok(Scoped::InScope(())),
+    for place in places.iter().map(Option::as_deref) {
+        let mut page = ListParams::default().labels(&selector).limit(PAGE);
+        loop {
+            let list = match client.list::<Seen>(&resource, place, &page).await? {
+                Scoped::InScope(list) => list,
+                outside => return Ok(outside.map(drop)),
+            };
+            for object in list.items {
+                let identity = ObjectIdentity::new(&gvk.group_kind(), place, &object.name_any());
+                found.push((ObjectRef { identity, version: gvk.version.clone() }, *object.live));
+            }
+            match list.metadata.continue_.filter(|token| !token.is_empty()) {
+                Some(token) => page = page.continue_token(&token),
+                None => break,
+            }
         }
     }
+    Ok(Scoped::InScope(()))
+}
+
+/// The namespaces that can have objects of this kind for others: by a permit, or by an item whose permit was withdrawn.
+fn targets(context: &Context, gvk: &Gvk) -> Vec<String> {
+    let mut targets: Vec<String> = context.settings().policy.targets(gvk).map(str::to_owned).collect();
+    for class in context.classes.all().iter().flat_map(|class| context.classes.parsed(class).compiled) {
+        let items = class.items().iter().filter(|item| item.gvk().group_kind() == gvk.group_kind());
+        targets.extend(items.filter_map(CompiledItem::target).filter(|target| context.namespace(target).is_some()));
+    }
+    targets
 }
 
 /// Every kind that a class or an inventory names, in one version.

@@ -19,7 +19,7 @@ use nsclass_shared::{
     class_pass::KeptRevisions,
     json::escaped,
     mutex::lock,
-    names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, FROM_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
+    names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, MANAGED_BY_LABEL, REVISION_LABEL},
     rollout::Checkpoint,
     runtime::Unscoped,
     wanted::{Parts, parse_revision},
@@ -180,10 +180,10 @@ impl Revisions {
 
     /// The classes of which a revision in use copies this object.
     pub(crate) fn that_copy(&self, source: &Source) -> Vec<String> {
-        let from = format!("{}/{}", source.namespace, source.name);
         let copies = |known: &Arc<Known>| {
-            let mut items = known.specs.values().filter_map(|spec| spec["resources"].as_array()).flatten();
-            items.any(|item| item["kind"] == source.kind && item["metadata"]["annotations"][FROM_ANNOTATION] == from)
+            let parts = known.parts.get_or_init(|| parse_revision(&known.specs).into());
+            let mut items = parts.values().flat_map(|part| &part.compiled).flat_map(|class| class.items());
+            items.any(|item| item.source().as_ref() == Some(source))
         };
         let known = lock(&self.known);
         known.iter().filter(|(_, revisions)| revisions.values().any(copies)).map(|(class, _)| class.clone()).collect()

@@ -123,7 +123,7 @@ pub struct BindingStatus {
     /// `from`, the class that set it instead; `class`, the previous class of an object that waits to be removed;
     /// `renewed`, if it was in an earlier namespace with this name;
     /// `revoked`, if it is a grant that was withdrawn; `awaitsRole`, if it is a role binding
-    /// whose new role has not been seen yet; and `going`, if its removal has begun.
+    /// whose new role has not been seen yet; `elsewhere`, if it is in another namespace; and `going`, if its removal has begun.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "inventory_schema")]
     pub inventory: Vec<InventoryEntry>,
@@ -163,6 +163,8 @@ pub struct BindingStatus {
 /// The field of the status with the time of a removal's turn. It is kept in [`BindingStatus::unknown`], because a new public field
 /// would break programs that build the struct.
 const WAITS_UNTIL: &str = "waitsUntil";
+/// The same for an entry of the inventory.
+const ELSEWHERE: &str = "elsewhere";
 
 fn add_waits_until(schema: &mut Schema) {
     let description = "Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time.";
@@ -418,5 +420,21 @@ impl InventoryEntry {
     /// Whether the object is cluster-scoped, so that it outlives the namespace.
     pub fn is_cluster_scoped(&self) -> bool {
         self.namespace.is_empty()
+    }
+
+    /// Whether its class has put the object into another namespace than that of the binding (class.md C26).
+    pub fn is_elsewhere(&self) -> bool {
+        self.unknown.contains_key(ELSEWHERE)
+    }
+
+    /// Whether the object would outlast the namespace of the binding.
+    pub fn is_outside(&self) -> bool {
+        self.is_cluster_scoped() || self.is_elsewhere()
+    }
+
+    /// This new entry in the binding of the namespace `home`.
+    pub(crate) fn for_namespace(mut self, home: &str) -> Self {
+        self.unknown.extend(self.identity().elsewhere(home).map(|_| (ELSEWHERE.to_owned(), true.into())));
+        self
     }
 }

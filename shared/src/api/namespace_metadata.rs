@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 /// Labels and annotations of the namespace itself.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
 pub struct NamespaceMetadata {
-    /// The labels, at most 50.
+    /// The labels, at most 50. Their values, and those of annotations, can use trusted variables.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = 50, "additionalProperties" = json!({ "type": "string", "maxLength": 63 })))]
+    #[schemars(extend("maxProperties" = 50, "additionalProperties" = json!({ "type": "string", "maxLength": 1024 })))]
     pub labels: BTreeMap<String, String>,
     /// The annotations, at most 50, each with at most 4096 characters.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

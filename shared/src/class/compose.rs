@@ -119,7 +119,15 @@ impl Composition<'_> {
             self.entries("annotations", |metadata| &metadata.annotations, &mut included_keys, &mut findings);
         let namespace_metadata = NamespaceMetadata { labels, annotations };
         included_keys.retain(|_, (from, _)| *from != class.name);
-        CompiledClass { items, namespace_metadata, included_keys, findings, ..CompiledClass::clone(class) }
+        let key_templates = super::namespace_metadata::templates(&namespace_metadata);
+        CompiledClass {
+            items,
+            namespace_metadata,
+            key_templates,
+            included_keys,
+            findings,
+            ..CompiledClass::clone(class)
+        }
     }
 
     /// The labels or annotations that the classes set on the namespace.

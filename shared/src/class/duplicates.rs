@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::CompiledItem;
+use super::item::{CompiledItem, Earlier};
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
 
 /// Lets each item yield to those for the same object that come before it: the earlier ones of its class, and those of classes
 /// that include its class. Reports the items that can never count, and those between which there is no order.
 ///
-/// `is_above` says whether the class of the first item includes that of the second. All namespaced objects of a class are in
-/// the same namespace, so group, kind and name identify an object.
+/// `is_above` says whether the class of the first item includes that of the second.
 pub(super) fn resolve<'t>(
     items: &mut [CompiledItem<'t>],
     is_above: impl Fn(&CompiledItem<'t>, &CompiledItem<'t>) -> bool,
@@ -22,19 +21,23 @@ pub(super) fn resolve<'t>(
         let pairs = same.iter().flat_map(|a| same.iter().map(|b| (a.1, b.1))).filter(|(a, b)| a < b);
         for (first, second) in pairs {
             let (a, b) = (&items[first], &items[second]);
+            let only_in = match (a.target(), b.target()) {
+                (Some(one), Some(other)) if one != other => continue,
+                (one, other) => one.xor(other),
+            };
             if is_above(b, a) {
-                yields.push((first, b.when().clone()));
+                yields.push((first, Earlier { when: b.when().clone(), only_in }));
             } else if is_above(a, b) || (a.included_class() == b.included_class() && !a.hides(b)) {
-                yields.push((second, a.when().clone()));
-            } else {
+                yields.push((second, Earlier { when: a.when().clone(), only_in }));
+            } else if only_in.is_none() {
                 findings.entry(second).or_insert_with(|| finding(b.item_ref(), a.item_ref()));
             }
         }
     }
     drop(keys);
-    for (at, when) in yields {
-        if !items[at].yields_to.contains(&when) {
-            items[at].yields_to.push(when);
+    for (at, earlier) in yields {
+        if !items[at].yields_to.contains(&earlier) {
+            items[at].yields_to.push(earlier);
         }
     }
     findings.into_values().collect()

@@ -14,10 +14,10 @@ use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, ItemRef, Reason, most_of_many};
 use crate::class::object_name::NameRule;
 use crate::class::path::FieldPath;
-use crate::class::template::{Template, Variable};
+use crate::class::template::{Template, Values, Variable};
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
-use crate::json::Json;
+use crate::json::{Json, Map};
 use crate::manifest::Manifest;
 use crate::names::ON_DELETE_ANNOTATION;
 use crate::scope::Selector;
@@ -35,11 +35,19 @@ pub struct CompiledItem<'t> {
     when: Selector,
     list: Vec<Variable>,
     repeats: Vec<Repeat>,
-    /// The conditions of the items for the same object that come before this one.
-    pub(super) yields_to: Vec<Selector>,
+    /// The items for the same object that come before this one.
+    pub(super) yields_to: Vec<Earlier>,
     pub(super) settings: ItemSettings,
     /// The class that it is from, if another class includes it.
     included_from: Option<String>,
+}
+
+/// When an earlier item gives the same object.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Earlier {
+    pub(super) when: Selector,
+    /// If only one of the two items names a namespace, they are the same object only there.
+    pub(super) only_in: Option<String>,
 }
 
 /// The name of an item.
@@ -97,6 +105,11 @@ impl<'t> CompiledItem<'t> {
         text.filter(|text| !text.is_empty())
     }
 
+    /// The namespace that it names without variables. For every other namespace, its object is elsewhere (class.md C26).
+    pub fn target(&self) -> Option<String> {
+        self.constant(&["metadata", "namespace"])
+    }
+
     /// The labels of the namespaces that get it.
     pub fn when(&self) -> &Selector {
         &self.when
@@ -152,6 +165,7 @@ impl<'t> CompiledItem<'t> {
     pub(super) fn hides(&self, other: &Self) -> bool {
         self.name.is_some()
             && self.static_key() == other.static_key()
+            && self.target() == other.target()
             && (self.when.is_everything() || self.when == other.when)
     }
 
@@ -164,7 +178,7 @@ impl<'t> CompiledItem<'t> {
         }
     }
 
-    /// Two items with the same key are the same object in every namespace.
+    /// Two items with the same key and the same target are the same object in every namespace.
     pub(super) fn static_key(&self) -> Option<impl Ord> {
         Some((self.name.as_ref()?, &self.gvk.kind, &self.gvk.group, &self.list))
     }
@@ -199,9 +213,23 @@ pub(super) struct Outcome<'t> {
     pub(super) bytes: usize,
 }
 
+/// Writes the values of its class into an item, where that can have variables.
+pub(super) fn fill(manifest: &mut Json<'_>, values: &Values) {
+    if metadata::is_template(manifest) {
+        let fields = manifest.as_map_mut().into_iter().flat_map(Map::entries_mut);
+        fields.filter(|(key, _)| !["apiVersion", "kind"].contains(key)).for_each(|(_, field)| values.fill(field));
+    }
+}
+
 /// Parses one item. Its bytes are `counted` only if it can be too large. `room` is how many bytes the paths of further
 /// templates can take.
-pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, room: &mut usize) -> Outcome<'t> {
+pub(super) fn compile<'t>(
+    index: usize,
+    mut manifest: Json<'t>,
+    values: &Values,
+    counted: bool,
+    room: &mut usize,
+) -> Outcome<'t> {
     let mut item = ItemRef { index, label: String::new() };
     // This must come before all functions that recurse.
     if manifest.is_deeper_than(MAX_LEVELS) {
@@ -231,8 +259,8 @@ pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, r
     }
     let is_template = metadata::is_template(&manifest);
     metadata::strip(&mut manifest);
-    let found = if is_template { leaves::find(&item, &manifest, room) } else { Found::default() };
-    let Found { leaves, findings: mistakes, uncounted } = found;
+    let found = if is_template { leaves::find(&item, &manifest, values, room) } else { Found::default() };
+    let Found { leaves, findings: mistakes, warning, uncounted } = found;
     let (repeats, misplaced) = repeat::find(&item, gvk.as_ref().map_or("", |gvk| &gvk.group), &manifest, &leaves);
     let (list, wrong) = match list::holders(&item, &manifest) {
         Ok(list) if list.is_empty() => (list, None),
@@ -240,7 +268,7 @@ pub(super) fn compile<'t>(index: usize, mut manifest: Json<'t>, counted: bool, r
         Err(finding) => (Vec::new(), Some(finding)),
     };
     findings.extend(wrong.or(misplaced).filter(|_| mistakes.is_empty()));
-    findings.extend(mistakes);
+    findings.extend(mistakes.into_iter().chain(warning));
     let name = name.and_then(|name| Name::of(&name, is_template));
     let compiled = gvk.ok().map(|gvk| {
         let example = name.as_ref().and_then(Name::example);

@@ -3,8 +3,9 @@
 use super::Leaf;
 use crate::class::finding::{Finding, ItemRef, MOST_OF_ITEM, Reason};
 use crate::class::path::{FieldPath, Step};
-use crate::class::template::{OPEN, Template};
+use crate::class::template::{OPEN, Template, Values};
 use crate::json::Json;
+use crate::text::excerpt;
 
 /// The templates of a manifest.
 #[derive(Default)]
@@ -12,13 +13,15 @@ pub(super) struct Found {
     pub(super) leaves: Vec<Leaf>,
     /// Errors in templates, at most one more than are shown.
     pub(super) findings: Vec<Finding>,
+    /// About the first key that looks like a template.
+    pub(super) warning: Option<Finding>,
     /// The number of further errors.
     pub(super) uncounted: usize,
 }
 
 /// Every template in the manifest. Stops when their paths take more than `room`.
-pub(super) fn find(item: &ItemRef, manifest: &Json<'_>, room: &mut usize) -> Found {
-    let mut walk = Walk { item, path: Vec::new(), room, found: Found::default() };
+pub(super) fn find(item: &ItemRef, manifest: &Json<'_>, values: &Values, room: &mut usize) -> Found {
+    let mut walk = Walk { item, values, path: Vec::new(), room, found: Found::default() };
     if walk.value(manifest).is_none() {
         let message = "there are too many variables, or they are nested too deeply";
         let remedy = "use fewer variables, or shorter keys and fewer levels above them";
@@ -35,6 +38,7 @@ pub(super) fn has_open(text: &str) -> bool {
 
 struct Walk<'i, 'v> {
     item: &'i ItemRef,
+    values: &'i Values,
     /// Borrowed, because only few of the many paths are kept.
     path: Vec<At<'v>>,
     room: &'i mut usize,
@@ -64,6 +68,13 @@ impl<'v> Walk<'_, 'v> {
             Json::Map(map) => {
                 for (key, inner) in map.iter() {
                     self.path.push(At::Key(key));
+                    if self.found.warning.is_none() && has_open(key) {
+                        // Without the key in its path, the warning fits into what a client shows.
+                        let (message, mut map) = ("a key keeps its braces", self.here());
+                        map.pop();
+                        let remedy = format!("variables work only in values, not in {}", excerpt(key));
+                        self.found.warning = Some(self.item.warning(Reason::RenderFailed, &map, message, remedy));
+                    }
                     self.value(inner)?;
                     self.path.pop();
                 }
@@ -96,7 +107,7 @@ impl<'v> Walk<'_, 'v> {
         if path.matches(&["apiVersion"]) || path.matches(&["kind"]) {
             return;
         }
-        match Template::parse(text) {
+        match Template::parse_with(text, self.values) {
             Ok(template) if template.is_typed() && path.starts_with(&["metadata"]) => {
                 let message = "metadata values must be strings, not numbers or booleans";
                 let finding = self.item.error(Reason::RenderFailed, &path, message, "remove | int or | bool");

@@ -59,10 +59,19 @@ pub(super) fn elements(holders: &[Variable], variables: &Variables<'_>) -> Resul
 /// # Errors
 /// Why the list cannot be read.
 pub(super) fn in_order(holders: &[Variable], variables: &Variables<'_>) -> Result<Vec<String>, String> {
-    let Some((holder, text)) = holders.iter().find_map(|it| Some((it, variables.get(it)?.trim()))) else {
-        return Ok(Vec::new());
-    };
-    let mut all = split(text).ok_or_else(|| format!("{holder} is not a JSON array of strings"))?;
+    or_default(holders, variables, "")
+}
+
+/// The same with a list for namespaces that lack the key.
+pub(super) fn or_default(
+    holders: &[Variable],
+    variables: &Variables<'_>,
+    default: &str,
+) -> Result<Vec<String>, String> {
+    let (holder, text) = holders.iter().find_map(|it| Some((it, variables.get(it)?))).unzip();
+    let mut all = split(text.unwrap_or(default).trim()).ok_or_else(|| {
+        format!("{} is not a JSON array of strings", holder.map_or("the default".to_owned(), ToString::to_string))
+    })?;
     let mut seen = BTreeSet::from([String::new()]);
     all.retain(|element| seen.insert(element.clone()));
     Ok(all)

@@ -5,8 +5,8 @@ use crate::class::path::FieldPath;
 use crate::json::Json;
 use crate::manifest::Manifest;
 use crate::names::{
-    DOMAIN, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, ITEM_ANNOTATIONS, KEYS_ANNOTATION,
-    ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WHEN_ANNOTATION,
+    ALLOW_EMPTY_ANNOTATION, DOMAIN, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, ITEM_ANNOTATIONS,
+    KEYS_ANNOTATION, ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WHEN_ANNOTATION,
 };
 use crate::scope::Selector;
 
@@ -83,13 +83,15 @@ fn entry(item: &ItemRef, field: &str, key: &str, value: &Json<'_>) -> Option<Fin
             let remedy = "write a label selector as for kubectl, such as var.nsclass.io/size in (small, large)";
             return invalid(error.to_string(), remedy.to_owned());
         }
-        // `copy` and `list` check these together with the rest of the item.
-        FROM_ANNOTATION | KEYS_ANNOTATION | FOR_EACH_ANNOTATION if field == "annotations" => return None,
+        // `copy`, `list` and `repeat` check these together with the rest of the item.
+        FROM_ANNOTATION | KEYS_ANNOTATION | FOR_EACH_ANNOTATION | ALLOW_EMPTY_ANNOTATION if field == "annotations" => {
+            return None;
+        }
         _ => {
             let known = ITEM_ANNOTATIONS.join(", ");
             return invalid(
                 format!("keys under {DOMAIN} are reserved for the operator"),
-                format!("remove it; items can have the annotations {known}"),
+                format!("remove it; items can have the annotations {known}, {ALLOW_EMPTY_ANNOTATION}"),
             );
         }
     };

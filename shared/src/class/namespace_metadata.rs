@@ -1,23 +1,93 @@
-//! Checks the labels and annotations that a class sets on the namespace itself (class.md C58).
+//! Checks and renders the labels and annotations that a class sets on the namespace itself (class.md C58).
 
+use super::CompiledClass;
 use super::metadata::is_ours;
-use crate::api::NamespaceMetadata;
+use super::template::{OPEN, Template, Values, Variable};
+use super::variables::Variables;
+use crate::api::{FieldId, Host, LONGEST_VALUE, NamespaceMetadata};
 use crate::class::finding::{Finding, Reason};
 use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
+use crate::json::Json;
 use crate::names::NAMESPACE_NAME_LABEL;
+use crate::text::{excerpt, first_few};
 use crate::validity::{is_label_value, is_qualified_name};
+
+impl CompiledClass<'_> {
+    /// The labels and annotations for one namespace, and the errors of the keys that cannot be rendered for it.
+    pub fn render_metadata(&self, variables: &Variables<'_>) -> (NamespaceMetadata, Vec<(FieldId, Finding)>) {
+        let (mut metadata, mut failed) = (self.namespace_metadata.clone(), Vec::new());
+        for (id, template) in &self.key_templates {
+            let variables = self.included_keys.get(id).map_or(*variables, |(class, _)| variables.in_class(class));
+            let is_label = id.field == "labels";
+            let keys = if is_label { &mut metadata.labels } else { &mut metadata.annotations };
+            let value = template.evaluate(LONGEST_VALUE, |variable| variables.get(variable));
+            let message = match value.as_ref().map(|value| value.as_str().unwrap_or_default()) {
+                Ok(text) if is_label && !is_label_value(text) => format!("{} is not a label value", excerpt(text)),
+                Ok(text) => {
+                    keys.insert(id.key.clone(), text.to_owned());
+                    continue;
+                }
+                Err(errors) => first_few(errors, ", "),
+            };
+            keys.remove(&id.key);
+            let finding =
+                Finding::of_class(Reason::RenderFailed, &path(&id.field, &id.key), message, "the key stays as it is");
+            failed.push((id.clone(), finding));
+        }
+        (metadata, failed)
+    }
+}
+
+/// Writes the values of the class into the keys. Returns the errors in their templates.
+pub(super) fn fill(metadata: &mut NamespaceMetadata, values: &Values) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (field, keys) in [("labels", &mut metadata.labels), ("annotations", &mut metadata.annotations)] {
+        for (key, value) in keys.iter_mut().filter(|(_, value)| value.contains(OPEN)) {
+            let error = |message: &str, remedy: &str| {
+                Finding::of_class(Reason::ClassInvalid, &path(field, key), message, remedy)
+            };
+            let is_one_text = |template: Template| !template.is_typed() && template.list().is_empty();
+            match values.filled(value) {
+                Ok(Json::Text(text)) if text.chars().count() > LONGEST_VALUE => {
+                    findings
+                        .push(error(&format!("this has more than {LONGEST_VALUE} characters"), "shorten its values"));
+                }
+                Ok(Json::Text(text)) if Template::parse(&text).is_ok_and(is_one_text) => *value = text.into_owned(),
+                Ok(_) => findings.push(error("this must be one string", "remove | int, | bool or | each")),
+                Err(errors) => findings.extend(errors.first().map(|it| error(&it.to_string(), &it.kind.remedy()))),
+            }
+        }
+    }
+    findings
+}
+
+/// The keys that have variables.
+pub(super) fn templates(metadata: &NamespaceMetadata) -> Vec<(FieldId, Template)> {
+    let with_variables = entries(metadata).filter(|(_, (_, value))| value.contains(OPEN));
+    with_variables
+        .filter_map(|(field, (key, value))| {
+            Some((FieldId::new(Host::Namespace, field, key), Template::parse(value).ok()?))
+        })
+        .collect()
+}
+
+fn entries(metadata: &NamespaceMetadata) -> impl Iterator<Item = (&'static str, (&String, &String))> {
+    let labels = metadata.labels.iter().map(|entry| ("labels", entry));
+    labels.chain(metadata.annotations.iter().map(|entry| ("annotations", entry)))
+}
+
+fn path(field: &str, key: &str) -> FieldPath {
+    FieldPath::of(["spec", "namespaceMetadata", field, key])
+}
 
 /// The errors, one for each key.
 pub(super) fn check(metadata: &NamespaceMetadata, guarded: &GuardedKeys) -> Vec<Finding> {
-    let labels = metadata.labels.iter().map(|entry| ("labels", entry));
-    let entries = labels.chain(metadata.annotations.iter().map(|entry| ("annotations", entry)));
     let error = |(field, (key, value)): (&str, (&String, &String))| {
         let (message, remedy) = wrong(field, key, value, guarded)?;
-        let path = FieldPath::of(["spec", "namespaceMetadata", field, key]);
-        Some(Finding::of_class(Reason::ClassInvalid, &path, message, remedy))
+        Some(Finding::of_class(Reason::ClassInvalid, &path(field, key), message, remedy))
     };
-    entries.filter_map(error).collect()
+    entries(metadata).filter_map(error).collect()
 }
 
 /// What is wrong with a key or its value, and the remedy.
@@ -34,7 +104,10 @@ fn wrong(field: &str, key: &str, value: &str, guarded: &GuardedKeys) -> Option<(
     } else if guarded.selects_scope(key) {
         Some(("the operator's scope selects namespaces by this label, so a class cannot set it", remove))
     } else if value.contains("{{") {
-        Some(("variables are not supported here", "write the value itself"))
+        let template = Template::parse(value).ok()?;
+        let is_trusted = template.variables().all(|variable| *variable != Variable::Item && guarded.trusts(variable));
+        let message = "this can use only .Namespace.Name, .Class.Name, .Values and guarded keys";
+        (!is_trusted).then_some((message, "use a key under var.nsclass.io/, which tenants cannot set"))
     } else if field == "labels" && !is_label_value(value) {
         Some((
             "this is not a valid label value",
@@ -58,7 +131,8 @@ mod tests {
             "labels": {
                 "pod-security.kubernetes.io/enforce": "restricted", "empty": "", "nsclass.io/name": "other",
                 "var.nsclass.io/team": "blue", "kubernetes.io/metadata.name": "x", "example.com/owner": "me",
-                "managed": "false", "a b": "c", "text": "two words", "variable": "{{ .Namespace.Name }}",
+                "managed": "false", "a b": "c", "text": "two words", "name": "{{ .Namespace.Name }}",
+                "variable": "{{ .Namespace.Labels.team }}",
             },
             "annotations": { "note": "two words", "nsclass.io/suspend": "true", "example.com/owner": "me" },
         });
@@ -72,7 +146,7 @@ mod tests {
         spec.namespaceMetadata.labels[nsclass.io/name]: keys under nsclass.io are reserved for the operator; remove the key
         spec.namespaceMetadata.labels.text: this is not a valid label value; use at most 63 letters, digits, dashes, underscores and dots, with a letter or digit at both ends
         spec.namespaceMetadata.labels[var.nsclass.io/team]: keys under nsclass.io are reserved for the operator; remove the key
-        spec.namespaceMetadata.labels.variable: variables are not supported here; write the value itself
+        spec.namespaceMetadata.labels.variable: this can use only .Namespace.Name, .Class.Name, .Values and guarded keys; use a key under var.nsclass.io/, which tenants cannot set
         spec.namespaceMetadata.annotations[example.com/owner]: a class cannot set a guarded key, because grants can depend on it; remove the key
         spec.namespaceMetadata.annotations[nsclass.io/suspend]: keys under nsclass.io are reserved for the operator; remove the key
         ");

@@ -1,10 +1,12 @@
-//! Checks `metadata.namespace` of an item (class.md C14).
+//! Checks `metadata.namespace` of an item (class.md C14, C26).
 
 use serde_json::Value;
 
 use crate::class::CompiledItem;
-use crate::class::finding::{Finding, Reason};
+use crate::class::finding::{Finding, Reason, Severity};
 use crate::class::path::FieldPath;
+use crate::class::policy::Policy;
+use crate::class::rank::Rank;
 use crate::kinds::Scope;
 use crate::manifest::Manifest;
 use crate::text::excerpt;
@@ -21,29 +23,109 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope) -> Option<Finding> {
     })
 }
 
-/// Reports a namespace other than the one that gets the objects.
+/// Reports another namespace that comes from a variable, or whose `ServiceAccount` `default` the item would change.
 pub(crate) fn check_rendered(item: &CompiledItem<'_>, rendered: &Value, target: &str) -> Option<Finding> {
     let named = rendered["metadata"].get("namespace")?.as_str().unwrap_or_default();
-    (named != target).then(|| {
+    let is_default_account =
+        || item.gvk().group_kind().is("", "ServiceAccount") && rendered["metadata"]["name"] == "default";
+    (named != target && (item.target().is_none() || is_default_account())).then(|| {
         let message = format!("{} is not {target}, the namespace that gets the object", excerpt(named));
         let remedy = "remove the field, or write {{ .Namespace.Name }}";
         item.item_ref().error(Reason::RenderFailed, &path(), message, remedy)
     })
 }
 
-/// Warns about a fixed namespace, because the class then works only there.
-pub(crate) fn warn(item: &CompiledItem<'_>, scope: Scope) -> Option<Finding> {
-    if scope == Scope::ClusterScoped {
+/// Why the item cannot have an object in its target for another namespace.
+pub(crate) fn refusal(item: &CompiledItem<'_>, policy: &Policy) -> Option<Finding> {
+    let (target, gvk) = (item.target()?, item.gvk());
+    let (message, remedy) = if Rank::of(&gvk.group, &gvk.kind) == Rank::Restriction {
+        (format!("a guardrail works only in its own namespace, not in {}", excerpt(&target)), "remove the field")
+    } else if policy.permits(gvk, &target) {
         return None;
-    }
-    let named = item.manifest().text(&NAMESPACE)?;
-    if item.leaves().iter().any(|leaf| leaf.path.matches(&NAMESPACE)) {
-        return None;
-    }
-    let message = format!("the class works only in the namespace {}", excerpt(named));
-    Some(item.item_ref().warning(Reason::InvalidManifest, &path(), message, "remove the field"))
+    } else {
+        // A warning of the API server has no room for a remedy.
+        let line = format!("{}/*/{} in {target:.63}", gvk.group, gvk.kind);
+        (
+            format!("policy.permit lacks {:?}", line.trim_start_matches('/')),
+            "add that line to the operator's settings, or remove the field",
+        )
+    };
+    Some(item.item_ref().error(Reason::RenderFailed, &path(), message, remedy))
+}
+
+/// A class without the permit still works in the target itself, so that is only a warning.
+pub(crate) fn warn(item: &CompiledItem<'_>, scope: Scope, policy: &Policy) -> Option<Finding> {
+    let target = item.target().filter(|_| scope != Scope::ClusterScoped)?;
+    let unguarded = || {
+        let message = "the admission policies do not guard objects in kube-system";
+        (target == "kube-system").then(|| item.item_ref().warning(Reason::InvalidManifest, &path(), message, ""))
+    };
+    let warning = |error| Finding { severity: Severity::Warning, reason: Reason::InvalidManifest, ..error };
+    refusal(item, policy).map(warning).or_else(unguarded)
 }
 
 fn path() -> FieldPath {
     FieldPath::of(NAMESPACE)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use serde_json::json;
+
+    use super::*;
+    use crate::class::variables::Variables;
+    use crate::config::Config;
+    use crate::plan::{marks::Owner, rendering};
+    use crate::{class::CompiledClass, identity::Gvk};
+
+    #[test]
+    fn c26_a_permit_covers_one_kind_in_one_constant_target_and_lifts_no_other_rule() {
+        let permit = ["Secret", "ResourceQuota", "ServiceAccount"].map(|kind| format!("*/{kind} in hub"));
+        let settings =
+            Config::parse(&json!({ "policy": { "permit": permit } }).to_string()).unwrap().settings().unwrap();
+        let labels = BTreeMap::from(["free", "var.nsclass.io/hub"].map(|key| (key.to_owned(), "hub".to_owned())));
+        for (kind, target, field, refusal) in [
+            ("Secret", "hub", "{{ .Namespace.Labels.var.nsclass.io/hub }}", None),
+            ("Secret", "hub", "{{ .Namespace.Labels.free }}", Some("an object in another namespace can use only")),
+            ("Secret", "hub", "kubernetes.io/service-account-token", Some("Denied")),
+            ("Secret", "{{ .Namespace.Labels.var.nsclass.io/hub }}", "", Some("is not pay")),
+            ("Secret", "other", "", Some("*/Secret in other")),
+            ("ConfigMap", "hub", "", Some("*/ConfigMap in hub")),
+            ("ResourceQuota", "hub", "", Some("a guardrail works only in its own namespace")),
+            ("ServiceAccount", "hub", "", Some("is not pay")),
+        ] {
+            let mut item =
+                json!({ "apiVersion": "v1", "kind": kind, "metadata": { "name": "default", "namespace": target } });
+            if !field.is_empty() {
+                item["type"] = json!(field);
+            }
+            let (variables, kinds) =
+                (Variables::live("pay", "uid", &labels, &labels, "std"), |_: &Gvk| Scope::Namespaced);
+            let rendered = CompiledClass::compile("std", &[item]).render_under(
+                &settings.policy,
+                &variables,
+                None,
+                &kinds,
+                &settings.guarded,
+            );
+            let given = rendering(rendered, &settings.policy, &Owner { class: "std", namespace: "pay", uid: "uid" });
+            let places: Vec<_> =
+                given.desired.iter().chain(&given.account).map(|it| it.identity.elsewhere("pay")).collect();
+            assert_eq!(places, Vec::from_iter(refusal.is_none().then_some(Some("hub"))), "{kind} in {target}");
+            assert!(format!("{:?}", given.waiting).contains(refusal.unwrap_or("[]")), "{:?}", given.waiting);
+        }
+    }
+
+    #[test]
+    fn c26_a_permit_names_neither_a_pattern_nor_the_namespace_of_the_operator() {
+        for (target, words) in
+            [("nsclass-system", "operator's namespace"), ("team-*", "one namespace"), ("", "one namespace")]
+        {
+            let config = json!({ "policy": { "permit": [format!("*/Secret in {target}")] } }).to_string();
+            let said = Config::parse(&config).and_then(Config::settings).map(drop).unwrap_err().to_string();
+            assert!(said.contains(words), "{said}");
+        }
+    }
 }

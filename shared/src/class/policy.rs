@@ -16,6 +16,8 @@ use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
 use crate::identity::Gvk;
 use crate::manifest::Manifest;
+use crate::text::excerpt;
+use crate::validity::is_dns_label;
 
 /// The policy of an instance. The default has only the built-in rules.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -23,6 +25,8 @@ pub struct Policy {
     allow: Vec<Entry>,
     deny: Vec<Entry>,
     permit: Vec<Entry>,
+    /// The entries `KIND in NAMESPACE` of `permit`. They override no rule.
+    targets: Vec<(Entry, String)>,
 }
 
 /// Why a manifest is denied.
@@ -42,11 +46,27 @@ impl Policy {
     /// # Errors
     /// The first invalid entry, with its list and index.
     pub fn new<S: AsRef<str>>(allow: &[S], deny: &[S], permit: &[S]) -> Result<Self, PolicyError> {
-        Ok(Self {
-            allow: entry::list("allow", allow)?,
-            deny: entry::list("deny", deny)?,
-            permit: entry::list("permit", permit)?,
-        })
+        let mut policy =
+            Self { allow: entry::list("allow", allow)?, deny: entry::list("deny", deny)?, ..Self::default() };
+        let (kinds, targets): (Vec<_>, Vec<_>) = permit.iter().map(|text| split_permit(text.as_ref())).unzip();
+        for (kind, target) in entry::list("permit", &kinds)?.into_iter().zip(targets) {
+            match target {
+                Some(target) => policy.targets.push((kind, target.to_owned())),
+                None => policy.permit.push(kind),
+            }
+        }
+        refuse_target(permit, |target| !is_dns_label(target), "needs the name of one namespace after \"in\"")?;
+        Ok(policy)
+    }
+
+    /// The namespaces in which the classes of other namespaces may have objects of this kind (C26).
+    pub fn targets(&self, gvk: &Gvk) -> impl Iterator<Item = &str> {
+        self.targets.iter().filter(|(kind, _)| kind.covers_kind(gvk)).map(|(_, target)| target.as_str())
+    }
+
+    /// Whether `target` is one of them.
+    pub fn permits(&self, gvk: &Gvk, target: &str) -> bool {
+        self.targets(gvk).any(|permitted| permitted == target)
     }
 
     /// Checks one manifest, as written or as rendered.
@@ -78,6 +98,22 @@ impl Policy {
         let message = format!("{gvk} is denied by {denial}");
         Some(item.error(Reason::GVKDenied, &FieldPath::of(["kind"]), message, denial.remedy(gvk)))
     }
+}
+
+/// The kind and the target in an entry of `permit`.
+fn split_permit(text: &str) -> (&str, Option<&str>) {
+    text.split_once(" in ").map_or((text, None), |(kind, target)| (kind, Some(target)))
+}
+
+/// Fails for the first entry of `permit` whose target is wrong.
+pub(crate) fn refuse_target(
+    permit: &[impl AsRef<str>],
+    is_wrong: impl Fn(&str) -> bool,
+    problem: &'static str,
+) -> Result<(), PolicyError> {
+    let wrong =
+        permit.iter().map(AsRef::as_ref).enumerate().find(|(_, text)| split_permit(text).1.is_some_and(&is_wrong));
+    wrong.map_or(Ok(()), |(index, text)| Err(PolicyError { list: "permit", index, entry: excerpt(text), problem }))
 }
 
 impl Denial {

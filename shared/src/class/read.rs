@@ -6,13 +6,14 @@ use serde_json::Value;
 use thiserror::Error;
 
 use super::size::Budgets;
-use super::{CompiledClass, ItemSettings};
+use super::{CompiledClass, ItemSettings, namespace_metadata};
 use crate::api::{
     Adoption, ClaimRules, ClassSpec, Drift, Immutable, NamespaceMetadata, OnDelete, OptOutDelay, Rollout,
 };
 use crate::class::budget::MAX_OBJECT_BYTES;
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::FieldPath;
+use crate::class::template::Values;
 use crate::json::Json;
 
 /// The spec cannot be decoded. This is possible for a class that was stored before a rule existed (admission.md A06).
@@ -60,6 +61,8 @@ pub struct SpecOf<R> {
     #[serde(default)]
     resources: R,
     #[serde(default)]
+    values: Values,
+    #[serde(default)]
     namespace_metadata: NamespaceMetadata,
     #[serde(default)]
     namespace_selector: Option<LabelSelector>,
@@ -104,21 +107,22 @@ impl<'t> ReadClass<'t> {
         let measured: SpecOf<Budgets> = serde_json::from_str(spec)?;
         match measured.resources.broken() {
             None => Ok(Self::of_spec(name, serde_json::from_str(spec)?)),
-            Some(broken) => Ok(Self::of(measured, |_| CompiledClass::over_budget(name, broken))),
+            Some(broken) => Ok(Self::of(measured, |_, _| CompiledClass::over_budget(name, broken))),
         }
     }
 
     /// Compiles a spec that was decoded as part of a larger text. If decoding fails there, [`Self::of_text`] returns
     /// the error.
     pub fn of_spec(name: &str, spec: Spec<'t>) -> Self {
-        Self::of(spec, |resources| CompiledClass::of_items(name, resources))
+        Self::of(spec, |resources, values| CompiledClass::of_items(name, resources, values))
     }
 
-    fn of<R>(spec: SpecOf<R>, compile: impl FnOnce(R) -> CompiledClass<'t>) -> Self {
+    fn of<R>(spec: SpecOf<R>, compile: impl FnOnce(R, &Values) -> CompiledClass<'t>) -> Self {
         let SpecOf {
             includes,
             resources,
-            namespace_metadata,
+            values,
+            mut namespace_metadata,
             namespace_selector,
             adoption,
             drift,
@@ -128,10 +132,16 @@ impl<'t> ReadClass<'t> {
             rollout,
             claims,
         } = spec;
-        let compiled = compile(resources).with_immutable_setting(immutable);
+        let mut compiled = compile(resources, &values).with_immutable_setting(immutable);
+        compiled.findings.splice(..0, namespace_metadata::fill(&mut namespace_metadata, &values));
+        if let Some(broken) = values.error() {
+            compiled = CompiledClass::over_budget(&compiled.name, broken);
+        }
+        let key_templates = namespace_metadata::templates(&namespace_metadata);
         let canary = rollout.as_ref().and_then(|rollout| rollout.canary.as_ref());
         let compiled = compiled.with_selectors(namespace_selector.as_ref(), canary);
-        let mut compiled = CompiledClass { includes, adoption, on_delete, namespace_metadata, ..compiled };
+        let mut compiled =
+            CompiledClass { includes, adoption, on_delete, namespace_metadata, key_templates, ..compiled };
         if compiled.defines_nothing() {
             let remedy = "set resources, includes or namespaceMetadata";
             compiled.findings.push(Finding::of_class(

@@ -2,6 +2,7 @@
 
 mod access;
 mod copies;
+mod emptied;
 mod lists;
 mod object;
 mod unnamed;
@@ -21,6 +22,7 @@ use crate::class::placement;
 use crate::class::policy::Policy;
 use crate::class::rank::Rank;
 use crate::class::rights::RBAC_GROUP;
+use crate::class::roles::is_role_binding;
 use crate::class::template::Variable;
 use crate::class::trust;
 use crate::class::variables::Variables;
@@ -99,9 +101,21 @@ impl CompiledClass<'_> {
     /// Renders every item for one namespace. An item that cannot be rendered does not affect the others. `last` has the
     /// values of the previous rendering, if there was one.
     ///
-    /// The policy is checked afterwards ([`Rendered::denials`]).
+    /// The policy is checked afterwards ([`Rendered::denials`]). Items for other namespaces are withheld.
     pub fn render(
         &self,
+        variables: &Variables<'_>,
+        last: Option<&Variables<'_>>,
+        kinds: &dyn Kinds,
+        guarded: &GuardedKeys,
+    ) -> Rendered {
+        self.render_under(&Policy::default(), variables, last, kinds, guarded)
+    }
+
+    /// The same with the objects in other namespaces that `policy` permits.
+    pub(crate) fn render_under(
+        &self,
+        policy: &Policy,
         variables: &Variables<'_>,
         last: Option<&Variables<'_>>,
         kinds: &dyn Kinds,
@@ -129,11 +143,13 @@ impl CompiledClass<'_> {
             let scope = kinds.scope(item.gvk());
             let mut findings: Vec<Finding> = self.errors_of(item).cloned().collect();
             let is_sound = findings.is_empty();
+            let is_elsewhere = scope != Scope::ClusterScoped && item.target().is_some_and(|it| it != now.namespace());
+            let refusal = is_elsewhere.then(|| placement::refusal(item, policy)).flatten();
             if is_sound {
-                findings.extend(trust::check(item, scope, guarded));
+                findings.extend(trust::check(item, scope, is_elsewhere, guarded));
                 findings.extend(placement::check(item, scope));
             }
-            let mut attempt = Attempt { item, scope, now, last, findings, is_sound };
+            let mut attempt = Attempt { item, scope, now, last, findings, is_sound, refusal };
             let mut elements = vec![None];
             if !item.list().is_empty() {
                 match room.get_or_insert_with(|| lists::Room::beside(&items)).take(item, &now) {
@@ -172,6 +188,10 @@ impl CompiledClass<'_> {
             };
             let elements = || list::elements(item.list(), variables).unwrap_or_default();
             (&item.gvk().kind, &item.gvk().group) == (&object.kind, &object.group)
+                && object
+                    .namespace
+                    .as_ref()
+                    .is_none_or(|it| it == item.target().as_deref().unwrap_or(variables.namespace()))
                 && trust::applies(item, variables, guarded)
                 && (gives(None) || elements().iter().any(|element| gives(Some(element))))
         })
@@ -180,7 +200,10 @@ impl CompiledClass<'_> {
     /// The values of the variables that the class uses, without missing ones. Besides the name and the UID of the
     /// namespace, a rendering depends only on them.
     pub fn values(&self, variables: &Variables<'_>) -> BTreeMap<String, String> {
-        values(self.items(), variables)
+        let of_keys = self.key_templates.iter().flat_map(|(_, template)| template.variables());
+        let mut all = values(self.items(), variables);
+        all.extend(of_keys.filter_map(|variable| Some((variable.to_string(), variables.get(variable)?.to_owned()))));
+        all
     }
 }
 
@@ -194,6 +217,8 @@ struct Attempt<'a> {
     findings: Vec<Finding>,
     /// Whether it can be rendered in spite of them, to find more.
     is_sound: bool,
+    /// Why its objects may not be in their target.
+    refusal: Option<Finding>,
 }
 
 impl Attempt<'_> {
@@ -204,6 +229,12 @@ impl Attempt<'_> {
             (self.now.at(element), self.last.map(|last| last.at(element)), self.findings.clone());
         let made = if is_sound { object::make(item, scope, &now, None) } else { object::Made::default() };
         if let Some(object) = made.object.filter(|_| findings.is_empty()) {
+            if let Some(refusal) = self.refusal.clone() {
+                // A role binding that is there already must still lose the subjects that this one lacks.
+                let last = is_role_binding(item).then(|| object.clone());
+                all.withheld.push(Withheld { last, ..object.withheld(vec![refusal]) });
+                return None;
+            }
             all.left_out.extend((!made.left_out.is_empty()).then(|| object.withheld(most_of(made.left_out))));
             return Some(object).filter(|it| !it.is_source());
         }
@@ -214,7 +245,7 @@ impl Attempt<'_> {
         let earlier = last_of_item.map(|last| object::make(item, scope, &last, follows.then_some(&now)));
         let object::Made { object: before, is_emptied, .. } = earlier.unwrap_or_default();
         let withdrawn = trust::is_withdrawn(item, &now, last.as_ref()) || (is_grant && (made.is_emptied || is_emptied));
-        findings.extend(made.errors);
+        findings.extend(made.errors.into_iter().chain(self.refusal.clone()));
         if let Some(last) = self.last.filter(|_| before.is_some()) {
             all.values.extend(values(std::slice::from_ref(item), &last));
         }
@@ -229,7 +260,7 @@ impl Attempt<'_> {
             name,
             findings: most_of(findings),
             withdrawn,
-            last: before,
+            last: before.filter(|_| self.refusal.is_none() || is_role_binding(item)),
         });
         None
     }
@@ -296,7 +327,8 @@ fn within_budget(mut objects: Vec<(Precedence, RenderedObject)>, withheld: &mut 
     let (mut kept, mut left) = (Vec::with_capacity(objects.len()), MAX_CLASS_BYTES);
     let mut first: BTreeMap<_, ItemRef> = BTreeMap::new();
     for (_, object) in objects {
-        let key = (object.gvk.group_kind(), object.name.clone());
+        let namespace = object.manifest["metadata"]["namespace"].as_str().map(str::to_owned);
+        let key = (object.gvk.group_kind(), namespace, object.name.clone());
         let size = budget::json_bytes(&object.manifest);
         let finding = if let Some(other) = first.get(&key) {
             duplicates::finding(&object.item, other)

@@ -1,6 +1,9 @@
 //! Finds the elements of lists in a manifest that repeat for the list in a guarded key (class.md C76).
 //!
 //! An element is marked only if it also uses `.Item`. In every other place, `nsclass.io/for-each` is a key like any other.
+//! A string with `each` is such an element too (C27).
+
+use std::collections::BTreeSet;
 
 use super::{Leaf, list, schema};
 use crate::class::finding::{Finding, ItemRef, Reason};
@@ -8,7 +11,10 @@ use crate::class::path::{FieldPath, Step};
 use crate::class::template::Variable;
 use crate::json::Json;
 use crate::manifest::Manifest;
-use crate::names::FOR_EACH_ANNOTATION;
+use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
+use crate::text::excerpt;
+
+const ALLOW_EMPTY: [&str; 3] = ["metadata", "annotations", ALLOW_EMPTY_ANNOTATION];
 
 /// A marked element of a list.
 #[derive(Debug, Clone)]
@@ -52,8 +58,54 @@ pub(super) fn find(
         };
         return (Vec::new(), Some(wrong));
     }
+    let marked = repeats.len();
+    for (Leaf { path, template }, holders) in
+        leaves.iter().map(|it| (it, it.template.list())).filter(|it| !it.1.is_empty())
+    {
+        let is_nested = template.variables().any(|it| *it == Variable::Item)
+            || repeats[..marked].iter().any(|it| path.below(&it.path).is_some());
+        let (message, remedy) = match path.steps().last() {
+            _ if is_nested => ("a list cannot repeat within another one", "remove each, or nsclass.io/for-each"),
+            Some(Step::Index(_)) => {
+                repeats.push(Repeat { path: path.clone(), holders });
+                continue;
+            }
+            _ => ("each repeats only a string that is an element of a list", "put the string into [ ]"),
+        };
+        return (Vec::new(), Some(item.error(Reason::InvalidManifest, path, message, remedy)));
+    }
     repeats.sort_by(|a, b| a.path.cmp(&b.path));
-    (repeats, None)
+    let wrong = check_allowed_empty(item, group, manifest, &repeats);
+    (repeats, wrong)
+}
+
+impl Repeat {
+    /// The path of the list that it is in, as `nsclass.io/allow-empty` names it.
+    pub(super) fn list(&self) -> String {
+        let mut list = self.path.clone();
+        list.pop();
+        list.to_string()
+    }
+}
+
+/// The lists of an item that may be `[]`.
+pub(super) fn allowed_empty<'m>(manifest: &'m Json<'_>) -> impl Iterator<Item = &'m str> {
+    manifest.text(&ALLOW_EMPTY).into_iter().flat_map(|paths| paths.split(',')).map(str::trim)
+}
+
+fn check_allowed_empty(item: &ItemRef, group: &str, manifest: &Json<'_>, repeats: &[Repeat]) -> Option<Finding> {
+    manifest.text(&ALLOW_EMPTY)?;
+    let lists: BTreeSet<String> = repeats.iter().map(Repeat::list).collect();
+    let (message, remedy) = if schema::is_built_in(group) {
+        ("only a custom kind can have this".to_owned(), "remove the annotation")
+    } else {
+        let wrong = allowed_empty(manifest).find(|path| !lists.contains(*path))?;
+        (
+            format!("{} is not a list with each or for-each", excerpt(wrong)),
+            "write its path, such as spec.roles[0].groups",
+        )
+    };
+    Some(item.error(Reason::InvalidManifest, &FieldPath::of(ALLOW_EMPTY), message, remedy))
 }
 
 /// The elements of lists on a path that have the key `nsclass.io/for-each`, each with its text.

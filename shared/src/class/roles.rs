@@ -25,7 +25,7 @@ impl CompiledClass<'_> {
     }
 }
 
-fn is_role_binding(item: &CompiledItem<'_>) -> bool {
+pub(super) fn is_role_binding(item: &CompiledItem<'_>) -> bool {
     item.gvk().group == RBAC_GROUP && item.gvk().kind.ends_with("RoleBinding")
 }
 

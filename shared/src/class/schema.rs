@@ -17,6 +17,8 @@ use crate::class::CompiledItem;
 use crate::class::finding::{Finding, Reason, Severity};
 use crate::identity::Gvk;
 use crate::kinds::Scope;
+use crate::text::distance;
+pub use crate::text::nearest;
 
 /// The groups of Kubernetes itself that end in `.k8s.io`. Others with that ending, such as the Gateway API, are custom.
 const BUILT_IN_GROUPS: [&str; 17] = [
@@ -96,18 +98,6 @@ pub fn add_mistakes(findings: &mut Vec<Finding>, mistakes: Vec<Finding>) {
     let is_explained = |finding: &Finding| mistakes.iter().any(|mistake| mistake.item == finding.item);
     findings.retain(|finding| finding.reason != Reason::KindNotFound || !is_explained(finding));
     findings.extend(mistakes);
-}
-
-/// The one of these words that is most like `word`, if any is close enough to be a typo.
-pub fn nearest<'w>(word: &str, others: impl IntoIterator<Item = &'w str>) -> Option<&'w str> {
-    others.into_iter().filter_map(|other| Some((distance(word, other)?, other))).min().map(|(_, other)| other)
-}
-
-/// How many letters of `word` are wrong if `right` was meant, in any letter case. Nothing if they are too different.
-fn distance(word: &str, right: &str) -> Option<usize> {
-    let most = right.len().div_ceil(3);
-    let distance = || strsim::osa_distance(&word.to_ascii_lowercase(), &right.to_ascii_lowercase());
-    (word.len().abs_diff(right.len()) <= most).then(distance).filter(|distance| *distance <= most)
 }
 
 #[cfg(test)]

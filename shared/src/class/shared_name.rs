@@ -1,4 +1,4 @@
-//! Warns about cluster-scoped objects that every namespace of a class would use.
+//! Warns about objects outside their namespace that every namespace of a class would use.
 
 use crate::class::CompiledItem;
 use crate::class::finding::{Finding, Reason};
@@ -6,17 +6,18 @@ use crate::class::path::FieldPath;
 use crate::class::template::Variable;
 use crate::kinds::Scope;
 
-/// The name of a cluster-scoped object should contain the name of its namespace. Otherwise the first namespace gets the
+/// The name of such an object should contain the name of its namespace. Otherwise the first namespace gets the
 /// object, and all others report that it belongs to another namespace (class.md C33).
-pub(crate) fn warn(item: &CompiledItem<'_>, scope: Scope) -> Option<Finding> {
-    if scope != Scope::ClusterScoped {
+pub(crate) fn warn(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool) -> Option<Finding> {
+    if scope != Scope::ClusterScoped && !is_elsewhere {
         return None;
     }
     let name = item.leaves().iter().find(|leaf| leaf.path.matches(&["metadata", "name"]));
     let own = name.is_some_and(|leaf| leaf.template.variables().any(|variable| *variable == Variable::NamespaceName));
     (!own).then(|| {
         let path = FieldPath::of(["metadata", "name"]);
-        let message = "only one namespace can have this cluster-scoped object";
+        let message =
+            format!("only one namespace can have this {}object", if is_elsewhere { "" } else { "cluster-scoped " });
         item.item_ref().warning(Reason::InvalidManifest, &path, message, "add {{ .Namespace.Name }} to the name")
     })
 }

@@ -10,6 +10,7 @@ mod error;
 mod evaluate;
 mod function;
 mod parse;
+mod values;
 mod variable;
 
 use std::fmt;
@@ -17,6 +18,7 @@ use std::fmt;
 pub use error::{TemplateError, TemplateErrorKind};
 pub use evaluate::EvaluateError;
 use function::Function;
+pub(crate) use values::Values;
 pub use variable::{Variable, VariableError};
 
 /// The start of an expression.
@@ -55,12 +57,30 @@ impl Segment {
 struct Expression {
     variable: Variable,
     /// The value if the variable is missing. An empty variable is not missing.
-    default: Option<String>,
+    default: Option<Operand>,
     functions: Vec<Function>,
     /// How many of the functions come before the default, and therefore do not change it.
     before_default: usize,
     /// Allowed only if the expression is the whole string.
     cast: Option<Cast>,
+    /// `| each`: the variable or its default is a list, and the functions get one of its elements.
+    is_list: bool,
+}
+
+/// What an expression begins with, or what follows `default`.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Operand {
+    /// A literal, or a value of the class.
+    Text(String),
+    Variable(Variable),
+}
+
+impl Expression {
+    /// The first of these that a namespace has counts.
+    fn variables(&self) -> impl Iterator<Item = &Variable> {
+        let default = if let Some(Operand::Variable(variable)) = &self.default { Some(variable) } else { None };
+        [&self.variable].into_iter().chain(default)
+    }
 }
 
 /// The type to convert a value to.
@@ -78,7 +98,31 @@ impl Template {
     /// # Errors
     /// All errors in the string, with their positions.
     pub fn parse(source: &str) -> Result<Self, Vec<TemplateError>> {
-        parse::template(source)
+        Self::parse_with(source, &Values::default())
+    }
+
+    /// Parses a string of a class that has these values.
+    pub(super) fn parse_with(source: &str, values: &Values) -> Result<Self, Vec<TemplateError>> {
+        parse::template(source, values).map(|(template, _)| template)
+    }
+
+    /// The variables that can hold the list of `each`. Empty if it has no `each`.
+    pub(super) fn list(&self) -> Vec<Variable> {
+        self.expressions().filter(|it| it.is_list).flat_map(Expression::variables).cloned().collect()
+    }
+
+    /// The list of `each` for a namespace that lacks its key.
+    pub(super) fn default_list(&self) -> Option<&str> {
+        if let Operand::Text(text) = self.expressions().find(|it| it.is_list)?.default.as_ref()? {
+            Some(text)
+        } else {
+            None
+        }
+    }
+
+    /// The variables, without those that hold a list.
+    pub(super) fn single_variables(&self) -> impl Iterator<Item = &Variable> {
+        self.expressions().filter(|it| !it.is_list).flat_map(Expression::variables)
     }
 
     /// The result, if it is the same for every namespace.
@@ -93,12 +137,12 @@ impl Template {
 
     /// The variables, in order and with duplicates.
     pub fn variables(&self) -> impl Iterator<Item = &Variable> {
-        self.expressions().map(|expression| &expression.variable)
+        self.expressions().flat_map(Expression::variables)
     }
 
     /// The variables that go through a function.
     pub fn transformed(&self) -> impl Iterator<Item = &Variable> {
-        self.expressions().filter(|it| !it.functions.is_empty()).map(|it| &it.variable)
+        self.expressions().filter(|it| !it.functions.is_empty()).flat_map(Expression::variables)
     }
 
     /// The form of the result: `x` replaces each expression. Nothing if the result is not text.
@@ -126,13 +170,16 @@ impl fmt::Display for Template {
             match segment {
                 Segment::Text(text) => f.write_str(text)?,
                 Segment::Quoted(text) => write!(f, "{OPEN} {} {CLOSE}", quote(text))?,
-                Segment::Expression(Expression { variable, default, functions, before_default, cast }) => {
+                Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list }) => {
                     write!(f, "{OPEN} {variable}")?;
                     let (before, after) = functions.split_at(*before_default);
                     before.iter().try_for_each(|function| write!(f, " | {function}"))?;
-                    if let Some(default) = default {
-                        write!(f, " | default {}", quote(default))?;
+                    match default {
+                        Some(Operand::Text(text)) => write!(f, " | default {}", quote(text))?,
+                        Some(Operand::Variable(variable)) => write!(f, " | default {variable}")?,
+                        None => {}
                     }
+                    f.write_str(if *is_list { " | each" } else { "" })?;
                     after.iter().try_for_each(|function| write!(f, " | {function}"))?;
                     if let Some(cast) = cast {
                         write!(f, " | {cast}")?;

@@ -1,6 +1,7 @@
 //! Keeps tenants' input out of grants (class.md C19).
 //!
-//! Tenants can set most labels and annotations of their namespaces. Grants and the names of cluster-scoped objects are
+//! Tenants can set most labels and annotations of their namespaces. Grants, objects in other namespaces and the names of
+//! cluster-scoped objects are
 //! therefore built only from values that tenants cannot set. A variable can never produce the name of a `system:` user
 //! or group, even if its key is guarded. For the same reason, tenants cannot choose which items their namespaces get.
 
@@ -21,7 +22,7 @@ const SYSTEM: &str = "system:";
 /// Reports untrusted variables in fields that allow only trusted ones.
 ///
 /// A default does not make a variable trusted, because a tenant can still set the variable.
-pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, guarded: &GuardedKeys) -> Vec<Finding> {
+pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool, guarded: &GuardedKeys) -> Vec<Finding> {
     let mut findings = Vec::new();
     for variable in conditions(item).filter(|variable| !guarded.trusts(variable)) {
         let path = FieldPath::of(["metadata", "annotations", WHEN_ANNOTATION]);
@@ -31,14 +32,20 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, guarded: &GuardedKeys
     let repeats = item.repeats().iter().map(|repeat| (Some(&repeat.path), &repeat.holders[..]));
     for (element, holders) in [(None, item.list())].into_iter().chain(repeats) {
         if let Some(variable) = holders.iter().find(|variable| !guarded.trusts(variable)) {
-            let path = element.map_or_else(|| FieldPath::of(list::PATH), |path| path.key(FOR_EACH_ANNOTATION));
+            let path = match element {
+                Some(path) if item.leaves().iter().any(|string| string.path == *path) => path.clone(),
+                Some(path) => path.key(FOR_EACH_ANNOTATION),
+                None => FieldPath::of(list::PATH),
+            };
             let message = format!("a list can come only from a guarded key, not from {variable}");
             findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(variable)));
         }
     }
     for leaf in item.leaves() {
-        if let Some(place) = trusted_place(item, scope, leaf) {
-            for variable in leaf.template.variables().filter(|variable| !guarded.trusts(variable)) {
+        if let Some(place) =
+            trusted_place(item, scope, leaf).or(is_elsewhere.then_some("an object in another namespace"))
+        {
+            for variable in leaf.template.single_variables().filter(|variable| !guarded.trusts(variable)) {
                 let message =
                     format!("{place} can use only .Namespace.Name, .Class.Name and guarded keys, not {variable}");
                 findings.push(item.item_ref().error(Reason::RenderFailed, &leaf.path, message, remedy(variable)));
@@ -53,7 +60,11 @@ pub(crate) fn applies(item: &CompiledItem<'_>, variables: &Variables<'_>, guarde
     let label = |key: &str| variables.get(&Variable::NamespaceLabel(key.to_owned()));
     let is_untrusted = |key: &str| !guarded.trusts(&Variable::NamespaceLabel(key.to_owned()));
     let holds = |when: &Selector| when.picks(label) || when.keys().any(is_untrusted);
-    holds(item.when()) && !item.yields_to.iter().any(holds)
+    holds(item.when())
+        && !item
+            .yields_to
+            .iter()
+            .any(|it| holds(&it.when) && it.only_in.as_ref().is_none_or(|it| it == variables.namespace()))
 }
 
 /// The labels that decide which namespaces get the item.
@@ -83,7 +94,7 @@ pub(crate) fn is_withdrawn(item: &CompiledItem<'_>, variables: &Variables<'_>, l
 /// Whether a variable in the subjects, role or rules of an item no longer has the value that it had `last`.
 pub(crate) fn grants_differ(item: &CompiledItem<'_>, now: &Variables<'_>, last: &Variables<'_>) -> bool {
     let differs = |variable| last.get(variable).is_some_and(|was| now.get(variable) != Some(was));
-    granting(item).flat_map(|leaf| leaf.template.variables()).any(differs)
+    granting(item).flat_map(|leaf| leaf.template.single_variables()).any(differs)
 }
 
 fn granting<'i>(item: &'i CompiledItem<'_>) -> impl Iterator<Item = &'i Leaf> {

@@ -54,10 +54,11 @@ impl CompiledClass<'_> {
             let mut mistakes: Vec<Finding> =
                 policy.finding(item.item_ref(), item.gvk(), item.manifest()).into_iter().collect();
             mistakes.extend(placement::check(item, scope));
-            mistakes.extend(placement::warn(item, scope));
-            mistakes.extend(shared_name::warn(item, scope));
+            mistakes.extend(placement::warn(item, scope, policy));
+            let is_elsewhere = item.target().is_some() && placement::refusal(item, policy).is_none();
+            mistakes.extend(shared_name::warn(item, scope, is_elsewhere));
             mistakes.extend(unknown_kind(item, scope));
-            mistakes.extend(trust::check(item, scope, guarded));
+            mistakes.extend(trust::check(item, scope, is_elsewhere, guarded));
             mistakes.extend(trust::system_prefixes(item));
             findings.extend(most_of(mistakes));
         }

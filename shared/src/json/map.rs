@@ -15,6 +15,11 @@ impl<'t> Map<'t> {
         self.position(key).map(|index| &self.0[index].1)
     }
 
+    /// The keys with their mutable values.
+    pub(crate) fn entries_mut(&mut self) -> impl Iterator<Item = (&str, &mut Json<'t>)> {
+        self.0.iter_mut().map(|(key, value)| (&**key, value))
+    }
+
     /// The mutable value of a key.
     pub fn get_mut(&mut self, key: &str) -> Option<&mut Json<'t>> {
         self.position(key).map(|index| &mut self.0[index].1)

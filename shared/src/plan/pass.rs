@@ -147,6 +147,14 @@ impl<C> Pass<'_, C> {
 
     /// Reports a problem with an object, or with the whole namespace.
     fn fail(&mut self, object: Option<&ObjectIdentity>, reason: Reason, message: String) {
+        let (reason, message) = match object.and_then(|object| object.elsewhere(&self.situation.observed.name)) {
+            None => (reason, message),
+            // That is about the target, which can come later.
+            Some(target) if reason == Reason::NamespaceTerminating => {
+                (Reason::ApplyFailed, format!("its namespace {target} does not exist, or is being deleted"))
+            }
+            Some(target) => (reason, format!("in namespace {target}: {message}")),
+        };
         self.progress.report.failures.push(Failure { object: object.cloned(), reason, message });
     }
 }

@@ -43,12 +43,20 @@ impl<T> Scoped<T> {
 pub struct ScopedClient {
     client: Client,
     scope: ScopeHandle,
+    owner: Option<String>,
 }
 
 impl ScopedClient {
     /// Wraps a client.
     pub fn new(client: Client, scope: ScopeHandle) -> Self {
-        Self { client, scope }
+        Self { client, scope, owner: None }
+    }
+
+    /// A client for the objects that belong to one namespace. Those in other namespaces are read like its cluster-scoped ones: the
+    /// reconcile has checked the scope of their owner, and must clean up after it is gone (class.md C26, C42).
+    #[must_use]
+    pub fn for_objects_of(self, owner: &str) -> Self {
+        Self { owner: Some(owner.to_owned()), ..self }
     }
 
     /// Whether a namespace is in scope, from memory.
@@ -111,6 +119,7 @@ impl ScopedClient {
         namespace: Option<&str>,
         request: http::Request<Vec<u8>>,
     ) -> kube::Result<Scoped<T>> {
+        let namespace = namespace.filter(|namespace| self.owner.as_ref().is_none_or(|owner| owner == namespace));
         match namespace.map_or(Verdict::InScope, |namespace| self.verdict(namespace)) {
             Verdict::InScope => self.client.request(request).await.map(Scoped::InScope),
             Verdict::OutOfScope => Ok(Scoped::OutOfScope),

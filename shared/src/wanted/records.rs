@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::catalog::Catalog;
 use super::version::{Target, on_delete};
-use crate::api::{Host, OnDelete};
+use crate::api::{Host, InventoryEntry, OnDelete};
 use crate::class::copy::Source;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
@@ -49,8 +49,11 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
         class_of_item.is_some_and(orphans) || recorded_class_orphans(record)
     };
     let is_source = |object: &ObjectIdentity| {
-        let source =
-            || Source { kind: object.kind.clone(), namespace: target.name.to_owned(), name: object.name.clone() };
+        let source = || Source {
+            kind: object.kind.clone(),
+            namespace: object.namespace.clone().unwrap_or_default(),
+            name: object.name.clone(),
+        };
         object.group.is_empty() && !catalog.that_copy(&source()).is_empty()
     };
     let desired = rendering.map_or(&[][..], |rendering| &rendering.desired);
@@ -67,6 +70,13 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
         };
         spared_fields.extend(stays.then_some(field.id));
     }
+}
+
+/// Finds the recorded objects in other namespaces that the policy no longer permits there (class.md C26).
+pub(super) fn check_permits(situation: &mut Situation, settings: &Settings) {
+    let inventory = situation.observed.status().into_iter().flat_map(|status| &status.inventory);
+    let unpermitted = inventory.filter(|it| it.is_elsewhere() && !settings.policy.permits(&it.gvk(), &it.namespace));
+    situation.unpermitted = unpermitted.map(InventoryEntry::identity).collect();
 }
 
 /// Compares the guarded keys that the binding has recorded with those of today. No grant waits for its turn after one has changed,

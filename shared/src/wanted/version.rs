@@ -19,7 +19,7 @@ use crate::config::Settings;
 use crate::identity::Gvk;
 use crate::kinds::Kinds;
 use crate::plan::marks::Owner;
-use crate::plan::{ClassFacts, ClassState, Desired, Rendering, as_last_applied, rendering};
+use crate::plan::{ClassFacts, ClassState, Desired, Rendering, Waiting, as_last_applied, rendering};
 use crate::rollout::RolloutState;
 use crate::scope::WatchedNamespace;
 
@@ -152,9 +152,14 @@ impl Version {
     /// The objects, without marks and without the content of sources.
     pub fn rendered(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Rendered {
         let Some(class) = self.class() else { return Rendered::default() };
-        let variables = Variables::live(target.name, target.uid, target.labels, lookups.annotations, class.name());
-        let mut rendered =
-            class.render(&variables, target.recorded(class.name()).as_ref(), lookups.kinds, &settings.guarded);
+        let variables = target.variables(lookups, class.name());
+        let mut rendered = class.render_under(
+            &settings.policy,
+            &variables,
+            target.recorded(class.name()).as_ref(),
+            lookups.kinds,
+            &settings.guarded,
+        );
         if matches!(self, Self::Guardrails(..)) {
             let guards = |gvk: &Gvk| Rank::of(&gvk.group, &gvk.kind) == Rank::Restriction;
             rendered.objects.retain(|object| guards(&object.gvk));
@@ -181,14 +186,16 @@ impl Version {
             let from = item.included_class().filter(|_| item.on_delete().is_none())?;
             Some((object.identity.clone()?, from.to_owned()))
         };
-        let rendering = Rendering {
+        let (namespace_metadata, failed_keys) = class.render_metadata(&target.variables(lookups, class.name()));
+        let mut rendering = Rendering {
             included: rendered.objects.iter().filter_map(included).collect(),
-            namespace_metadata: class.namespace_metadata().clone(),
+            namespace_metadata,
             included_keys: class.included_keys().clone(),
             partial,
             unserved: kinds.filter(|kind| !lookups.kinds.scope(kind).is_served()).map(Gvk::group_kind).collect(),
             ..rendering(rendered, &settings.policy, &target.owner(class))
         };
+        rendering.left_out.extend(failed_keys.iter().map(|(key, finding)| Waiting::of_key(key, finding)));
         ClassState::Accepted(*facts, Arc::new(rendering))
     }
 }
@@ -234,9 +241,14 @@ impl<'a> Target<'a> {
     /// The objects of the bound class with the values of its last successful rendering.
     pub fn as_recorded(self, class: &CompiledClass<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Vec<Desired> {
         let Some(variables) = self.recorded(class.name()) else { return Vec::new() };
-        let mut rendered = class.render(&variables, None, lookups.kinds, &settings.guarded);
+        let mut rendered = class.render_under(&settings.policy, &variables, None, lookups.kinds, &settings.guarded);
         rendered.copy(lookups.sources);
         as_last_applied(rendered, &self.owner(class))
+    }
+
+    /// Its variables as they are today, for an item of this class.
+    pub fn variables(self, lookups: &Lookups<'a>, class: &'a str) -> Variables<'a> {
+        Variables::live(self.name, self.uid, self.labels, lookups.annotations, class)
     }
 
     /// The class whose objects it has.

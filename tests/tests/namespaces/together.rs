@@ -1,6 +1,7 @@
 //! Features of classes where they meet each other.
 
 mod access;
+mod elsewhere;
 mod exceptions;
 mod fields;
 mod includes;
@@ -8,7 +9,9 @@ mod life;
 mod names;
 mod ours;
 mod plans;
+mod platforms;
 mod removals;
+mod values;
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
@@ -78,6 +81,14 @@ impl Object<'_> {
 
     async fn delete(&self) -> Result<()> {
         Ok(self.api().delete(self.3, &DeleteParams::default()).await.map(drop)?)
+    }
+
+    async fn goes(&self) -> Result<()> {
+        eventually(format!("{} {} in {} is deleted", self.2[1], self.3, self.1), async || {
+            ensure!(self.get().await?.is_null(), "it exists");
+            Ok(())
+        })
+        .await
     }
 
     /// Waits until it exists with this value at a JSON pointer. Null is a missing field.

@@ -99,7 +99,7 @@ fn tree(view: &View<'_>, name: &str, objects: &[Explained]) -> Markup {
                 @for (class, objects) in classes {
                     li {
                         a.node data-row href=(view.class(class)) { span.kind { "Class" } (class) }
-                        ul { @for object in objects { (leaf(object)) } }
+                        ul { @for object in objects { (leaf(object, name)) } }
                     }
                 }
             }
@@ -107,7 +107,7 @@ fn tree(view: &View<'_>, name: &str, objects: &[Explained]) -> Markup {
     }
 }
 
-fn leaf(object: &Explained) -> Markup {
+fn leaf(object: &Explained, home: &str) -> Markup {
     let Explained { identity, faults, others, is_leaving, .. } = object;
     let state = match (is_leaving, faults.is_empty()) {
         (true, _) => State::Leaving,
@@ -119,7 +119,7 @@ fn leaf(object: &Explained) -> Markup {
             div.node.object {
                 (icon(state.word()))
                 span.kind { (identity.kind) }
-                strong { (identity.name) }
+                strong { (identity.name) (identity.place(home)) }
                 @for fault in faults { p { (sentence(fault)) } }
                 @for other in others { p.soft { (other) } }
             }

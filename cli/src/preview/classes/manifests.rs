@@ -118,7 +118,9 @@ impl Classes<'_> {
     ) -> BTreeMap<ObjectIdentity, General> {
         let (name, uid) = (namespace.name_any(), namespace.uid().unwrap_or_default());
         let real = |text: &str| text.replace(ANY_NAME, &name).replace(ANY_UID, &uid);
-        let needs_real = [version, other].iter().filter_map(|it| it.class()).any(CompiledClass::transforms_identity);
+        let needs_real = [version, other].iter().filter_map(|it| it.class()).any(|class| {
+            class.transforms_identity() || class.items().iter().any(|item| item.target().as_ref() == Some(&name))
+        });
         let general =
             self.general_manifests(version, namespace, if needs_real { [&name, &uid] } else { [ANY_NAME, ANY_UID] });
         let objects = general.iter().map(|(identity, manifest)| {

@@ -35,12 +35,13 @@ use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Con
 /// Reads the object and compares it with its manifest.
 pub(super) async fn inspect(
     context: &Context,
+    owner: &str,
     object: &ObjectRef,
     manifest: &Value,
     exact: bool,
     marks: bool,
 ) -> Outcome {
-    let found = match read(context, object).await {
+    let found = match read(context, owner, object).await {
         Ok(found) => found,
         Err(outcome) => return outcome,
     };
@@ -65,8 +66,14 @@ pub(super) async fn inspect(
 
 /// Replaces the content of the object with this UID by that of the manifest. An apply would keep the fields that others
 /// added.
-pub(super) async fn replace(context: &Context, object: &ObjectRef, uid: &str, manifest: &Value) -> Outcome {
-    let found = match read(context, object).await {
+pub(super) async fn replace(
+    context: &Context,
+    owner: &str,
+    object: &ObjectRef,
+    uid: &str,
+    manifest: &Value,
+) -> Outcome {
+    let found = match read(context, owner, object).await {
         Ok(found) if found.seen.live.uid == uid => found,
         Ok(_) => return Outcome::PreconditionFailed,
         Err(outcome) => return outcome,
@@ -133,13 +140,13 @@ pub(super) struct Found {
     content: Value,
 }
 
-pub(super) async fn read(context: &Context, object: &ObjectRef) -> Result<Found, Outcome> {
+pub(super) async fn read(context: &Context, owner: &str, object: &ObjectRef) -> Result<Found, Outcome> {
     let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
         Ok(resource) => resource.ok_or(Outcome::Read(None))?,
         Err(error) => return Err(api_errors::no_response(&error, Action::Read)),
     };
     let url = requests::url(&object.identity, &resource);
-    match requests::read_whole(&context.scoped(), &object.identity, &resource).await {
+    match requests::read_whole(&context.scoped().for_objects_of(owner), &object.identity, &resource).await {
         Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(Outcome::Stale),
         Ok(Scoped::InScope((seen, whole))) => Ok(Found { resource, url, seen, content: content(&whole), whole }),
         Err(error) => Err(api_errors::outcome(&error, Action::Read, &object.identity, &resource)),

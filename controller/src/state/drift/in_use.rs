@@ -12,7 +12,7 @@ use nsclass_shared::{
 pub(super) struct InUse {
     kinds: BTreeMap<GroupKind, Used>,
     namespaces: HashMap<String, NamespaceUse>,
-    /// The namespace that each cluster-scoped object was created for. Labels do not prove that, because others can
+    /// The namespace that each object outside its namespace was created for. Labels do not prove that, because others can
     /// change them.
     owners: HashMap<ObjectIdentity, String>,
 }
@@ -31,7 +31,7 @@ struct Used {
 #[derive(Debug, Default, PartialEq, Eq)]
 struct NamespaceUse {
     kinds: Box<[u32]>,
-    cluster_scoped: Box<[ObjectIdentity]>,
+    outside: Box<[ObjectIdentity]>,
 }
 
 impl InUse {
@@ -52,7 +52,7 @@ impl InUse {
         self.set_owner(namespace, inventory);
         let has = NamespaceUse {
             kinds: now.keys().filter_map(|kind| self.kinds.get(kind)).map(|used| used.number).collect(),
-            cluster_scoped: inventory.iter().filter(|e| e.is_cluster_scoped()).map(InventoryEntry::identity).collect(),
+            outside: inventory.iter().filter(|e| e.is_outside()).map(InventoryEntry::identity).collect(),
         };
         if inventory.is_empty() {
             self.namespaces.remove(namespace);
@@ -71,7 +71,7 @@ impl InUse {
         self.kinds.iter().map(gvk).collect()
     }
 
-    /// The namespace that a cluster-scoped object was created for.
+    /// The namespace that such an object was created for.
     pub(super) fn owner_of(&self, object: &ObjectIdentity) -> Option<String> {
         self.owners.get(object).cloned()
     }
@@ -100,14 +100,17 @@ impl InUse {
     }
 
     fn set_owner(&mut self, namespace: &str, inventory: &[InventoryEntry]) {
-        let before = self.namespaces.get(namespace).map(|has| has.cluster_scoped.clone()).unwrap_or_default();
+        let before = self.namespaces.get(namespace).map(|has| has.outside.clone()).unwrap_or_default();
         for object in &before {
             if self.owners.get(object).is_some_and(|owner| owner == namespace) {
                 self.owners.remove(object);
             }
         }
-        for entry in inventory.iter().filter(|e| e.is_cluster_scoped()) {
-            self.owners.insert(entry.identity(), namespace.to_owned());
+        for entry in inventory.iter().filter(|e| e.is_outside()) {
+            // Other namespaces can want an object with the same name. Only its owner has its UID.
+            if entry.has_uid() || !self.owners.contains_key(&entry.identity()) {
+                self.owners.insert(entry.identity(), namespace.to_owned());
+            }
         }
     }
 }
@@ -122,6 +125,7 @@ mod tests {
             kind: (*kind).into(),
             namespace: if kind.starts_with("Cluster") { String::new() } else { "n".into() },
             name: "x".into(),
+            uid: "uid".into(),
             ..InventoryEntry::default()
         };
         kinds.iter().map(entry).collect()
@@ -152,6 +156,8 @@ mod tests {
         let role = objects[0].identity();
         in_use.set("a", &objects);
         assert_eq!(in_use.owner_of(&role).as_deref(), Some("a"));
+        in_use.set("b", &[InventoryEntry::reserved(&role, "v1")]);
+        assert_eq!(in_use.owner_of(&role).as_deref(), Some("a"), "the other one only wants it");
         in_use.set("b", &objects);
         in_use.set("a", &[]);
         assert_eq!(in_use.owner_of(&role).as_deref(), Some("b"), "it belongs to the last namespace");

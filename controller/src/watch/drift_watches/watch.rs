@@ -149,7 +149,7 @@ impl Watch<'_> {
             Event::Delete(seen) => {
                 let object = self.identity(&seen);
                 self.note_marks(&seen, &object, false);
-                if let Some(namespace) = self.namespace(&object) {
+                for namespace in self.namespaces(&object) {
                     self.report(&namespace, &object, ObjectState::Gone(seen.uid().unwrap_or_default()));
                 }
             }
@@ -159,21 +159,22 @@ impl Watch<'_> {
     fn observed(&self, seen: &Seen) {
         let object = self.identity(seen);
         self.note_marks(seen, &object, true);
-        if let Some(namespace) = self.namespace(&object) {
+        for namespace in self.namespaces(&object) {
             self.report(&namespace, &object, ObjectState::of(seen));
         }
     }
 
     /// Keeps track of objects that have our marks and are in no inventory.
     fn note_marks(&self, seen: &Seen, object: &ObjectIdentity, exists: bool) {
-        let Some(namespace) = object.namespace.as_ref().or(seen.live.labels.get(names::OBJECT_NAMESPACE_LABEL)) else {
-            return;
-        };
-        let lists = |binding: &NamespaceClassBinding| {
-            binding.status.iter().flat_map(|it| &it.inventory).any(|it| it.is(object))
+        let Some(namespace) = seen.live.belongs_to(object) else { return };
+        // Otherwise a user who may write marks in one namespace could make any other one fail.
+        let is_permitted = |target| {
+            let GroupKind { group, kind } = self.kind.clone();
+            self.context.settings().policy.permits(&Gvk { group, kind, version: self.resource.version.clone() }, target)
         };
         let is_unrecorded = exists
-            && self.context.bindings.read(namespace, lists) != Some(true)
+            && !self.is_recorded(namespace, object)
+            && object.elsewhere(namespace).is_none_or(is_permitted)
             && seen.live.ownership(object, namespace, "") == Ownership::Ours;
         let unrecorded = &self.context.drift.unrecorded;
         let is_news = if is_unrecorded {
@@ -214,9 +215,19 @@ impl Watch<'_> {
         }
     }
 
-    /// The namespace whose inventory may contain the object.
-    fn namespace(&self, object: &ObjectIdentity) -> Option<String> {
-        object.namespace.clone().or_else(|| self.context.drift.owner_of(object))
+    /// The namespaces whose inventories may contain the object.
+    fn namespaces(&self, object: &ObjectIdentity) -> impl Iterator<Item = String> {
+        let owner = self.context.drift.owner_of(object);
+        let inside =
+            object.namespace.clone().filter(|namespace| owner.is_none() || self.is_recorded(namespace, object));
+        owner.into_iter().chain(inside)
+    }
+
+    fn is_recorded(&self, namespace: &str, object: &ObjectIdentity) -> bool {
+        let lists = |binding: &NamespaceClassBinding| {
+            binding.status.iter().flat_map(|it| &it.inventory).any(|it| it.is(object))
+        };
+        self.context.bindings.read(namespace, lists) == Some(true)
     }
 }
 

@@ -4,10 +4,9 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::name;
-use crate::class::path::FieldPath;
 use crate::class::rights::RBAC_GROUP;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
@@ -20,7 +19,7 @@ pub(crate) fn gives_access(group: &str, kind: &str) -> bool {
     group == RBAC_GROUP || is_network_policy(group, kind)
 }
 
-fn is_network_policy(group: &str, kind: &str) -> bool {
+pub(super) fn is_network_policy(group: &str, kind: &str) -> bool {
     (group, kind) == ("networking.k8s.io", "NetworkPolicy")
 }
 
@@ -46,59 +45,6 @@ pub(super) fn revoked(
     elements.iter().filter_map(|element| name(item, &last.at(Some(element)))).collect()
 }
 
-/// The rules of a `NetworkPolicy` that lists have emptied.
-pub(super) struct EmptyRules {
-    /// The default of `policyTypes` for the whole item. Without its only egress rule, a policy would no longer limit egress.
-    types: Option<Value>,
-    found: bool,
-}
-
-impl EmptyRules {
-    /// Looks at the manifest before its lists are repeated.
-    pub(super) fn of(item: &CompiledItem<'_>, manifest: &Value) -> Self {
-        let has_egress = manifest["spec"]["egress"].as_array().is_some_and(|rules| !rules.is_empty());
-        let types = || if has_egress { json!(["Ingress", "Egress"]) } else { json!(["Ingress"]) };
-        Self { types: is_network_policy(&item.gvk().group, &item.gvk().kind).then(types), found: false }
-    }
-
-    /// Takes note that the list of the marked element at `path` is empty. Returns whether the policy can be applied nevertheless.
-    pub(super) fn accept(&mut self, manifest: &mut Value, path: &FieldPath) -> bool {
-        if !self.admits_at(path) {
-            return false;
-        }
-        // A rule without peers or ports would allow all of them. It keeps its place for now, because other paths lead past it.
-        if path.steps().len() > RULE_DEPTH {
-            let mut rule = path.clone();
-            (0..2).for_each(|_| rule.pop());
-            rule.find_mut(manifest).map(Value::take);
-        }
-        self.found = true;
-        true
-    }
-
-    /// Whether the element at `path` is a rule, a peer or a port, so that the policy admits less without it.
-    pub(super) fn admits_at(&self, path: &FieldPath) -> bool {
-        let is_in_rules = self.types.is_some() && DIRECTIONS.iter().any(|it| path.starts_with(&["spec", it, "*"]));
-        is_in_rules && [RULE_DEPTH, RULE_DEPTH + 2].contains(&path.steps().len())
-    }
-
-    /// Leaves the emptied rules out.
-    pub(super) fn remove(self, manifest: &mut Value) {
-        let (Some(types), true) = (self.types, self.found) else { return };
-        let spec = &mut manifest["spec"];
-        if spec["policyTypes"].as_array().is_none_or(Vec::is_empty) {
-            spec["policyTypes"] = types;
-        }
-        for direction in DIRECTIONS {
-            let Some(rules) = spec.get_mut(direction).and_then(Value::as_array_mut) else { continue };
-            rules.retain(|rule| !rule.is_null());
-            if rules.is_empty() {
-                spec.as_object_mut().map(|spec| spec.remove(direction));
-            }
-        }
-    }
-}
-
 /// Why the API server would refuse a rule or a peer, and its whole policy with it.
 pub(super) fn bad_peer(element: &Value) -> Option<String> {
     let is_range = |text: &str| {
@@ -111,12 +57,10 @@ pub(super) fn bad_peer(element: &Value) -> Option<String> {
     let mut inner =
         element.as_array().into_iter().flatten().chain(element.as_object().into_iter().flat_map(Map::values));
     (range.map(|text| format!("{} is not a range of addresses such as 192.0.2.0/24", excerpt(text))))
-        .or_else(|| {
-            labels.find(|text| !is_label_value(text)).map(|text| format!("{} is not a label value", excerpt(text)))
-        })
+        .or_else(|| labels.find_map(bad_label))
         .or_else(|| inner.find_map(bad_peer))
 }
 
-const DIRECTIONS: [&str; 2] = ["ingress", "egress"];
-/// The steps of a path such as `spec.ingress[0]`.
-const RULE_DEPTH: usize = 3;
+pub(super) fn bad_label(text: &str) -> Option<String> {
+    (!is_label_value(text)).then(|| format!("{} is not a label value", excerpt(text)))
+}

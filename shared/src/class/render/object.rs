@@ -3,17 +3,18 @@
 use serde_json::Value;
 
 use super::RenderedObject;
-use super::access::{EmptyRules, bad_peer};
+use super::access::{bad_label, bad_peer};
+use super::emptied::EmptyRules;
 use crate::class::budget::{self, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::{FieldPath, Step};
 use crate::class::rights::RBAC_GROUP;
 use crate::class::template::{EvaluateError, Template};
 use crate::class::variables::Variables;
-use crate::class::{CompiledItem, Leaf, Repeat, bad_name, list, placement, too_large, trust};
+use crate::class::{CompiledItem, Leaf, Repeat, bad_name, list, placement, repeat, schema, too_large, trust};
 use crate::identity::ObjectIdentity;
 use crate::kinds::Scope;
-use crate::names::FOR_EACH_ANNOTATION;
+use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
 use crate::text::excerpt;
 use crate::validity::is_dns_subdomain;
 
@@ -66,7 +67,10 @@ pub(super) fn make(
         made.errors.extend(bad_name(item.item_ref(), item.gvk(), name));
         made.errors.extend(placement::check_rendered(item, &manifest, variables.namespace()));
     }
-    made.object = made.errors.is_empty().then(|| place(item, scope, manifest, variables.namespace()));
+    made.object = made
+        .errors
+        .is_empty()
+        .then(|| place(item, scope, manifest, item.target().as_deref().unwrap_or(variables.namespace())));
     made
 }
 
@@ -121,15 +125,17 @@ impl Filler<'_> {
         let (item, Repeat { path, holders }) = (self.item, repeat);
         let error = |message: String, remedy: &str| item.item_ref().error(Reason::RenderFailed, path, message, remedy);
         let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
+        let allowing = self.empty_rules.allowing(manifest, path);
+        let leaves: Vec<&Leaf> = item.leaves().iter().filter(|leaf| leaf.path.below(path).is_some()).collect();
+        let default = leaves.iter().find_map(|leaf| leaf.template.default_list()).unwrap_or_default();
         let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
-        let elements = today.and_then(|today| list::in_order(holders, today).ok());
-        let elements = match elements.map_or_else(|| list::in_order(holders, variables), Ok) {
+        let elements = today.and_then(|today| list::or_default(holders, today, default).ok());
+        let elements = match elements.map_or_else(|| list::or_default(holders, variables, default), Ok) {
             Ok(elements) => elements,
             Err(why) => return self.made.errors.push(error(why, list::REMEDY)),
         };
         let mut marked = siblings[*index].take();
         marked.as_object_mut().map(|fields| fields.remove(FOR_EACH_ANNOTATION));
-        let leaves: Vec<&Leaf> = item.leaves().iter().filter(|leaf| leaf.path.below(path).is_some()).collect();
         let is_in = |list: &str| item.gvk().group == RBAC_GROUP && path.matches(&[list, "*"]);
         let (size, mut copies) = (budget::json_bytes(&marked), Vec::new());
         for element in &elements {
@@ -144,13 +150,16 @@ impl Filler<'_> {
             if findings.is_empty() && is_in("subjects") {
                 findings.extend(bad_subject(&copy).map(|why| error(why, "correct the list on the namespace")));
             }
-            let is_peer = self.empty_rules.admits_at(path);
-            if findings.is_empty() && is_peer {
-                findings.extend(bad_peer(&copy).map(|why| error(why, "correct the list on the namespace")));
+            if findings.is_empty() && allowing.is_some() && item.gvk().group != RBAC_GROUP {
+                findings.extend(
+                    copy.as_str()
+                        .map_or_else(|| bad_peer(&copy), bad_label)
+                        .map(|why| error(why, "correct the list on the namespace")),
+                );
             }
             if findings.is_empty() {
                 copies.push(copy);
-            } else if is_in("subjects") || is_in("rules") || is_peer {
+            } else if is_in("subjects") || is_in("rules") || allowing.is_some() {
                 // The object gives less without it, and the rest must still follow its key.
                 self.made.left_out.append(&mut findings);
             } else {
@@ -158,12 +167,32 @@ impl Filler<'_> {
             }
         }
         siblings.splice(*index..=*index, copies);
-        if siblings.is_empty() && !is_in("subjects") && !self.empty_rules.accept(manifest, path) {
-            let key = holders.iter().find_map(|holder| holder.key()).unwrap_or_default();
-            let message = format!("the list would be empty, which can mean everything, because {key} gives no element");
-            self.made.errors.push(error(message, "set it on the namespace, or add a fixed element"));
-            self.made.is_emptied = true;
+        if siblings.is_empty() && !is_in("subjects") {
+            match allowing {
+                Some(part) => self.empty_rules.take(manifest, part),
+                None => self.refuse_empty(repeat),
+            }
         }
+    }
+
+    /// Fails the item because of an empty list, unless its author has asked for that.
+    fn refuse_empty(&mut self, repeat: &Repeat) {
+        let (item, list) = (self.item, repeat.list());
+        if repeat::allowed_empty(item.manifest()).any(|allowed| allowed == list) {
+            return;
+        }
+        let key = repeat.holders.iter().find_map(|holder| holder.key()).unwrap_or_default();
+        // A grant is deleted instead.
+        let old = if item.gvk().group == RBAC_GROUP { "" } else { "; its old elements are still in effect" };
+        let message =
+            format!("the list would be empty, which can mean everything, because {key} gives no element{old}");
+        let remedy = if schema::is_built_in(&item.gvk().group) {
+            "set it on the namespace, or add a fixed element".to_owned()
+        } else {
+            format!("set it on the namespace, or annotate the item with {ALLOW_EMPTY_ANNOTATION}: {list}")
+        };
+        self.made.errors.push(item.item_ref().error(Reason::RenderFailed, &repeat.path, message, remedy));
+        self.made.is_emptied = true;
     }
 }
 

@@ -77,7 +77,7 @@ fn c14_an_item_can_name_only_the_target_namespace() {
         let rendered = blue.object(with_metadata(json!({ "namespace": name })));
         assert_eq!(rendered["metadata"]["namespace"], "blue");
     }
-    insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "red" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): "red" is not blue, the namespace that gets the object; remove the field, or write {{ .Namespace.Name }}"#);
+    insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "red" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): policy.permit lacks "*/ConfigMap in red"; add that line to the operator's settings, or remove the field"#);
     insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "{{ .Namespace.Labels.other }}" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): "red" is not blue, the namespace that gets the object; remove the field, or write {{ .Namespace.Name }}"#);
     insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): "" is not blue, the namespace that gets the object; remove the field, or write {{ .Namespace.Name }}"#);
 }

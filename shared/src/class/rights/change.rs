@@ -26,7 +26,6 @@ use crate::api::ClassSpec;
 use crate::class::{CompiledItem, ReadClass, Unreadable};
 use crate::identity::{GroupKind, Gvk};
 use crate::names::{GROUP, VERSION};
-use crate::scope::Selector;
 
 /// The most permissions that are checked one by one. A change that requires more is allowed only for users with all
 /// permissions.
@@ -86,7 +85,7 @@ pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
 
     let mut rights = Rights::default();
     for item in after {
-        let taken = if is_edited(item, before, after) {
+        let taken = if is_edited(item, before) {
             rights_of(item)
         } else if is_kept_otherwise {
             on_kind(item, &WRITES).collect()
@@ -147,17 +146,11 @@ pub fn all_of(rights: impl IntoIterator<Item = Right>) -> Vec<Needed> {
     all.into_needed()
 }
 
-/// Whether an item of `after` is new, or can apply to other namespaces than before.
-fn is_edited(item: &CompiledItem<'_>, before: &[CompiledItem<'_>], after: &[CompiledItem<'_>]) -> bool {
+/// Whether an item is new, or can apply to other namespaces than before.
+fn is_edited(item: &CompiledItem<'_>, before: &[CompiledItem<'_>]) -> bool {
     let Some(was) = before.iter().find(|other| other.manifest() == item.manifest()) else { return true };
-    let (old, new) = (conditions_before(was, before), conditions_before(item, after));
-    old.iter().any(|when| !new.contains(when)) || new.iter().any(|when| !old.contains(when))
-}
-
-/// The conditions of the earlier items for the same object. Where one of them matches, this item does not count.
-fn conditions_before<'i, 't>(item: &'i CompiledItem<'t>, items: &'i [CompiledItem<'t>]) -> Vec<&'i Selector> {
-    let alternatives = items.iter().filter(|other| other.static_key() == item.static_key());
-    alternatives.map(CompiledItem::when).take_while(|when| *when != item.when()).collect()
+    let (old, new) = (&was.yields_to, &item.yields_to);
+    old.iter().any(|earlier| !new.contains(earlier)) || new.iter().any(|earlier| !old.contains(earlier))
 }
 
 fn everything() -> Vec<Needed> {

@@ -35,7 +35,7 @@ pub enum TemplateErrorKind {
     #[error("the string literal is not closed, or has an invalid escape")]
     Literal,
     /// `| default` without a string literal.
-    #[error("default needs a string in double quotes")]
+    #[error("default needs a string in double quotes, or a variable")]
     DefaultWithoutText,
     /// A second `default`, a `default` after a type, a second type, or a function on a literal.
     #[error("{0} is not allowed here")]
@@ -73,7 +73,7 @@ impl TemplateErrorKind {
                 "write prefix/name or name, as in the metadata of the namespace".to_owned()
             }
             Self::Function(_) => {
-                "the functions are default, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, \
+                "the functions are default, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, \
                 sha256sum, int and bool"
                     .to_owned()
             }

@@ -7,7 +7,7 @@ use thiserror::Error;
 
 use crate::text::excerpt;
 
-use super::{Cast, Segment, Template, Variable};
+use super::{Cast, Operand, Segment, Template, Variable};
 
 /// Why a template has no value for a namespace.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -47,11 +47,16 @@ impl Template {
                 Segment::Text(text) | Segment::Quoted(text) => (text.as_str(), &[][..]),
                 Segment::Expression(expression) => {
                     cast = expression.cast;
-                    match (lookup(&expression.variable), expression.default.as_deref()) {
+                    let variable = if expression.is_list { &Variable::Item } else { &expression.variable };
+                    let default = expression.default.as_ref().and_then(|default| match default {
+                        Operand::Text(text) => Some(text.as_str()),
+                        Operand::Variable(variable) => lookup(variable),
+                    });
+                    match (lookup(variable), default) {
                         (Some(text), _) => (text, &expression.functions[..]),
                         (None, Some(text)) => (text, &expression.functions[expression.before_default..]),
                         (None, None) => {
-                            let missing = EvaluateError::Missing(expression.variable.clone());
+                            let missing = EvaluateError::Missing(variable.clone());
                             if !errors.contains(&missing) {
                                 errors.push(missing);
                             }

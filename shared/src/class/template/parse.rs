@@ -4,24 +4,28 @@ use crate::text::excerpt;
 
 use super::error::{TemplateError, TemplateErrorKind as Kind};
 use super::function::{Function, MAX_FUNCTIONS};
-use super::{CLOSE, Cast, Expression, OPEN, Segment, Template, Variable};
+use super::{CLOSE, Cast, Expression, OPEN, Operand, Segment, Template, Values, Variable};
 
-/// Parses a string in linear time. After an error it continues, to find all of them.
-pub(super) fn template(source: &str) -> Result<Template, Vec<TemplateError>> {
+const EACH: &str = "each once in a string, directly after a guarded key or its default";
+
+/// Parses a string in linear time. After an error it continues, to find all of them. Also returns the type of the result, which
+/// the template lacks if it comes from a value of the class.
+pub(super) fn template(source: &str, values: &Values) -> Result<(Template, Option<Cast>), Vec<TemplateError>> {
     let mut segments = Vec::new();
     let mut mistakes = Vec::new();
     let mut casts = Vec::new();
-    let mut at = 0;
+    let (mut at, mut has_list) = (0, false);
     while let Some(offset) = source[at..].find(OPEN) {
         let open = at + offset;
         if open > at {
             segments.push(Segment::Text(source[at..open].to_owned()));
         }
-        let mut scanner = Scanner { source, at: open + OPEN.len() };
+        let mut scanner = Scanner { source, values, at: open + OPEN.len() };
         at = match segment(&mut scanner) {
-            Ok(segment) => {
-                if let Segment::Expression(Expression { cast: Some(cast), .. }) = segment {
-                    casts.push((open, Kind::CastNotAlone(cast)));
+            Ok((segment, cast)) => {
+                casts.extend(cast.map(|cast| (open, cast)));
+                if matches!(&segment, Segment::Expression(it) if it.is_list) && std::mem::replace(&mut has_list, true) {
+                    mistakes.push((open, Kind::Argument(EACH)));
                 }
                 segments.push(segment);
                 scanner.at
@@ -37,9 +41,13 @@ pub(super) fn template(source: &str) -> Result<Template, Vec<TemplateError>> {
     }
     // Each error replaces a segment, so both count.
     if segments.len() + mistakes.len() > 1 {
-        mistakes.append(&mut casts);
+        mistakes.extend(casts.iter().map(|(open, cast)| (*open, Kind::CastNotAlone(*cast))));
     }
-    if mistakes.is_empty() { Ok(Template { segments }) } else { Err(with_columns(source, mistakes)) }
+    if mistakes.is_empty() {
+        Ok((Template { segments }, casts.pop().map(|(_, cast)| cast)))
+    } else {
+        Err(with_columns(source, mistakes))
+    }
 }
 
 /// Converts byte positions to columns in characters, in one pass over the text.
@@ -56,42 +64,42 @@ fn with_columns(source: &str, mut mistakes: Vec<(usize, Kind)>) -> Vec<TemplateE
 
 /// Parses the rest of an expression after the opening braces. After an error, the scanner is at the position of the
 /// error.
-fn segment(scanner: &mut Scanner<'_>) -> Result<Segment, Kind> {
+fn segment(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind> {
     scanner.skip_blanks();
     if scanner.rest().starts_with(CLOSE) {
         return Err(Kind::Empty);
     }
     if !scanner.rest().starts_with('"') {
-        return expression(scanner).map(Segment::Expression);
+        return expression(scanner);
     }
     let text = scanner.literal()?;
     scanner.skip_blanks();
     match scanner.next_function()? {
-        None => Ok(Segment::Quoted(text)),
+        None => Ok((Segment::Quoted(text), None)),
         Some(function) => Err(Kind::Misplaced(excerpt(function))),
     }
 }
 
 /// A variable and its functions.
-fn expression(scanner: &mut Scanner<'_>) -> Result<Expression, Kind> {
+fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind> {
     let start = scanner.at;
-    let word = scanner.word();
-    if word.is_empty() {
-        return Err(scanner.unexpected());
-    }
-    let variable = Variable::parse(word).map_err(|error| scanner.back_to(start, Kind::Variable(error)))?;
+    let first = scanner.variable()?;
+    let (is_key, mut is_list) = (matches!(&first, Operand::Variable(it) if it.key().is_some()), false);
     let (mut default, mut functions, mut before_default, mut cast) = (None, Vec::new(), 0, None);
     loop {
         scanner.skip_blanks();
         let bar = scanner.at;
         let Some(function) = scanner.next_function()? else { break };
         match function {
-            "default" if default.is_none() && cast.is_none() => {
+            "each" if is_key && !is_list && functions.is_empty() && cast.is_none() => is_list = true,
+            "each" => return Err(scanner.back_to(bar, Kind::Argument(EACH))),
+            "default" if default.is_none() && cast.is_none() && !is_list => {
                 scanner.skip_blanks();
-                if !scanner.rest().starts_with('"') {
-                    return Err(Kind::DefaultWithoutText);
-                }
-                default = Some(scanner.literal()?);
+                default = Some(match scanner.rest().chars().next() {
+                    Some('"') => Operand::Text(scanner.literal()?),
+                    Some('.') => scanner.variable()?,
+                    _ => return Err(Kind::DefaultWithoutText),
+                });
                 before_default = functions.len();
             }
             "int" if cast.is_none() => cast = Some(Cast::Int),
@@ -105,12 +113,21 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<Expression, Kind> {
             },
         }
     }
-    if let (Some(default), Some(cast)) = (&default, cast)
+    let variable = match first {
+        Operand::Variable(variable) => variable,
+        Operand::Text(value) => {
+            let text = scanner.values.apply(value, &functions);
+            let is_wrong = cast.is_some_and(|cast| cast.apply(&text).is_err());
+            let wrong = Kind::Argument("int only for a value such as 8, and | bool only for true or false");
+            return if is_wrong { Err(scanner.back_to(start, wrong)) } else { Ok((Segment::Quoted(text), cast)) };
+        }
+    };
+    if let (Some(Operand::Text(default)), Some(cast), false) = (&default, cast, is_list)
         && before_default == functions.len()
     {
         cast.apply(default).map_err(|error| scanner.back_to(start, Kind::Default(error)))?;
     }
-    Ok(Expression { variable, default, functions, before_default, cast })
+    Ok((Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list }), cast))
 }
 
 /// The function of this name with its arguments, if there is such a function.
@@ -144,6 +161,7 @@ fn text_function(scanner: &mut Scanner<'_>, name: &str) -> Result<Option<Functio
 /// A position in the text, always at a character boundary.
 struct Scanner<'s> {
     source: &'s str,
+    values: &'s Values,
     at: usize,
 }
 
@@ -164,6 +182,19 @@ impl<'s> Scanner<'s> {
         let end = rest[..end].find(stop).unwrap_or(end);
         self.at += end;
         &rest[..end]
+    }
+
+    /// A variable, or the text of a value of the class.
+    fn variable(&mut self) -> Result<Operand, Kind> {
+        let (start, word) = (self.at, self.word());
+        if word.is_empty() {
+            return Err(self.unexpected());
+        }
+        let found = match word.strip_prefix(Values::PREFIX) {
+            Some(key) => self.values.get(key).map(Operand::Text),
+            None => Variable::parse(word).map(Operand::Variable),
+        };
+        found.map_err(|error| self.back_to(start, Kind::Variable(error)))
     }
 
     /// The function after the next `|`, or nothing at the closing braces, which are consumed.

@@ -99,19 +99,19 @@ fn c13_a_type_needs_the_expression_to_be_the_whole_value() {
 #[test]
 fn c12_errors_have_a_position_and_a_suggestion() {
     insta::assert_snapshot!(mistakes("team: {{ .Namespace.Label.team }}"), @r#"".Namespace.Label.team" is not a variable (at character 10); write .Namespace.Labels.team"#);
-    insta::assert_snapshot!(mistakes("${{ secrets.TOKEN }}"), @r#""secrets.TOKEN" is not a variable (at character 5); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key> and .Class.Name; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false""#);
+    insta::assert_snapshot!(mistakes("${{ secrets.TOKEN }}"), @r#""secrets.TOKEN" is not a variable (at character 5); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false""#);
     insta::assert_snapshot!(mistakes("{{ .Namespace.Labels.a/b/c }}"), @r#""a/b/c" in ".Namespace.Labels.a/b/c" is not a valid label or annotation key (at character 4); write prefix/name or name, as in the metadata of the namespace"#);
     insta::assert_snapshot!(mistakes("ü {{ .Class.Name"), @r#"{{ is not closed (at character 17); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
     insta::assert_snapshot!(mistakes("{{ }}"), @r#"the braces are empty (at character 4); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
-    insta::assert_snapshot!(mistakes("{{ .Class.Name | title }}"), @r#""title" is not a function (at character 16); the functions are default, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool"#);
-    insta::assert_snapshot!(mistakes("{{ .Class.Name | default none }}"), @r#"default needs a string in double quotes (at character 26); write | default "text""#);
+    insta::assert_snapshot!(mistakes("{{ .Class.Name | title }}"), @r#""title" is not a function (at character 16); the functions are default, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool"#);
+    insta::assert_snapshot!(mistakes("{{ .Class.Name | default none }}"), @r#"default needs a string in double quotes, or a variable (at character 26); write | default "text""#);
     insta::assert_snapshot!(mistakes(r#"{{ .Class.Name | default "a\q" }}"#), @r#"the string literal is not closed, or has an invalid escape (at character 26); close it with a double quote and escape as in JSON: \" \\ \n \u0041"#);
     insta::assert_snapshot!(mistakes(r#"{{ .Class.Name | default "a }}"#), @r#"the string literal is not closed, or has an invalid escape (at character 26); close it with a double quote and escape as in JSON: \" \\ \n \u0041"#);
     insta::assert_snapshot!(mistakes(r#"{{ .Class.Name | int | default "1" }}"#), @r#""default" is not allowed here (at character 22); write {{ .Variable | default "text" | int }}, where default and the type are optional"#);
     insta::assert_snapshot!(mistakes(r#"{{ "{{" | int }}"#), @r#""int" is not allowed here (at character 14); write {{ .Variable | default "text" | int }}, where default and the type are optional"#);
     insta::assert_snapshot!(mistakes("{{ .Class.Name .Namespace.Name }}"), @r#"expected | or }}, found ".Namespace.Name" (at character 16); write {{ .Variable | default "text" | int }}, where default and the type are optional"#);
     insta::assert_snapshot!(mistakes("{{ | int }}"), @r#"expected | or }}, found "|" (at character 4); write {{ .Variable | default "text" | int }}, where default and the type are optional"#);
-    insta::assert_snapshot!(mistakes("{{- .Class.Name -}}"), @r#""-" is not a variable (at character 3); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key> and .Class.Name; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false""#);
+    insta::assert_snapshot!(mistakes("{{- .Class.Name -}}"), @r#""-" is not a variable (at character 3); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false""#);
 }
 
 #[test]
@@ -177,10 +177,11 @@ fn template() -> impl Strategy<Value = Template> {
         any::<String>().prop_map(Function::TrimSuffix),
         any::<isize>().prop_map(Function::Trunc),
     ];
-    let parts = (variable(), proptest::option::of(any::<String>()), prop::collection::vec(function, 0..3));
+    let default = prop_oneof![any::<String>().prop_map(Operand::Text), variable().prop_map(Operand::Variable)];
+    let parts = (variable(), proptest::option::of(default), prop::collection::vec(function, 0..3));
     let expression = parts.prop_map(|(variable, default, functions)| {
         let before_default = default.as_ref().map_or(0, |_| functions.len() / 2);
-        Segment::Expression(Expression { variable, default, functions, before_default, cast: None })
+        Segment::Expression(Expression { variable, default, functions, before_default, is_list: false, cast: None })
     });
     let braces = prop_oneof![any::<String>().prop_map(Segment::Quoted), expression];
     let text = "[^{]{0,8}";

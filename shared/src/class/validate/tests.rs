@@ -42,15 +42,15 @@ fn c12_errors_in_templates_are_found_without_a_namespace() {
         json!({ "a": ["{{ .Namespace.Labels.team | title }}"], "b": "{{ .Class.Name | int }}x" }),
     )];
     insta::assert_snapshot!(verdict(&items), @r#"
-    Error RenderFailed: spec.resources[0].data.a[0] (v1/ConfigMap "{{ .Namespace.Nmae }}"): "title" is not a function (at character 27); the functions are default, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool
+    Error RenderFailed: spec.resources[0].data.a[0] (v1/ConfigMap "{{ .Namespace.Nmae }}"): "title" is not a function (at character 27); the functions are default, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool
     Error RenderFailed: spec.resources[0].data.b (v1/ConfigMap "{{ .Namespace.Nmae }}"): | int works only if the expression is the whole value (at character 1); remove the type, or the text around the expression
-    Error RenderFailed: spec.resources[0].metadata.name (v1/ConfigMap "{{ .Namespace.Nmae }}"): ".Namespace.Nmae" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key> and .Class.Name; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false"
+    Error RenderFailed: spec.resources[0].metadata.name (v1/ConfigMap "{{ .Namespace.Nmae }}"): ".Namespace.Nmae" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false"
     "#);
 }
 
 #[test]
 fn c14_a_fixed_namespace_is_an_error_or_a_warning() {
-    insta::assert_snapshot!(verdict(&[with_metadata(json!({ "namespace": "blue" }))]), @r#"Warning InvalidManifest: spec.resources[0].metadata.namespace (v1/ConfigMap about): the class works only in the namespace "blue"; remove the field"#);
+    insta::assert_snapshot!(verdict(&[with_metadata(json!({ "namespace": "blue" }))]), @r#"Warning InvalidManifest: spec.resources[0].metadata.namespace (v1/ConfigMap about): policy.permit lacks "*/ConfigMap in blue"; add that line to the operator's settings, or remove the field"#);
     assert_eq!(verdict(&[with_metadata(json!({ "namespace": "{{ .Namespace.Name }}" }))]), "");
     let mut role = manifest(RBAC, "ClusterRole", "{{ .Namespace.Name }}", json!({ "rules": [] }));
     role["metadata"]["namespace"] = json!("blue");
@@ -148,7 +148,7 @@ fn bad08_denied_kinds_are_errors_and_unknown_kinds_only_warnings() {
     Error InvalidManifest: spec.resources[5].metadata.finalizers (v1/ConfigMap about): a class cannot set it: the object could not be deleted if no controller removes the finalizer; remove the field
     Error InvalidManifest: spec.resources[5].metadata.generateName (v1/ConfigMap about): a class cannot set it: each reconcile would create another object; remove the field
     Error InvalidManifest: spec.resources[5].metadata.ownerReferences (v1/ConfigMap about): a class cannot set it: the binding owns the objects of a class; remove the field
-    Warning InvalidManifest: spec.resources[5].metadata.namespace (v1/ConfigMap about): the class works only in the namespace "red"; remove the field
+    Warning InvalidManifest: spec.resources[5].metadata.namespace (v1/ConfigMap about): policy.permit lacks "*/ConfigMap in red"; add that line to the operator's settings, or remove the field
     Warning InvalidManifest: spec.resources[6].status (v1/Secret with-status): ignored, because a class cannot set the status; remove the field
     "#);
 }

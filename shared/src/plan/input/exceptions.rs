@@ -16,6 +16,8 @@ use crate::plan::{ClassState, Rendering, Situation};
 pub struct Exceptions {
     pub(crate) entries: BTreeSet<String>,
     pub(crate) is_claimed: bool,
+    /// Its name. An exception does not reach into another namespace, whose own binding decides who may unlock an object there.
+    home: String,
 }
 
 impl Exceptions {
@@ -23,7 +25,7 @@ impl Exceptions {
     pub fn of(labels: &BTreeMap<String, String>, annotations: &BTreeMap<String, String>) -> Self {
         let entries = annotations.get(EXCEPT_ANNOTATION).into_iter().flat_map(|text| text.split([',', '\n']));
         let entries = entries.map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect();
-        Self { entries, is_claimed: labels.contains_key(HOME_LABEL) }
+        Self { entries, is_claimed: labels.contains_key(HOME_LABEL), home: String::new() }
     }
 
     /// Whether this object is an exception.
@@ -32,7 +34,9 @@ impl Exceptions {
     }
 
     pub(crate) fn covers_object(&self, object: &ObjectIdentity) -> bool {
-        !self.entries.is_empty() && self.covers(&object.group_kind(), &object.name)
+        !self.entries.is_empty()
+            && object.elsewhere(&self.home).is_none()
+            && self.covers(&object.group_kind(), &object.name)
     }
 }
 
@@ -55,7 +59,8 @@ pub(crate) fn released(status: Option<&BindingStatus>) -> impl Iterator<Item = &
 
 impl Situation {
     /// Takes the exceptions out of what the namespace should have.
-    pub(crate) fn except(&mut self, exceptions: Exceptions) {
+    pub(crate) fn except(&mut self, mut exceptions: Exceptions) {
+        exceptions.home.clone_from(&self.observed.name);
         let binding = self.observed.binding.clone();
         let mut released = released(binding.as_ref().and_then(|binding| binding.status.as_ref())).peekable();
         if let Some((_, ClassState::Accepted(_, rendering))) = &mut self.observed.requested
@@ -67,10 +72,15 @@ impl Situation {
                 excepted.extend(is_excepted.then(|| (kind, name.to_owned())));
                 !is_excepted
             };
-            desired.retain(|it| stays(it.identity.group_kind(), &it.identity.name));
+            desired.retain(|it| it.is_elsewhere() || stays(it.identity.group_kind(), &it.identity.name));
             account.take_if(|it| !stays(it.identity.group_kind(), &it.identity.name));
+            let elsewhere =
+                binding.iter().flat_map(|it| &it.status).flat_map(|it| &it.inventory).filter(|it| it.is_elsewhere());
             for items in [waiting, left_out] {
-                items.retain(|item| item.name.as_ref().is_none_or(|name| stays(item.kind.clone(), name)));
+                items.retain(|item| {
+                    elsewhere.clone().any(|it| item.is_named(&it.identity()))
+                        || item.name.as_ref().is_none_or(|name| stays(item.kind.clone(), name))
+                });
             }
             if let Some(account) = account.as_mut().filter(|it| released.any(|entry| names_object(entry, &it.identity)))
             {

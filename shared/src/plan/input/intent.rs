@@ -25,12 +25,12 @@ pub enum Intent {
     OutOfScope(NamespaceFacts),
     /// Take over a binding without an instance, because the namespace is in our scope.
     Adopt(NamespaceFacts),
-    /// The namespace is gone. Delete its cluster-scoped objects, then the binding.
+    /// The namespace is gone. Delete its objects outside it, then the binding.
     Collect,
-    /// The namespace is being deleted. Delete its cluster-scoped objects and remove our finalizer; create and repair
+    /// The namespace is being deleted. Delete its objects outside it and remove our finalizer; create and repair
     /// nothing.
     Terminate(NamespaceFacts),
-    /// The namespace was deleted and recreated. Delete the cluster-scoped objects of the previous one first.
+    /// The namespace was deleted and recreated. Delete the outside objects of the previous one first.
     Renew(NamespaceFacts),
     /// Leave the class now: delete or release all objects, then delete the binding.
     Leave(NamespaceFacts, Departure),
@@ -88,7 +88,7 @@ impl Intent {
         match self {
             Self::Converge(goal) => goal.departing,
             Self::Leave(_, departure) => departure.on_delete,
-            // The cluster-scoped objects of a deleted namespace go whatever its class says, or a new namespace with that name would
+            // The outside objects of a deleted namespace go whatever its class says, or a new namespace with that name would
             // inherit them.
             _ => OnDelete::Delete,
         }
@@ -165,7 +165,7 @@ pub fn intent(observed: &Observed) -> Intent {
     if is_another {
         return Intent::Renew(namespace);
     }
-    // Suspension comes after the deletion of cluster-scoped objects (above), because it would otherwise block the
+    // Suspension comes after the deletion of outside objects (above), because it would otherwise block the
     // deletion of a namespace.
     if let Some(suspended) = observed.suspended.as_ref().filter(|_| binding.is_some() || observed.requested.is_some()) {
         return Intent::Hold(namespace, Reason::Suspended, suspended.message());

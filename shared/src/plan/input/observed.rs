@@ -9,13 +9,13 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use serde_json::Value;
 
-use crate::plan::{Failure, ObjectRef, Search};
+use crate::plan::{Failure, ObjectRef, Search, live::host};
 use crate::{
     api::{
-        Adoption, BindingStatus, ClassSpec, Drift, NamespaceClassBinding, NamespaceMetadata, OnDelete, OptOutDelay,
-        Revision,
+        Adoption, BindingStatus, ClassSpec, Drift, FieldId, Host, NamespaceClassBinding, NamespaceMetadata, OnDelete,
+        OptOutDelay, Revision,
     },
-    class::{IncludedKeys, ItemSettings, rank::Rank, render::gives_access},
+    class::{IncludedKeys, ItemSettings, finding::Finding, rank::Rank, render::gives_access},
     config::NamespaceFinalizer,
     identity::{GroupKind, ObjectIdentity},
     names,
@@ -226,7 +226,8 @@ pub struct Rendering {
     pub unnamed_grants: BTreeSet<(GroupKind, String)>,
     /// The kinds of items that the API server is not known to serve.
     pub unserved: BTreeSet<GroupKind>,
-    /// The grants in `desired` that lack a subject or a rule, because an element of a list is not valid.
+    /// The grants in `desired` that lack a subject or a rule, because an element of a list is not valid. Also the keys of
+    /// `namespaceMetadata` that cannot be rendered.
     pub left_out: Vec<Waiting>,
     /// Kind and name of the objects that were taken out of this rendering, because they are exceptions.
     pub excepted: Vec<(GroupKind, String)>,
@@ -236,6 +237,13 @@ impl Rendering {
     /// Whether this is one of the objects to apply.
     pub(crate) fn has(&self, object: &ObjectIdentity) -> bool {
         self.desired.iter().any(|desired| desired.identity == *object)
+    }
+
+    /// Whether this key of the namespace, or without one any key, cannot be rendered.
+    pub(crate) fn lacks_key(&self, key: Option<&FieldId>) -> bool {
+        let is_it =
+            |item: &Waiting| key.is_none_or(|key| key.kind == Host::Namespace && item.name == Some(host::path(key)));
+        self.left_out.iter().any(|item| item.kind.is("", "Namespace") && is_it(item))
     }
 
     /// The items for this namespace whose kinds the API server is not known to serve.
@@ -267,6 +275,11 @@ impl Desired {
         self.rank().is_exact() || !self.manifest["metadata"]["annotations"][names::SOURCE_VERSION_ANNOTATION].is_null()
     }
 
+    /// Whether it is in another namespace than the one that it belongs to.
+    pub(crate) fn is_elsewhere(&self) -> bool {
+        !self.manifest["metadata"]["annotations"][names::ELSEWHERE_ANNOTATION].is_null()
+    }
+
     pub(crate) fn reference(&self) -> ObjectRef {
         ObjectRef { identity: self.identity.clone(), version: self.version.clone() }
     }
@@ -295,6 +308,12 @@ pub struct Waiting {
 }
 
 impl Waiting {
+    /// A key of the namespace that cannot be rendered.
+    pub(crate) fn of_key(key: &FieldId, finding: &Finding) -> Self {
+        let (kind, name) = (ObjectIdentity::of_namespace("").group_kind(), Some(host::path(key)));
+        Self { kind, name, reason: finding.reason, message: finding.to_string(), withdrawn: false, last: None }
+    }
+
     /// Whether it has the kind and the name of this object.
     pub fn is_named(&self, object: &ObjectIdentity) -> bool {
         self.kind.is(&object.group, &object.kind) && self.name.as_ref() == Some(&object.name)

@@ -52,7 +52,7 @@ pub fn damage(binding: &NamespaceClassBinding) -> Option<String> {
 
 fn is_sound(entry: &InventoryEntry, binding: &NamespaceClassBinding) -> bool {
     let named = !entry.version.is_empty() && !entry.kind.is_empty() && !entry.name.is_empty();
-    named && (entry.namespace.is_empty() || entry.namespace == binding.spec.namespace_name)
+    named && (entry.is_outside() || entry.namespace == binding.spec.namespace_name)
 }
 
 /// Decides how to repair the inventory, if that is needed.
@@ -82,7 +82,7 @@ pub(crate) fn rebuild(observed: &Observed) -> Option<Rebuild> {
             && live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|marked| marked != uid)
             && Host::of(&object.identity).is_none();
         if is_ours && !is_restored && !inventory.iter().any(|known| known.is(&object.identity)) {
-            let reserved = InventoryEntry::reserved(&object.identity, &object.version);
+            let reserved = InventoryEntry::reserved(&object.identity, &object.version).for_namespace(&observed.name);
             // Its item may be gone, so only the object still says that it must stay.
             let stays = live.annotations.get(ON_DELETE_ANNOTATION).is_some_and(|rule| rule == "Orphan")
                 && Rank::of(&reserved.group, &reserved.kind) != Rank::Grant;

@@ -34,6 +34,8 @@ pub struct Situation {
     pub(crate) unchanged_keys: BTreeMap<String, String>,
     /// Recorded objects whose element has left its list.
     pub(crate) left_their_list: BTreeSet<ObjectIdentity>,
+    /// Recorded objects in other namespaces whose permit was withdrawn. They can only lose subjects, or be removed.
+    pub(crate) unpermitted: BTreeSet<ObjectIdentity>,
     pub(crate) successor: Option<Successor>,
 }
 
@@ -59,6 +61,7 @@ impl From<Observed> for Situation {
             has_changed_keys: false,
             unchanged_keys: BTreeMap::new(),
             left_their_list: BTreeSet::new(),
+            unpermitted: BTreeSet::new(),
             successor: None,
         }
     }

@@ -11,8 +11,8 @@ use serde_json::{Map, Value, json};
 use crate::api::Drift;
 use crate::identity::ObjectIdentity;
 use crate::names::{
-    DRIFT_ANNOTATION, MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL,
-    OWNER_UID_ANNOTATION,
+    DRIFT_ANNOTATION, ELSEWHERE_ANNOTATION, MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL,
+    OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION,
 };
 
 /// The origin of an object.
@@ -39,8 +39,9 @@ pub fn mark(manifest: &mut Value, identity: &ObjectIdentity, owner: &Owner<'_>, 
         ("annotations", OWNER_UID_ANNOTATION, json!(owner.uid)),
     ];
     let locked = (drift == Drift::Repair).then(|| ("annotations", DRIFT_ANNOTATION, json!(drift)));
+    let elsewhere = identity.elsewhere(owner.namespace).map(|_| ("annotations", ELSEWHERE_ANNOTATION, json!("true")));
     let Some(metadata) = manifest.get_mut("metadata").and_then(Value::as_object_mut) else { return };
-    for (field, key, value) in marks.into_iter().chain(locked) {
+    for (field, key, value) in marks.into_iter().chain(locked).chain(elsewhere) {
         let map = metadata.entry(field).or_insert(Value::Null);
         if !map.is_object() {
             *map = Value::Object(Map::new());

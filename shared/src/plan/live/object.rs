@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::{
     identity::ObjectIdentity,
-    names::MANAGED_LABEL,
+    names::{ELSEWHERE_ANNOTATION, MANAGED_LABEL, OBJECT_NAMESPACE_LABEL},
     plan::{
         fields::{self, Tree},
         marks,
@@ -95,15 +95,17 @@ impl LiveObject {
         let is_proved = self.labels.contains_key(MANAGED_LABEL) || recorded_uid == Some(&self.uid);
         let ours = if is_proved { Ownership::Ours } else { Ownership::Foreign };
         match marks::ownership(&self.labels, &self.annotations, identity, namespace_uid) {
-            marks::Ownership::Ours => ours,
-            marks::Ownership::OtherOwner { namespace: marked, .. }
-                if identity.namespace.as_deref().or(marked.as_deref()) == Some(namespace) =>
-            {
-                ours
-            }
-            marks::Ownership::OtherOwner { .. } => Ownership::AnotherNamespaces,
             marks::Ownership::CopiedMarks { .. } | marks::Ownership::Foreign => Ownership::Foreign,
+            marks::Ownership::Ours if identity.namespace.is_none() => ours,
+            _ if self.belongs_to(identity) == Some(namespace) => ours,
+            _ => Ownership::AnotherNamespaces,
         }
+    }
+
+    /// The namespace that it would belong to if its marks are right: the one that it is in, unless they say that it is outside.
+    pub fn belongs_to<'o>(&'o self, identity: &'o ObjectIdentity) -> Option<&'o str> {
+        let inside = identity.namespace.as_ref().filter(|_| !self.annotations.contains_key(ELSEWHERE_ANNOTATION));
+        inside.or(self.labels.get(OBJECT_NAMESPACE_LABEL)).map(String::as_str)
     }
 
     /// Whether another manager owns the field at a path such as `.spec.ingress`, or something in it.

@@ -31,7 +31,8 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     let is_blocked = |item: &Waiting| is_guardrail(item) && !rendering.unserved.contains(&item.kind);
     let guardrail_failed =
         pass.progress.report.failures.iter().any(has_failed) || rendering.waiting.iter().any(is_blocked);
-    pass.guardrails.are_lacking |= guardrail_failed || rendering.unknown_items().any(is_missing);
+    pass.guardrails.are_lacking |=
+        guardrail_failed || rendering.lacks_key(None) || rendering.unknown_items().any(is_missing);
     if guardrail_failed {
         pass.meet(Obstacles { guardrail_failed, ..pass.obstacles });
         pass.records.set_removal_begun(true);

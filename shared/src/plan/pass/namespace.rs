@@ -1,6 +1,6 @@
 //! Our finalizer on the namespace, and its label `nsclass.io/protected`.
 //!
-//! The finalizer is only there while the namespace has cluster-scoped objects (class.md C42). The label says that its guardrails
+//! The finalizer is only there while the namespace has objects outside it (class.md C42). The label says that its guardrails
 //! exist, and a policy admits pods only then. Without it, running workloads cannot be restarted, so no edit, upgrade or lost binding
 //! removes it (class.md C67).
 
@@ -11,6 +11,7 @@ use crate::config::NamespaceFinalizer;
 use crate::names::{FIELD_MANAGER, PROTECTED_LABEL};
 use crate::plan::live::host;
 use crate::plan::record::compare::Found;
+use crate::plan::record::object::ObjectRecord;
 use crate::plan::{Cluster, Intent, NamespaceState, Outcome, Step};
 use crate::reason::Reason;
 
@@ -36,7 +37,7 @@ pub(super) async fn remove_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Resul
 
 fn needs_finalizer<C>(pass: &Pass<'_, C>) -> bool {
     pass.situation.observed.namespace_finalizer == NamespaceFinalizer::WhenOwed
-        && pass.records.objects.iter().any(|object| object.identity.namespace.is_none())
+        && pass.records.objects.iter().any(ObjectRecord::is_outside)
 }
 
 /// Removes the label before anything else if it came from a backup, or if the namespace switches to a class that cannot be applied.

@@ -45,7 +45,7 @@ fn leaving<C>(pass: &Pass<'_, C>, select: impl Fn(&ObjectRecord) -> bool) -> Vec
 fn unrecorded_exceptions<C>(pass: &Pass<'_, C>) -> Vec<ObjectRecord> {
     let Pass { situation, .. } = pass;
     let restored = situation.unrecorded.iter().filter(|object| situation.exceptions.covers_object(&object.identity));
-    let mut restored: Vec<ObjectRecord> = restored.map(ObjectRecord::new).collect();
+    let mut restored: Vec<ObjectRecord> = restored.map(|it| ObjectRecord::new(it, &situation.observed.name)).collect();
     for object in &mut restored {
         object.lifecycle.is_exception = true;
     }

@@ -34,13 +34,14 @@ impl Records {
     }
 
     fn current_exceptions(&self, situation: &Situation, intent: &Intent) -> Vec<Exception> {
-        let (Exceptions { entries, is_claimed }, status) = (&situation.exceptions, situation.observed.status());
+        let (Exceptions { entries, is_claimed, .. }, status) = (&situation.exceptions, situation.observed.status());
         let account = status.is_some_and(BindingStatus::has_account_fields).then(|| Host::ServiceAccount.identity(""));
         let in_class = intent.rendering().map_or(&[][..], |rendering| &rendering.excepted);
         let is_active = |entry: &str| {
             // Without the whole class, what was released and what is released now counts.
             let was_ours = || {
-                let mut recorded = self.objects.iter().map(|object| &object.identity).chain(&account);
+                let mut recorded =
+                    self.objects.iter().filter(|it| !it.is_elsewhere).map(|it| &it.identity).chain(&account);
                 released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
             };
             let is_in_class = in_class.iter().any(|(kind, name)| names(entry, kind, name));

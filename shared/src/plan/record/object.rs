@@ -19,6 +19,8 @@ pub(crate) struct ObjectRecord {
     pub(crate) lifecycle: Lifecycle,
     /// It is a grant that goes whatever else is wrong. Stored as `revoked`.
     pub(crate) is_withdrawn: bool,
+    /// It is in another namespace than that of the binding. Stored among the unknown fields.
+    pub(crate) is_elsewhere: bool,
     unknown: Unknown,
 }
 
@@ -95,8 +97,11 @@ impl State {
 
 impl ObjectRecord {
     /// The record of an object that is about to be created.
-    pub(crate) fn new(object: &ObjectRef) -> Self {
-        Self { state: State::New, ..Self::read(&InventoryEntry::reserved(&object.identity, &object.version)) }
+    pub(crate) fn new(object: &ObjectRef, home: &str) -> Self {
+        Self {
+            state: State::New,
+            ..Self::read(&InventoryEntry::reserved(&object.identity, &object.version).for_namespace(home))
+        }
     }
 
     pub(crate) fn read(entry: &InventoryEntry) -> Self {
@@ -106,6 +111,7 @@ impl ObjectRecord {
             state: State::read(entry),
             lifecycle: Lifecycle::read(entry.on_delete, &entry.from, entry.going, &entry.class),
             is_withdrawn: entry.revoked,
+            is_elsewhere: entry.is_elsewhere(),
             unknown: entry.unknown.clone(),
         }
     }
@@ -144,6 +150,11 @@ impl ObjectRecord {
     pub(crate) fn set_awaits_role(&mut self, awaits: bool) {
         self.unknown.remove(AWAITS_ROLE);
         self.unknown.extend(awaits.then(|| (AWAITS_ROLE.to_owned(), true.into())));
+    }
+
+    /// Whether it would outlast its namespace, so that the operator must delete it.
+    pub(crate) fn is_outside(&self) -> bool {
+        self.is_elsewhere || self.identity.namespace.is_none()
     }
 
     pub(crate) fn reference(&self) -> ObjectRef {

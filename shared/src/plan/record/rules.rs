@@ -105,8 +105,7 @@ struct Case<'a> {
 }
 
 fn goes_with_its_namespace(case: &Case<'_>) -> bool {
-    let is_cluster_scoped = matches!(case.record, Recorded::Object(object) if object.identity.namespace.is_none());
-    namespace_is_deleted(case) && !is_cluster_scoped
+    namespace_is_deleted(case) && !matches!(case.record, Recorded::Object(object) if object.is_outside())
 }
 
 /// A suspension does not hold for a deleted namespace, because it would block that deletion.
@@ -143,7 +142,10 @@ fn is_withdrawn(case: &Case<'_>) -> bool {
 }
 
 fn item_cannot_be_applied(case: &Case<'_>) -> bool {
-    case.intent.rendering().is_some_and(|rendering| rendering.may_still_have(case.record.object()))
+    case.intent.rendering().is_some_and(|rendering| {
+        rendering.may_still_have(case.record.object())
+            || matches!(case.record, Recorded::Field(field) if rendering.lacks_key(Some(&field.id)))
+    })
 }
 
 /// An item whose kind is mistyped or not installed can be meant to replace anything. Access does not wait for that.

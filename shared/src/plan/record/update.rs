@@ -23,7 +23,7 @@ impl Records {
             records.remember_what_classes_say(situation, intent);
         }
         if let Intent::Converge(goal) = intent {
-            records.add_objects_of(goal);
+            records.add_objects_of(goal, &observed.name);
         }
         records.decide(situation, intent, obstacles);
         if let Intent::Converge(goal) = intent {
@@ -62,11 +62,11 @@ impl Records {
     fn forget_deleted_namespace(&mut self, intent: &Intent) {
         match intent {
             Intent::Collect => {
-                self.objects.retain(|object| object.identity.namespace.is_none());
+                self.objects.retain(ObjectRecord::is_outside);
                 self.fields.clear();
             }
             Intent::Renew(namespace) => {
-                for object in self.objects.iter_mut().filter(|object| object.identity.namespace.is_some()) {
+                for object in self.objects.iter_mut().filter(|object| !object.is_outside()) {
                     object.state = if object.state.was_created() { State::MayBeRestored } else { State::Reserved };
                 }
                 self.fields.retain(|field| field.id.kind == Host::ServiceAccount || namespace.metadata.is_some());
@@ -100,11 +100,11 @@ impl Records {
     }
 
     /// Adds the new objects of the class. The recorded objects that it does not have are stale.
-    fn add_objects_of(&mut self, goal: &Convergence) {
+    fn add_objects_of(&mut self, goal: &Convergence, home: &str) {
         let rendering = &goal.rendering;
         for desired in &rendering.desired {
             if self.object(&desired.identity).is_none() {
-                self.objects.push(ObjectRecord::new(&desired.reference()));
+                self.objects.push(ObjectRecord::new(&desired.reference(), home));
             }
         }
         self.objects.sort_by(|a, b| a.identity.cmp(&b.identity));

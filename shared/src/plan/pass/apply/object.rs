@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::api::{Adoption, Drift, Immutable};
 use crate::class::rank::Rank;
-use crate::names::{OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION};
+use crate::names::{ADOPT_FOR_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION};
 use crate::plan::input::exceptions::{names_object, released};
 use crate::plan::live::role_binding::is_role_binding;
 use crate::plan::live::{drift, fields};
@@ -104,7 +104,8 @@ pub(super) async fn apply(
     let (observed, identity) = (&pass.situation.observed, &desired.identity);
     let suspect = observed.suspects.get(identity);
     // Others could write it while it was an exception. Now it is taken back, whoever has it.
-    let was_exception = released(observed.status()).any(|entry| names_object(entry, identity));
+    let was_exception =
+        !desired.is_elsewhere() && released(observed.status()).any(|entry| names_object(entry, identity));
     let recorded = pass.records.object(identity).map_or(State::New, |record| record.state.clone());
     let first = match (&recorded, suspect) {
         (State::New, _) if !was_exception => Attempt::Create,
@@ -146,6 +147,12 @@ pub(super) async fn apply(
 
 impl<C: Cluster> Object<'_, '_, C> {
     async fn attempt(&mut self, attempt: Attempt) -> Result<Applied, Break> {
+        if let Some(refusal) = self.lack_of_permit() {
+            return Err(match self.after_failed_write(Outcome::Refused(refusal.clone())).await {
+                Break::Retry(_) => Break::Fail(refusal),
+                end => end,
+            });
+        }
         let applied = match attempt {
             Attempt::Create => self.create().await,
             Attempt::Read => self.read_and_update().await,
@@ -196,6 +203,7 @@ impl<C: Cluster> Object<'_, '_, C> {
             self.reduce_deleted_role_binding(&live).await?;
         }
         ensure_not_being_deleted(&live)?;
+        let home = &self.pass.situation.observed.name;
         let was_recorded = self.recorded.uid().is_some() || self.recorded.hashes().is_some();
         match self.ownership(&live) {
             Ownership::Ours => {
@@ -211,6 +219,13 @@ impl<C: Cluster> Object<'_, '_, C> {
             }
             // A tenant must not get the name by creating the object again faster than we do.
             Ownership::Foreign if was_recorded && self.desired.owns_its_name() && self.force => self.is_usurped = true,
+            // Otherwise a user who chooses the name of a namespace could take any object of the target.
+            Ownership::Foreign
+                if self.desired.is_elsewhere() && live.annotations.get(ADOPT_FOR_ANNOTATION) != Some(home) =>
+            {
+                let consent = format!("adoption also needs the annotation {ADOPT_FOR_ANNOTATION}={home} on it");
+                return Err(fail(Reason::NotOwned, format!("it already exists ({}); {consent}", live.held_by())));
+            }
             Ownership::Foreign if self.adopts => self.force = true,
             Ownership::Foreign => {
                 return Err(fail(Reason::NotOwned, format!("it already exists ({})", live.held_by())));
@@ -408,6 +423,12 @@ impl<C: Cluster> Object<'_, '_, C> {
     fn may_take(&self, live: &LiveObject) -> bool {
         let ownership = self.ownership(live);
         ownership == Ownership::Ours || (ownership == Ownership::Foreign && self.is_usurped)
+    }
+
+    /// Without its permit, an object in another namespace is treated as if the API server refused its manifest.
+    fn lack_of_permit(&self) -> Option<Refusal> {
+        let refusal = || Refusal { reason: Reason::ApplyFailed, message: "policy.permit no longer allows it".into() };
+        self.pass.situation.unpermitted.contains(&self.desired.identity).then(refusal)
     }
 
     fn repairs(&self) -> bool {

@@ -52,6 +52,9 @@ impl<C: Cluster> Object<'_, '_, C> {
 
     /// Why the new role binding cannot work, unless tenants control that.
     async fn obstacle_to_new_role(&mut self) -> Option<Refusal> {
+        if let Some(refusal) = self.lack_of_permit() {
+            return Some(refusal);
+        }
         let role = role_of(&self.desired.manifest);
         // A `Role` of the class that the controller may not create is missing through no fault of a tenant.
         let failures = &self.pass.progress.report.failures;

@@ -1,0 +1,34 @@
+# Flux deploys the team's folder for this cluster, with an account that has rights only in the team's namespace.
+#
+#   policy.permit: ["kustomize.toolkit.fluxcd.io/*/Kustomization in flux-system", "*/ServiceAccount in flux-system"]
+apiVersion: nsclass.io/v1alpha1
+kind: NamespaceClass
+metadata:
+  name: flux-tenant
+spec:
+  values: { environment: staging }
+  namespaceMetadata:
+    labels:
+      environment: '{{ .Values.environment }}'
+      channel: '{{ .Namespace.Labels.var.nsclass.io/channel | default .Namespace.Name }}'
+  resources:
+    - apiVersion: v1
+      kind: ServiceAccount
+      metadata: { name: 'team-{{ .Namespace.Name }}', namespace: flux-system }
+    - apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      metadata: { name: flux }
+      roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit }
+      subjects: [{ kind: ServiceAccount, name: 'team-{{ .Namespace.Name }}', namespace: flux-system }]
+    - apiVersion: kustomize.toolkit.fluxcd.io/v1
+      kind: Kustomization
+      metadata: { name: 'team-{{ .Namespace.Name }}', namespace: flux-system }
+      spec:
+        sourceRef: { kind: GitRepository, name: teams }
+        path: './{{ .Namespace.Name }}/{{ .Values.environment }}'
+        targetNamespace: '{{ .Namespace.Name }}'
+        serviceAccountName: 'team-{{ .Namespace.Name }}'
+        interval: 10m
+        prune: true
+        # The workloads stay if the namespace leaves this class.
+        deletionPolicy: Orphan

@@ -1,0 +1,86 @@
+//! What an emptied list takes with it (class.md C27, C76). In roles and network policies, an empty list often allows everything. So
+//! the rule or peer that has the list goes, and a rule goes with its last peer.
+
+use serde_json::{Value, json};
+
+use super::access::is_network_policy;
+use crate::class::CompiledItem;
+use crate::class::path::{FieldPath, Step};
+use crate::class::rights::RBAC_GROUP;
+
+const DIRECTIONS: [(&str, &str); 2] = [("ingress", "from"), ("egress", "to")];
+
+/// The rules and peers of one object that lists have emptied.
+pub(super) struct EmptyRules {
+    is_rbac: bool,
+    /// The default of `policyTypes` for the whole item. Without its only egress rule, a policy would no longer limit egress.
+    types: Option<Value>,
+    found: bool,
+}
+
+impl EmptyRules {
+    /// Looks at the manifest before its lists are repeated.
+    pub(super) fn of(item: &CompiledItem<'_>, manifest: &Value) -> Self {
+        let has_egress = manifest["spec"]["egress"].as_array().is_some_and(|rules| !rules.is_empty());
+        let types = || if has_egress { json!(["Ingress", "Egress"]) } else { json!(["Ingress"]) };
+        let types = is_network_policy(&item.gvk().group, &item.gvk().kind).then(types);
+        Self { is_rbac: item.gvk().group == RBAC_GROUP, types, found: false }
+    }
+
+    /// The rule or peer that allows less without the element at `path`, if there is one.
+    pub(super) fn allowing<'p>(&self, manifest: &Value, path: &'p FieldPath) -> Option<&'p [Step]> {
+        let is_in_rules = self.types.is_some() && DIRECTIONS.iter().any(|(it, _)| path.starts_with(&["spec", it, "*"]));
+        let is_selected_value = || {
+            let mut expression = path.clone();
+            (0..2).for_each(|_| expression.pop());
+            expression.find(manifest).is_some_and(|it| it["operator"] == "In")
+        };
+        let depth = match path.steps().len() {
+            // rules[0].verbs[0]
+            4 if self.is_rbac && path.starts_with(&["rules"]) => 2,
+            // spec.ingress[0], and spec.ingress[0].from[0]
+            3 | 5 if is_in_rules => 3,
+            // spec.ingress[0].from[0].podSelector.matchExpressions[0].values[0]
+            10 if is_in_rules && is_selected_value() => 5,
+            _ => return None,
+        };
+        Some(&path.steps()[..depth])
+    }
+
+    /// Takes a rule or peer out. It keeps its place for now, because other paths lead past it.
+    pub(super) fn take(&mut self, manifest: &mut Value, part: &[Step]) {
+        Step::find_mut(part, manifest).map(Value::take);
+        self.found = true;
+    }
+
+    /// Closes the gaps.
+    pub(super) fn remove(self, manifest: &mut Value) {
+        if !self.found {
+            return;
+        }
+        loses_all(manifest, "rules");
+        let Some(types) = self.types else { return };
+        let spec = &mut manifest["spec"];
+        if spec["policyTypes"].as_array().is_none_or(Vec::is_empty) {
+            spec["policyTypes"] = types;
+        }
+        for (direction, peers) in DIRECTIONS {
+            let Some(rules) = spec.get_mut(direction).and_then(Value::as_array_mut) else { continue };
+            rules.retain_mut(|rule| !rule.is_null() && !loses_all(rule, peers));
+            if rules.is_empty() {
+                spec.as_object_mut().map(|spec| spec.remove(direction));
+            }
+        }
+    }
+}
+
+/// Closes the gaps in one list. Returns whether that has emptied it.
+fn loses_all(parent: &mut Value, field: &str) -> bool {
+    parent.get_mut(field).and_then(Value::as_array_mut).filter(|list| !list.is_empty()).is_some_and(|list| {
+        list.retain(|element| !element.is_null());
+        list.is_empty()
+    })
+}
+
+#[cfg(test)]
+mod tests;
