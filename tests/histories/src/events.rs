@@ -121,7 +121,7 @@ fn of_people() -> impl Strategy<Value = Event> {
     };
     let occupied = select(vec![Item::Quota, Item::Policy, Item::Map, Item::Grant, Item::Level]);
     let objects: Vec<Item> =
-        THINGS.into_iter().filter(|thing| ![Item::Level, Item::PullSecret].contains(thing)).collect();
+        THINGS.into_iter().filter(|thing| ![Item::Level, Item::PullSecret, Item::Project].contains(thing)).collect();
     let exceptions = prop_oneof![Just(Vec::new()), subsequence(objects.clone(), 1..=3), subsequence(objects, 6..=11)];
     prop_oneof![
         5 => (namespaces(all), exceptions).prop_map(|(namespaces, things)| Event::Except(namespaces, things)),

@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 /// The other two can include `base`.
 pub const CLASSES: [&str; 3] = ["base", "one", "two"];
 pub const NAMESPACES: [&str; 5] = ["n0", "n1", "n2", "n3", "n4"];
+/// Has the projects of all namespaces, and a class of its own.
+pub const TARGET: &str = "n0";
 pub const CLASS: &str = "nsclass.io/name";
 pub const SIZE: &str = "var.nsclass.io/size";
 pub const ROLE: &str = "var.nsclass.io/role";
@@ -53,17 +55,20 @@ pub enum Item {
     Early,
     /// One binding with a subject for each user, and a fixed one.
     Crew,
+    /// An object in [`TARGET`], with a value of its class and a list of strings.
+    Project,
 }
 
 use Item::{
-    Account, BigQuota, Cilium, Crew, Data, Early, Grant, Level, Login, Map, Policy, PullSecret, Quota, UserA, UserB,
+    Account, BigQuota, Cilium, Crew, Data, Early, Grant, Level, Login, Map, Policy, Project, PullSecret, Quota, UserA,
+    UserB,
 };
 /// What a class can list.
-pub const ITEMS: [Item; 13] =
-    [BigQuota, Quota, Policy, Cilium, Map, Data, Login, Grant, Level, Account, UserA, Early, Crew];
+pub const ITEMS: [Item; 14] =
+    [BigQuota, Quota, Policy, Cilium, Map, Data, Login, Grant, Level, Account, UserA, Early, Crew, Project];
 /// What a namespace can have.
-pub const THINGS: [Item; 14] =
-    [Quota, Policy, Cilium, Map, Data, Login, Grant, Level, Account, PullSecret, UserA, UserB, Early, Crew];
+pub const THINGS: [Item; 15] =
+    [Quota, Policy, Cilium, Map, Data, Login, Grant, Level, Account, PullSecret, UserA, UserB, Early, Crew, Project];
 pub const GRANTS: [Item; 4] = [Grant, UserA, UserB, Crew];
 pub const GUARDRAILS: [Item; 4] = [Quota, Policy, Cilium, Level];
 
@@ -88,6 +93,7 @@ impl Item {
             UserB => [RBAC, "RoleBinding", "user-b"],
             Early => ["", "ConfigMap", "early"],
             Crew => [RBAC, "RoleBinding", "crew"],
+            Project => ["argoproj.io", "AppProject", "{{ .Namespace.Name }}"],
         }
     }
 
@@ -100,6 +106,7 @@ impl Item {
         if self == Level {
             return ObjectIdentity::of_namespace(namespace);
         }
+        let (namespace, name) = if self == Project { (TARGET, namespace) } else { (namespace, name) };
         ObjectIdentity::new(&GroupKind { group: group.into(), kind: kind.into() }, Some(namespace), name)
     }
 
@@ -215,7 +222,12 @@ impl Spec {
         };
         set(self.adopts, "adoption", json!("Adopt"));
         set(self.orphans, "onDelete", json!("Orphan"));
-        let labels = json!({ "labels": { ENFORCE: self.content(class, Level) } });
+        let labels = json!({ "labels": { ENFORCE: "{{ .Class.Name }}-{{ .Values.number }}" } });
+        set(
+            self.items.contains(&Level) || self.items.contains(&Project),
+            "values",
+            json!({ "number": self.value.to_string() }),
+        );
         set(self.items.contains(&Level), "namespaceMetadata", labels);
         set(self.includes && class != "base", "includes", json!(["base"]));
         set(self.selects && class != "base", "namespaceSelector", json!({ "matchLabels": { SIZE: "big" } }));
@@ -243,12 +255,18 @@ impl Spec {
             Early => {
                 json!({ "nsclass.io/when": "kubernetes.io/metadata.name=n?,kubernetes.io/metadata.name notin (*3,*4)" })
             }
+            Project => json!({ "nsclass.io/allow-empty": "users" }),
             Level | PullSecret | UserB => return None,
             Quota | Policy | Cilium | Map | Grant | Account | Crew => json!({}),
         };
         object["metadata"]["annotations"] = annotations;
         match item {
             UserA => object["metadata"]["name"] = json!("user-{{ .Item | lower }}"),
+            Project => {
+                object["metadata"]["namespace"] = json!(TARGET);
+                object["metadata"]["labels"]["content"] = json!("{{ .Class.Name }}-{{ .Values.number }}");
+                object["users"] = json!([format!("{{{{ .Namespace.Labels.{USERS} | each }}}}")]);
+            }
             Account => object["imagePullSecrets"] = json!([{ "name": "login" }]),
             Crew => {
                 let each =

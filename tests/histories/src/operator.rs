@@ -27,9 +27,9 @@ use nsclass_shared::wanted::{Basis, Catalog, Lookups, ParsedClass, Subject, Want
 use serde_json::{Value, json};
 
 use crate::at_once;
-use crate::model::{Item, MISSING_ROLE, NAMESPACES, OUTSIDE};
-use crate::server::Server;
+use crate::model::{Item, MISSING_ROLE, NAMESPACES, OUTSIDE, TARGET};
 use crate::server::answer::invalid;
+use crate::server::{Server, is_in};
 
 /// The stored classes.
 #[derive(Clone, Default)]
@@ -65,7 +65,11 @@ pub fn kinds(gvk: &Gvk) -> Scope {
 /// The configuration of the operator.
 pub fn settings() -> Settings {
     let managed = json!({ "matchExpressions": [{ "key": OUTSIDE, "operator": "DoesNotExist" }] });
-    Config::parse(&json!({ "scope": { "namespaceSelector": managed } }).to_string()).unwrap().settings().unwrap()
+    let policy = json!({ "permit": [format!("argoproj.io/*/AppProject in {TARGET}")] });
+    Config::parse(&json!({ "scope": { "namespaceSelector": managed }, "policy": policy }).to_string())
+        .unwrap()
+        .settings()
+        .unwrap()
 }
 
 impl Catalog for Classes {
@@ -277,7 +281,10 @@ impl Operator {
         situation.observed.suspects = suspects;
         situation.unrecorded = marked().map(|it| it.0).filter(|it| server.entry(it).is_none()).map(reference).collect();
         if is_search_due || binding.is_some_and(|binding| damage(binding).is_some()) {
-            let found = marked().map(|(identity, object)| (reference(identity), object.live(identity)));
+            let of_others = self.servers.values().filter(|it| it.name != name).flat_map(|it| &it.objects);
+            let found = marked()
+                .chain(of_others.filter(|(identity, _)| is_in(identity, name)))
+                .map(|(identity, object)| (reference(identity), object.live(identity)));
             situation.observed.search = Some(Search::Found(found.collect()));
         }
         situation

@@ -1,4 +1,5 @@
-//! One namespace in an API server in memory, with its binding and its cluster-scoped objects.
+//! One namespace in an API server in memory, with its binding and its objects outside it. Their targets never refuse or
+//! delete them.
 
 pub(crate) mod answer;
 
@@ -40,6 +41,10 @@ pub struct Server {
     pub is_busy: bool,
     /// Grows with each change.
     pub version: u32,
+}
+
+pub(crate) fn is_in(object: &ObjectIdentity, namespace: &str) -> bool {
+    object.namespace.as_deref() == Some(namespace)
 }
 
 /// Applies a merge patch.
@@ -125,9 +130,17 @@ impl Server {
         self.status()?.inventory.iter().find(|entry| entry.is(object))
     }
 
+    /// Whether an object outside the namespace is recorded for one that is gone, also if another has its name now.
+    pub(crate) fn is_left_over(&self, object: &ObjectIdentity) -> bool {
+        let uid = self.host(Host::Namespace).filter(|_| self.is_active()).map(Object::uid);
+        let is_recorded = self.entry(object).is_some()
+            && self.objects.get(object).is_some_and(|it| it.is_marked() && !it.is_restored);
+        is_recorded && !is_in(object, self.name) && self.status().map(|it| &*it.observed_namespace_uid) != uid
+    }
+
     /// Creates an object, unless it exists or its namespace does not.
     pub fn create(&mut self, identity: ObjectIdentity, mut json: Value) -> bool {
-        let is_possible = !self.objects.contains_key(&identity) && (identity.namespace.is_none() || self.is_active());
+        let is_possible = !self.objects.contains_key(&identity) && (!is_in(&identity, self.name) || self.is_active());
         if is_possible {
             self.version += 1;
             json["metadata"]["uid"] = json!(format!("uid-{}", self.version));
@@ -171,10 +184,10 @@ impl Server {
     pub fn collect(&mut self) {
         let (namespace, is_active) = (Host::Namespace.identity(self.name), self.is_active());
         self.objects.retain(|identity, object| {
-            let goes = object.is_deleted() || (identity.namespace.is_some() && !is_active);
+            let goes = object.is_deleted() || (is_in(identity, self.name) && !is_active);
             !goes || object.has_finalizers() || *identity == namespace
         });
-        let is_empty = self.objects.keys().all(|identity| identity.namespace.is_none());
+        let is_empty = self.objects.keys().all(|identity| !is_in(identity, self.name));
         if !is_active && is_empty && self.objects.get(&namespace).is_some_and(|it| !it.has_finalizers()) {
             self.objects.remove(&namespace);
         }

@@ -11,7 +11,7 @@ use crate::server::Server;
 
 #[derive(Clone, Debug, Default)]
 pub struct View {
-    /// Null if the namespace does not exist.
+    /// Null if the namespace does not exist, or is being deleted.
     pub labels: Value,
     pub things: Things,
     /// Those that the operator manages.
@@ -39,11 +39,17 @@ pub struct View {
 
 impl View {
     pub fn of(server: &Server) -> Self {
-        let labels = server.host(Host::Namespace).map(|it| it.json["metadata"]["labels"].clone()).unwrap_or_default();
+        let labels = server
+            .host(Host::Namespace)
+            .filter(|_| server.is_active())
+            .map(|it| it.json["metadata"]["labels"].clone())
+            .unwrap_or_default();
         let uid = server.host(Host::Namespace).map(|it| it.uid().to_owned()).unwrap_or_default();
         let mut view = Self { labels, uid, ..Self::default() };
-        if let Some(exceptions) =
-            server.host(Host::Namespace).and_then(|it| it.json["metadata"]["annotations"].get(EXCEPT))
+        if let Some(exceptions) = server
+            .host(Host::Namespace)
+            .filter(|_| server.is_active())
+            .and_then(|it| it.json["metadata"]["annotations"].get(EXCEPT))
         {
             view.labels[EXCEPT] = exceptions.clone();
         }
@@ -62,9 +68,12 @@ impl View {
                 (status.objects_go.as_ref().map(|it| it.since.0), status.failing_since);
         }
         let is_recorded = |key: &str| server.status().is_some_and(|it| it.fields.iter().any(|it| it.id.key == key));
-        for thing in THINGS {
+        for thing in THINGS.into_iter().filter(|_| server.is_active()) {
             let identity = thing.identity(server.name);
             let Some(object) = server.objects.get(&identity) else { continue };
+            if thing == Item::Project && server.is_left_over(&identity) {
+                continue;
+            }
             let (json, metadata) = (&object.json, &object.json["metadata"]);
             let (content, is_managed) = match thing {
                 Item::Level => {

@@ -375,6 +375,9 @@ fn recreate(server: &mut Server, from_backup: bool, with_binding: bool) {
         keys.remove(ENFORCE);
         keys.remove(EXCEPT);
         server.delete(&Host::Namespace.identity(server.name));
+        server.patch(&Host::Namespace.identity(server.name), &json!({ "metadata": { "finalizers": null } }));
+        // Without its binding, what is left outside is like an object from a backup (C52).
+        server.objects.values_mut().for_each(|object| object.is_restored |= !with_binding);
         server.create_namespace(&labels);
     }
     server.binding = server.binding.take().filter(|_| with_binding);

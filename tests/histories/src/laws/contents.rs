@@ -4,7 +4,7 @@ use nsclass_shared::api::get_condition;
 
 use super::{Past, Reconcile};
 use crate::model::{
-    Classes, Definition, GRANTS, GUARDRAILS, Item, Mistake, ROLE, SIZE, Things, crew, defines, gives, has_unknown_kind,
+    Classes, Definition, GRANTS, GUARDRAILS, Item, ROLE, SIZE, TARGET, Things, crew, defines, gives, has_unknown_kind,
     misnames, parts,
 };
 
@@ -20,6 +20,8 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
         // An exception is taken back under every `adoption` (C77).
         let adopts =
             defined.get(thing).is_some_and(|it| it.spec.adopts) || before.released.contains(&thing.exception());
+        // No object elsewhere has the annotation that its adoption needs (C26).
+        let adopts = adopts && (*thing != Item::Project || *name == TARGET);
         // Marks show that a restored object is ours (C44).
         let object = &reconcile.world.operator.servers[name].objects.get(&thing.identity(name));
         let is_ours = !thing.is_field()
@@ -70,6 +72,12 @@ fn check_whole(reconcile: &Reconcile<'_>) {
 
 pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
     let Reconcile { world, model, name, after, .. } = reconcile;
+    let server = &world.operator.servers[name];
+    let is_held = server.namespace().is_some() && !server.is_active();
+    reconcile.law(
+        !is_held && !server.is_left_over(&Item::Project.identity(name)),
+        "an object elsewhere goes with its namespace (C42)",
+    );
     if !after.is_in_scope() {
         return;
     }
@@ -111,8 +119,9 @@ fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Cl
         Item::Grant => after.role() != after.labels[ROLE].as_str(),
         _ => false,
     };
-    // Others made it (C33, C50, C56), its item is wrong (C36), or its source does not exist (C64).
-    (after.has_unmanaged(thing) && (!spec.adopts || has_other_role))
+    let lacks_consent = thing == Item::Project && *name != TARGET;
+    // Others made it (C26, C33, C50, C56), its item is wrong (C36), or its source does not exist (C64).
+    (after.has_unmanaged(thing) && (!spec.adopts || has_other_role || lacks_consent))
         || spec.mistake_in(thing).is_some()
         || (thing == Item::Login && !has_source)
 }

@@ -9,8 +9,8 @@ use nsclass_shared::plan::{Inspected, Outcome, Precondition, Refusal, Step};
 use nsclass_shared::reason::Reason;
 use serde_json::{Value, json};
 
-use super::{Object, Server, THEIRS};
-use crate::model::UNKNOWN_FIELD;
+use super::{Object, Server, THEIRS, is_in};
+use crate::model::{Item, UNKNOWN_FIELD};
 
 /// The metadata that an apply does not change.
 const KEPT: [&str; 3] = ["uid", "finalizers", "deletionTimestamp"];
@@ -146,6 +146,13 @@ impl Server {
             return Outcome::Stale;
         }
         self.version += 1;
+        let mut projects =
+            binding.status.iter().flat_map(|it| &it.inventory).filter(|it| it.kind == Item::Project.kind());
+        assert!(
+            projects.all(|it| it.name == self.name),
+            "{} records the project of another namespace (C26)",
+            self.name
+        );
         let mut written = binding.clone();
         written.metadata.resource_version = Some(self.version.to_string());
         let written = Arc::new(written);
@@ -190,7 +197,7 @@ impl Server {
     fn ensure_all_recorded(&self, after: &Step) {
         for (identity, _) in self.objects.iter().filter(|(_, object)| object.is_marked() && !object.is_restored) {
             // In a terminating namespace, the namespace controller deletes the remaining objects.
-            let stays = identity.namespace.is_none() || self.is_active();
+            let stays = !is_in(identity, self.name) || self.is_active();
             assert!(!stays || self.entry(identity).is_some(), "{identity} is not in the inventory after {after:?}");
         }
     }
