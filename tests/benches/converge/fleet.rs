@@ -56,6 +56,8 @@ pub(crate) struct Fleet {
     start: Start,
     /// Parts that are not in the scope yet.
     closed: BTreeSet<String>,
+    /// `policy.permit`.
+    pub(crate) permit: Vec<String>,
     /// Namespaces in scope that have the class.
     pub(crate) bound: usize,
     /// Memory of the leader without namespaces, and its maximum, in megabytes.
@@ -82,10 +84,20 @@ impl Fleet {
         let kubeconfig = cp.kubeconfig("controller", &cp.service_account(RELEASE[1], "nsclass-controller").await?)?;
         let workers = args.workers.into_iter().flat_map(|workers| ["--workers".to_owned(), workers.to_string()]);
         // With 10,000 namespaces, the periodic checks would keep the control plane from resting.
-        let period = args.memory_only.then_some("--periodic-pass-seconds=86400");
+        let period = (args.memory_only || args.elsewhere).then_some("--periodic-pass-seconds=86400");
         let args = ["--log", "info"].into_iter().chain(period).map(str::to_owned).chain(workers).collect();
         let (world, start) = (World::new(&cp, "fleet"), Start { program, kubeconfig, args, config: String::new() });
-        Ok(Self { cp, world, operator: None, start, closed: BTreeSet::new(), bound: 0, base: None, peak: 0.0 })
+        Ok(Self {
+            cp,
+            world,
+            operator: None,
+            start,
+            closed: BTreeSet::new(),
+            permit: Vec::new(),
+            bound: 0,
+            base: None,
+            peak: 0.0,
+        })
     }
 
     /// Starts the controller, unless it runs; returns how long it took to become ready.
@@ -145,7 +157,8 @@ impl Fleet {
         let closed: Vec<_> = self.closed.iter().collect();
         let but = json!({ "key": PART, "operator": "NotIn", "values": closed });
         let all_but: Vec<_> = (!closed.is_empty()).then_some(but).into_iter().collect();
-        json!({ "scope": { "namespaceSelector": { "matchExpressions": all_but } } }).to_string()
+        let policy = json!({ "permit": self.permit });
+        json!({ "scope": { "namespaceSelector": { "matchExpressions": all_but } }, "policy": policy }).to_string()
     }
 
     /// Stops the controller.

@@ -14,7 +14,7 @@
 //! 7. [`classes`]: a new class amid 200 other new ones, and their requests at rest.
 //!
 //! The chart is installed, so the controller has its rights and admission policies. Before these steps, [`policies`] measures what the
-//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs.
+//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs, and with `--elsewhere` only [`elsewhere`].
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark talks to the person at the terminal")]
 
 mod against;
@@ -24,6 +24,7 @@ mod class;
 mod classes;
 mod copies;
 mod cost;
+mod elsewhere;
 mod fleet;
 mod garbage;
 mod guarded;
@@ -86,6 +87,9 @@ struct Args {
     /// Only applies the class, edits it and restarts, to measure the leader's memory.
     #[arg(long)]
     memory_only: bool,
+    /// Only compares a class that has one object in another namespace with one that has it at home.
+    #[arg(long)]
+    elsewhere: bool,
     /// Passed by `cargo bench`.
     #[arg(long, hide = true)]
     bench: bool,
@@ -98,6 +102,9 @@ async fn main() -> Result<()> {
     program::path("nsclass-controller".to_owned()).await?;
     if let Some(other) = &args.against {
         return against::measure(&args, &other.canonicalize()?).await;
+    }
+    if args.elsewhere {
+        return elsewhere::measure(&args).await;
     }
     if args.memory_only {
         return restart::memory(&args).await;
