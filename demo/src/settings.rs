@@ -22,6 +22,7 @@ pub fn config(replicas: &[SocketAddr], repositories: &Path) -> String {
             "requestTimeoutSeconds": 3,
         },
         "claims": { "enabled": !replicas.is_empty() },
+        "policy": { "permit": ["argoproj.io/*/AppProject in argocd"] },
         "controller": { "markProtected": true },
         "certificates": { "extraNames": ["127.0.0.1"], "replicas": replicas },
         "writeback": { "enabled": true, "allowLocal": true, "directory": repositories, "pollSeconds": 5 },

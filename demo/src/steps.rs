@@ -13,6 +13,7 @@ mod leave;
 pub mod licence;
 mod move_in;
 mod operator;
+mod project;
 mod protected;
 mod rollout;
 mod scope;
@@ -61,6 +62,7 @@ async fn classes(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
         faulty_class::play(demo).await?;
         rollout::play(demo, plane).await?;
         copies::play(demo, plane).await?;
+        project::play(demo, plane).await?;
         protected::play(demo, plane).await?;
         claims::play(demo, plane).await?;
         move_in::play(demo, plane).await?;

@@ -22,7 +22,7 @@ use serde_json::json;
 const DEADLINE: Duration = Duration::from_secs(600);
 
 /// The headline of each step.
-const HEADLINES: [&str; 19] = [
+const HEADLINES: [&str; 20] = [
     "A control plane",
     "The operator",
     "Labelled namespaces get their objects",
@@ -36,6 +36,7 @@ const HEADLINES: [&str; 19] = [
     "A class with five errors",
     "An edit is planned, tried in one namespace, and taken back",
     "A password is changed once, for 50 namespaces",
+    "A namespace gets its project in Argo CD",
     "No pod before its guardrails",
     "A team claims its own namespaces",
     "Namespaces that were kept by hand move in",
@@ -65,11 +66,12 @@ const WRITEBACK_HEADLINES: [&str; 6] = [
 ];
 
 /// Steps that run only on a control plane of the demo's own, because they need a webhook or policies.
-const ONLY_ON_OWN_CONTROL_PLANE: [&str; 7] = [
+const ONLY_ON_OWN_CONTROL_PLANE: [&str; 8] = [
     "A tenant asks for a class",
     "A class with five errors",
     "An edit is planned, tried in one namespace, and taken back",
     "A password is changed once, for 50 namespaces",
+    "A namespace gets its project in Argo CD",
     "No pod before its guardrails",
     "A team claims its own namespaces",
     "Namespaces that were kept by hand move in",

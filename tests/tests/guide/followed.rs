@@ -7,7 +7,7 @@ use std::{env, ffi::OsString, fs, os::unix::fs::symlink, path::PathBuf};
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{
     ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, Options, ScratchDir, assets,
-    install::{ensure_accepted, ensure_namespace},
+    install::{STAND_INS, ensure_accepted, ensure_namespace},
     program,
 };
 use serde_json::Value;
@@ -19,20 +19,6 @@ use super::{ROOT, pages};
 const FOR_NODES: [&str; 3] = ["docker ", "kind ", "cargo "];
 /// Kinds of configuration files, which cannot be applied.
 const FILE_KINDS: [&str; 2] = ["AdmissionConfiguration", "Config"];
-/// What a recipe needs of Argo CD.
-const ARGO_CD: &str = "
-{ apiVersion: v1, kind: Namespace, metadata: { name: argocd } }
----
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: { name: appprojects.argoproj.io }
-spec:
-  group: argoproj.io
-  scope: Namespaced
-  names: { kind: AppProject, plural: appprojects }
-  versions:
-  - { name: v1alpha1, served: true, storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }
-";
 
 #[tokio::test]
 async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -> Result<()> {
@@ -41,7 +27,7 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
     reader.follow("../README.md", "## Install it").await?;
     let account = cp.service_account(OPERATOR_NAMESPACE, "nsclass-controller").await?;
     // No webhook is running, so the controller must not register one.
-    let config = "certificates: { source: External }";
+    let config = "{ certificates: { source: External }, policy: { permit: [argoproj.io/*/AppProject in argocd] } }";
     let _operator = Operator::start_with(cp.kubeconfig("controller", &account)?, config, &[]).await?;
 
     reader.follow("first-class.md", "").await?;
@@ -136,7 +122,7 @@ impl Reader {
     /// Saves the files of the recipes, and runs each block of commands. It must print the text that follows it. `cargo interop` has the
     /// recipe for Flux.
     async fn cook(&self, cp: &ControlPlane) -> Result<()> {
-        cp.apply_yaml(ARGO_CD).await?;
+        cp.apply_yaml(STAND_INS).await?;
         self.run("kubectl wait crd/appprojects.argoproj.io --for=condition=Established").await?;
         let page = fs::read_to_string(PathBuf::from(ROOT).join("docs/recipes.md"))?;
         for file in [blocks(&page, "yaml"), blocks(&page, "gotmpl")].concat() {

@@ -188,10 +188,8 @@ async fn value_of_a_cluster(stage: &Stage) -> Result<()> {
     stage.apply("Kustomization", "regional", regional).await?;
     let is_filled = async || {
         let class = stage.api("NamespaceClass").get("regional").await?.data;
-        ensure!(
-            class["spec"]["resources"][0]["data"] == json!({ "region": "north", "namespace": "{{ .Namespace.Name }}" }),
-            "{class}"
-        );
+        ensure!(class["spec"]["values"]["region"] == "north", "{class}");
+        ensure!(class["spec"]["namespaceMetadata"]["annotations"]["region"] == "{{ .Values.region }}", "{class}");
         Ok(())
     };
     stage.check("it has the region, and still its own variable", is_filled).await
