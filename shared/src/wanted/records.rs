@@ -86,7 +86,7 @@ pub(super) fn compare_keys(situation: &mut Situation, settings: &Settings, today
     let Some(status) = observed.status() else { return };
     let is_current = |key: &String, value: &String| matches!(&observed.requested, Some((_, ClassState::Accepted(_, it))) if it.values.get(key) == Some(value));
     for (key, value) in status.values.iter().filter(|(key, value)| !is_current(key, value)) {
-        match Variable::parse(key).ok().filter(|variable| settings.guarded.trusts(variable)) {
+        match Variable::parse(key).ok().filter(|it| *it != Variable::ClassName && settings.guarded.trusts(it)) {
             Some(variable) if today.get(&variable) == Some(value) => {
                 unchanged_keys.insert(key.clone(), value.clone());
             }
