@@ -60,6 +60,7 @@ impl CompiledClass<'_> {
             mistakes.extend(unknown_kind(item, scope));
             mistakes.extend(trust::check(item, scope, is_elsewhere, guarded));
             mistakes.extend(trust::system_prefixes(item));
+            mistakes.extend(self.mistaken_role(item));
             findings.extend(most_of(mistakes));
         }
         findings.sort_by_key(|finding| finding.item.as_ref().map(|item| item.index));

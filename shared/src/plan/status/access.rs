@@ -52,7 +52,13 @@ impl Progress {
         let command = format!("kubectl delete {}{place} -- {}", object.kind.to_lowercase(), shell_word(&object.name));
         // Deleting a network policy can open traffic.
         let is_grant = Rank::of(&object.group, &object.kind) == Rank::Grant;
-        let remedy = if is_grant { format!(" To end all access through it now: {command}") } else { String::new() };
+        let remedy = if is_grant {
+            format!(
+                " Fix that, or undo the change. To end the access now, also for the subjects that should keep it: {command}"
+            )
+        } else {
+            String::new()
+        };
         let sentences = format!("{} {what}. Cause: {}.{remedy}", object.readable(), why.message);
         self.remaining_access.push(Remaining { reason: why.reason, sentences });
     }
