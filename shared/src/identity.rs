@@ -76,6 +76,12 @@ impl ObjectIdentity {
         self.namespace.as_deref().filter(|namespace| *namespace != home)
     }
 
+    /// Whether the two differ only in their namespace.
+    pub(crate) fn is_namesake_of(&self, other: &Self) -> bool {
+        (&self.name, &self.kind, &self.group) == (&other.name, &other.kind, &other.group)
+            && self.namespace != other.namespace
+    }
+
     /// What follows its name in a message about the namespace `home`: nothing, or its own namespace.
     pub fn place(&self, home: &str) -> String {
         self.elsewhere(home).map(|namespace| format!(" in namespace {namespace}")).unwrap_or_default()

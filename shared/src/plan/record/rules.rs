@@ -38,6 +38,7 @@ const RULES: &[Rule] = &[
     (is_default_account, Release, "the service account default is never deleted"),
     (waits_for_turn, Wait, "many namespaces are losing objects, and this one waits for its turn"),
     (replacement_is_missing, Keep, NEW_GUARDRAILS),
+    (is_not_moved_yet, Keep, NEW_PLACE),
     (was_found, Release, "it was there before its class"),
     (is_orphaned_volume_claim, Release, "it holds data, and its item has no nsclass.io/on-delete: Delete"),
     (is_orphaned, Release, "onDelete: Orphan applies to it, or a class copies it"),
@@ -50,15 +51,19 @@ const RULES: &[Rule] = &[
 
 /// The reasons for which the binding names what it keeps.
 pub(super) const UNKNOWN_KIND: &str = "it may be replaced by an item of an unknown kind";
+const NEW_PLACE: &str = "it stays until it is applied in its new namespace";
 const NEW_GUARDRAILS: &str = "old guardrails stay until the new ones are applied";
 
 /// What a pass finds out on its way that holds removals back. It decides all fates again when one of these changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools, reason = "each can hold alone")]
 pub(crate) struct Obstacles {
     /// It is not the turn of the namespace yet.
     pub(crate) must_wait: bool,
     /// A guardrail of the class could not be applied.
     pub(crate) guardrail_failed: bool,
+    /// An object could not be applied, and one with its kind and name is recorded in another namespace.
+    pub(crate) move_failed: bool,
     /// A grant that the pass deletes is still in effect.
     pub(crate) access_remains: bool,
 }
@@ -91,6 +96,7 @@ impl Records {
         let announced = [
             (UNKNOWN_KIND, "kept until all kinds of the class are known, or until you run nsclass allow-removals"),
             (NEW_GUARDRAILS, "old guardrails are kept until the new ones are applied"),
+            (NEW_PLACE, "kept in the old namespace until then"),
         ];
         announced.into_iter().filter_map(phrase).collect()
     }
@@ -166,6 +172,14 @@ fn waits_for_turn(case: &Case<'_>) -> bool {
 
 fn replacement_is_missing(case: &Case<'_>) -> bool {
     case.obstacles.guardrail_failed && case.record.rank() == Rank::Restriction
+}
+
+/// Access in the old namespace does not wait for that.
+fn is_not_moved_yet(case: &Case<'_>) -> bool {
+    let mut desired = case.intent.rendering().into_iter().flat_map(|rendering| &rendering.desired);
+    case.obstacles.move_failed
+        && case.record.rank() != Rank::Grant
+        && desired.any(|it| it.identity.is_namesake_of(case.record.object()))
 }
 
 fn was_found(case: &Case<'_>) -> bool {

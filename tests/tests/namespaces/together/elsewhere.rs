@@ -158,3 +158,18 @@ async fn c26_a_withdrawn_permit_deletes_nothing_gives_nothing_and_holds_up_no_re
     world.delete_namespace("pay").await?;
     crew.goes().await
 }
+
+#[tokio::test]
+async fn c26_an_object_that_moves_stays_until_its_target_has_it() -> Result<()> {
+    let cp = Turn::take("elsewhere").await?;
+    let (world, _operator) = open(&cp, "c26-move").await?;
+    let class = world.class("std", items(&[map("moves"), map("goes")])).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    follows(&world, "pay", &class).await?;
+    world.class("std", items(&[project(&world, "moves")])).await?;
+    says(&world.not_ready("pay", "ApplyFailed").await?, &["kept in the old namespace until then: ConfigMap moves"])?;
+    records(&world, "pay", &["pay/moves"]).await?;
+    world.namespace("hub").create().await?;
+    records(&world, "pay", &["hub/moves"]).await?;
+    Object(&world, "pay", MAP, "moves").goes().await
+}
