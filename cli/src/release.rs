@@ -119,6 +119,13 @@ impl Task<'_> {
             let secrets = self.delete_certificates(service).await.context("cannot delete certificates")?;
             self.done(out, &format!("deleted {} with certificates", counted(secrets, "Secret")))?;
         }
+        if bindings.outside > 0 {
+            let objects = counted(bindings.outside, "object");
+            self.done(
+                out,
+                &format!("left {objects} outside their namespaces; only an operator deletes these with a namespace"),
+            )?;
+        }
         if !bindings.others.is_empty() {
             let names: BTreeSet<&str> = bindings.others.values().map(|other| other.instance.as_str()).collect();
             let names = names.into_iter().collect::<Vec<_>>().join(", ");

@@ -113,6 +113,13 @@ pub(crate) fn run(command: &Render, out: &mut Output) -> Result<ExitCode> {
         say(out, finding, kinds.is_ready());
     }
     if findings.iter().any(Finding::is_error) {
+        if command.config.is_none() && class.compiled.items().iter().any(|item| item.target().is_some()) {
+            out.complain(
+                Style::Quiet,
+                "note",
+                "this command reads no cluster; give it policy.permit with --config FILE",
+            );
+        }
         return Ok(ExitCode::from(1));
     }
     for finding in rendered.left_out.iter().flat_map(|grant| &grant.findings) {

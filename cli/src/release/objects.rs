@@ -21,6 +21,8 @@ use crate::pages::{self, ignore_not_found};
 pub(super) struct Bindings {
     /// Namespaces of this instance.
     own: Vec<String>,
+    /// How many of their objects are cluster-scoped, or in another namespace.
+    pub(super) outside: usize,
     /// Namespaces of other instances.
     pub(super) others: BTreeMap<String, Other>,
 }
@@ -34,17 +36,20 @@ pub(super) struct Other {
 impl Bindings {
     pub(super) async fn read(client: &Client, instance: &str) -> Result<Self> {
         let api = bindings(client);
-        let (mut own, mut others) = (Vec::new(), BTreeMap::new());
+        let (mut own, mut outside, mut others) = (Vec::new(), 0, BTreeMap::new());
         for binding in pages::all(async |page| api.list(&page).await).await? {
             let text = |path: &str| binding.data.pointer(path).and_then(Value::as_str).unwrap_or_default().to_owned();
             let (holder, class) = (text("/spec/instance"), text("/spec/className"));
             if holder == instance {
                 own.push(binding.name_any());
+                let inventory = binding.data["status"]["inventory"].as_array().into_iter().flatten();
+                outside +=
+                    inventory.filter(|it| it["uid"].is_string() && it["namespace"] != binding.name_any()).count();
             } else if !holder.is_empty() {
                 others.insert(binding.name_any(), Other { instance: holder, class });
             }
         }
-        Ok(Self { own, others })
+        Ok(Self { own, outside, others })
     }
 }
 

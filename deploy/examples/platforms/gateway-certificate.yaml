@@ -9,7 +9,7 @@ metadata:
 spec:
   values: { domain: apps.example.com, issuer: public }
   namespaceMetadata:
-    labels: { pod-security.kubernetes.io/enforce: '{{ .Namespace.Labels.var.nsclass.io/profile | default "restricted" }}' }
+    labels: { pod-security.kubernetes.io/enforce: restricted }
   resources:
     - apiVersion: cert-manager.io/v1
       kind: Certificate

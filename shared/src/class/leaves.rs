@@ -70,7 +70,8 @@ impl<'v> Walk<'_, 'v> {
                     self.path.push(At::Key(key));
                     if self.found.warning.is_none() && has_open(key) {
                         // Without the key in its path, the warning fits into what a client shows.
-                        let (message, mut map) = ("a key keeps its braces", self.here());
+                        let (message, mut map) =
+                            ("a key keeps its braces, because it cannot have variables", self.here());
                         map.pop();
                         let remedy = format!("variables work only in values, not in {}", excerpt(key));
                         self.found.warning = Some(self.item.warning(Reason::RenderFailed, &map, message, remedy));

@@ -30,7 +30,8 @@ pub(crate) fn check_rendered(item: &CompiledItem<'_>, rendered: &Value, target: 
         || item.gvk().group_kind().is("", "ServiceAccount") && rendered["metadata"]["name"] == "default";
     (named != target && (item.target().is_none() || is_default_account())).then(|| {
         let message = format!("{} is not {target}, the namespace that gets the object", excerpt(named));
-        let remedy = "remove the field, or write {{ .Namespace.Name }}";
+        let remedy =
+            if item.target().is_some() { "remove the field" } else { "remove the field, or name a constant target" };
         item.item_ref().error(Reason::RenderFailed, &path(), message, remedy)
     })
 }

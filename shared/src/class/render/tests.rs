@@ -78,8 +78,8 @@ fn c14_an_item_can_name_only_the_target_namespace() {
         assert_eq!(rendered["metadata"]["namespace"], "blue");
     }
     insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "red" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): policy.permit lacks "*/ConfigMap in red"; add that line to the operator's settings, or remove the field"#);
-    insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "{{ .Namespace.Labels.other }}" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): "red" is not blue, the namespace that gets the object; remove the field, or write {{ .Namespace.Name }}"#);
-    insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): "" is not blue, the namespace that gets the object; remove the field, or write {{ .Namespace.Name }}"#);
+    insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "{{ .Namespace.Labels.other }}" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): "red" is not blue, the namespace that gets the object; remove the field, or name a constant target"#);
+    insta::assert_snapshot!(blue.refusal(&[with_metadata(json!({ "namespace": "" }))]), @r#"Error RenderFailed: spec.resources[0].metadata.namespace (v1/ConfigMap about): "" is not blue, the namespace that gets the object; remove the field, or name a constant target"#);
 }
 
 #[test]

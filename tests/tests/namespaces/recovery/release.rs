@@ -51,6 +51,7 @@ async fn c46_release_stops_the_controller_and_removes_its_finalizers() -> Result
         said.contains("no controller leads") && said.contains("2 namespaces") && said.contains("1 class"),
         "{said}"
     );
+    ensure!(said.contains("left 2 objects outside their namespaces"), "{said}");
     ensure!(held(&world).await? == (0, 0), "{:?}", held(&world).await?);
     for short in ["pay", "tax"] {
         let binding = world.binding(short).await?.context("no binding")?;

@@ -56,6 +56,20 @@ fn c28_mistakes_with_values_are_named() {
     }
 }
 
+#[test]
+fn c28_a_value_in_a_condition_switches_an_item() {
+    let metadata =
+        json!({ "name": "a", "annotations": { "nsclass.io/when": "kubernetes.io/metadata.name={{ .Values.a }}" } });
+    let labels = BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), "pay".to_owned())]);
+    for (value, count) in [("*", 1), ("kube-none", 0)] {
+        let spec = json!({ "values": { "a": value }, "resources": [{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata }] });
+        let (class, variables) =
+            (ReadClass::of_value("std", spec).unwrap(), Variables::live("pay", "uid", &labels, &labels, "std"));
+        let rendered = class.compiled.render(&variables, None, &scope, &GuardedKeys::default());
+        assert_eq!((rendered.objects.len(), findings(&class)), (count, String::new()));
+    }
+}
+
 fn with_role(values: &Value, role: &str) -> ReadClass<'static> {
     let item = json!({
         "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "a" },
