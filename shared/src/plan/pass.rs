@@ -57,6 +57,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     fields::write(pass, &mut hosts).await?;
     let allows_access = guardrails::allow_access(pass).await?;
     apply::all(pass, Rank::Plain).await?;
+    remove::keep_if_move_failed(pass);
     if allows_access {
         apply::all(pass, Rank::Grant).await?;
     }

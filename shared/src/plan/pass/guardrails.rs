@@ -17,8 +17,7 @@ pub(super) struct Guardrails {
     has_read_quotas: bool,
 }
 
-/// A failed item holds back no other item, but the guardrails that it may replace stay, and so does its object in an earlier
-/// target (class.md C26, C36).
+/// A failed item holds back no other item, with this exception: the guardrails that it may replace stay (class.md C36).
 pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     let Some(rendering) = pass.intent().rendering() else { return };
     let has_failed = |failure: &Failure| {
@@ -34,10 +33,8 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
         pass.progress.report.failures.iter().any(has_failed) || rendering.waiting.iter().any(is_blocked);
     pass.guardrails.are_lacking |=
         guardrail_failed || rendering.lacks_key(None) || rendering.unknown_items().any(is_missing);
-    let mut failed = pass.progress.report.failures.iter().filter_map(|failure| failure.object.as_ref());
-    let move_failed = failed.any(|new| pass.records.objects.iter().any(|old| old.identity.is_namesake_of(new)));
-    if guardrail_failed || move_failed {
-        pass.meet(Obstacles { guardrail_failed, move_failed, ..pass.obstacles });
+    if guardrail_failed {
+        pass.meet(Obstacles { guardrail_failed, ..pass.obstacles });
         pass.records.set_removal_begun(true);
     }
 }

@@ -69,6 +69,15 @@ async fn remove(pass: &mut Pass<'_, impl Cluster>, record: &ObjectRecord) -> Res
     Ok(false)
 }
 
+/// An object whose item has got another target stays until it is applied there (class.md C26).
+pub(super) fn keep_if_move_failed<C>(pass: &mut Pass<'_, C>) {
+    let mut failed = pass.progress.report.failures.iter().filter_map(|failure| failure.object.as_ref());
+    if failed.any(|new| pass.records.objects.iter().any(|old| old.identity.is_namesake_of(new))) {
+        pass.meet(Obstacles { move_failed: true, ..pass.obstacles });
+        pass.records.set_removal_begun(true);
+    }
+}
+
 /// Reads the object, checks that it is ours, and deletes or releases it by its UID. Only a read proves that a deletion is finished.
 async fn remove_live(
     pass: &mut Pass<'_, impl Cluster>,

@@ -66,7 +66,7 @@ async fn bad08_an_item_in_another_namespace_is_not_rendered() -> Result<()> {
         .await?;
     world.namespace("pay").of_class("std").create().await?;
     let message = world.not_ready("pay", "RenderFailed").await?;
-    says(&message, &["spec.resources[1].metadata.namespace", "\"default\" is not", &world.name("pay")])?;
+    says(&message, &["spec.resources[1].metadata.namespace", r#"policy.permit lacks "*/ConfigMap in default""#])?;
     ensure_maps(&world, "pay", &["a"]).await
 }
 
