@@ -75,8 +75,9 @@ pub(super) fn fetch(
     // It writes into the home directory, so it gets one in our cache. The user's settings can name a mirror.
     let home = cache_dir()?.join("conda/home");
     fs::create_dir_all(&home)?;
-    let settings =
-        |name: &str, file| (name.into(), env::var_os(name).or_else(|| Some(env::home_dir()?.join(file).into())));
+    // It refuses to start if it is given a file that does not exist.
+    let of_user = |file: &str| Some(env::home_dir()?.join(file)).filter(|path| path.is_file());
+    let settings = |name: &str, file| (name.into(), env::var_os(name).or_else(|| Some(of_user(file)?.into())));
     let process = Process::start(Launch {
         name: "micromamba".to_owned(),
         program: micromamba.to_owned(),
