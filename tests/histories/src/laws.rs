@@ -15,7 +15,7 @@ use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
 use nsclass_shared::plan::{Intent, Progress};
 
 use crate::World;
-use crate::model::{Item, Model, NAMESPACES, ROLE, SIZE, USERS};
+use crate::model::{GRANTS, Item, Model, NAMESPACES, ROLE, SIZE, USERS};
 use crate::operator::Operator;
 use crate::view::View;
 
@@ -50,7 +50,7 @@ struct Past {
     leaves_since: Option<Timestamp>,
     /// The revision with which it began to fail.
     fails_since: Option<Revision>,
-    /// The leader that recorded the beginning of a removal that is not over.
+    /// The leader that began a removal whose reconcile is not over.
     removal_begun_by: Option<usize>,
     origins: BTreeMap<Item, removals::Origin>,
 }
@@ -135,7 +135,11 @@ impl Laws {
     pub(crate) fn check_reconcile(&mut self, world: &World, name: &'static str, ended: &Progress) {
         let (past, server) = (self.pasts.get_mut(name).unwrap(), &world.operator.servers[name]);
         let leader = past.removal_begun_by.unwrap_or(self.leader);
-        past.removal_begun_by = server.status().is_some_and(BindingStatus::is_removing).then_some(leader);
+        let has_lost =
+            |now: View| past.view.things.keys().any(|it| !GRANTS.contains(it) && !now.things.contains_key(it));
+        let has_begun = server.status().is_some_and(BindingStatus::is_removing)
+            || (!ended.has_ended() && has_lost(View::of(server)));
+        past.removal_begun_by = has_begun.then_some(leader);
         if !ended.has_ended() {
             return;
         }
