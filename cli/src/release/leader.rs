@@ -78,18 +78,18 @@ impl Task<'_> {
     pub(super) async fn unmark(&self) -> Result<Unmarked> {
         let (api, name) = (self.leases(), self.lease_name());
         let found = api.get_opt(&name).await.with_context(|| self.lease_title())?;
-        let Some(lease) = found else {
-            if self.command.if_exists {
-                return Ok(Unmarked::NotMarked);
+        let lease = match found {
+            Some(lease) => lease,
+            None if self.command.if_exists => return Ok(Unmarked::NotMarked),
+            None => {
+                let metadata = ObjectMeta { name: Some(name.clone()), ..ObjectMeta::default() };
+                let params = PostParams { dry_run: self.command.dry_run, field_manager: Some(MANAGER.into()) };
+                let created = api.create(&params, &Lease { metadata, spec: None }).await;
+                if !is_conflict(&created) {
+                    return created.map(|_| Unmarked::Created).with_context(|| self.lease_title());
+                }
+                api.get(&name).await.with_context(|| self.lease_title())?
             }
-            let metadata = ObjectMeta { name: Some(name), ..ObjectMeta::default() };
-            let params = PostParams { dry_run: self.command.dry_run, field_manager: Some(MANAGER.into()) };
-            let created = api.create(&params, &Lease { metadata, spec: None }).await;
-            if is_conflict(&created) {
-                return Box::pin(self.unmark()).await;
-            }
-            created.with_context(|| self.lease_title())?;
-            return Ok(Unmarked::Created);
         };
         if !is_marked(&lease) {
             return Ok(Unmarked::NotMarked);
