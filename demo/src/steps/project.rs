@@ -15,7 +15,7 @@ const REPOS: &str = "var.nsclass.io/repos";
 pub async fn play(demo: &Demo<'_>, plane: &ControlPlane) -> Result<()> {
     demo.screen.step(
         "A namespace gets its project in Argo CD",
-        "The admin has permitted AppProjects in the namespace argocd. A small definition stands in for Argo CD.",
+        "The admin has permitted AppProjects in the namespace argocd. This demo has only their definition, and no Argo CD.",
     );
     plane.apply_yaml(STAND_INS).await?;
     demo.apply(&["platforms/argo-project.yaml"]).await?;

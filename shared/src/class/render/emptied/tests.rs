@@ -16,7 +16,7 @@ const EACH: &str = "{{ .Namespace.Annotations.var.nsclass.io/list | each }}";
 const CUSTOM: [&str; 2] = ["example.com/v1", "Project"];
 const POLICY: [&str; 2] = ["networking.k8s.io/v1", "NetworkPolicy"];
 
-/// The object for a namespace with this list, or why there is none.
+/// The object for a namespace with this list, or the error.
 fn render([version, kind]: [&str; 2], mut item: Value, list: &str) -> Result<Value, String> {
     (item["apiVersion"], item["kind"], item["metadata"]["name"]) = (json!(version), json!(kind), json!("a"));
     let (none, keys) = (BTreeMap::new(), BTreeMap::from([("var.nsclass.io/list".to_owned(), list.to_owned())]));
