@@ -22,7 +22,7 @@ use crate::preview::roles::KnownRoles;
 fn plan(world: &World, name: &str, spec: &Spec) -> Report {
     let operator = &world.operator;
     let environment = Environment {
-        roles: KnownRoles::default(),
+        roles: KnownRoles(Some(BTreeSet::from(["view", "edit", "admin"].map(str::to_owned)).into())),
         settings: operator::settings(),
         kinds: Box::new(operator::kinds),
         sources: operator.sources(),
@@ -137,8 +137,6 @@ fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Tim
     let has_source = |view: &View| view.things.contains_key(&Item::Login);
     let source_changes = states[0].iter().any(|view| has_source(view) != has_source(&states[0][0]));
     let mut everywhere = BTreeSet::from_iter(source_changes.then_some(Item::Login));
-    // This plan is not given the roles of the cluster.
-    everywhere.extend(world.model.had(Mistake::Role).then_some(Item::Crew));
     if world.model.had(Mistake::Field) {
         // Old guardrails stay while a new one is refused.
         everywhere.extend(GUARDRAILS.into_iter().chain([Item::Map, Item::Crew]));

@@ -14,7 +14,7 @@ use crate::pages;
 
 /// Their names. By default they are not known, and every role is assumed to exist.
 #[derive(Clone, Default)]
-pub(crate) struct KnownRoles(Option<Arc<BTreeSet<String>>>);
+pub(crate) struct KnownRoles(pub(crate) Option<Arc<BTreeSet<String>>>);
 
 impl KnownRoles {
     /// Those of the cluster, and those in the user's files. If they cannot be listed, `note` gets the reason.

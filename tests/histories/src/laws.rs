@@ -28,7 +28,7 @@ pub(crate) struct Laws {
     settled: BTreeMap<&'static str, View>,
     /// The labels of each namespace after the last event.
     labels: BTreeMap<&'static str, serde_json::Value>,
-    /// The namespaces whose guarded keys were ever changed, also by a restore.
+    /// The namespaces whose guarded keys were changed since they were last ready, also by a restore.
     with_other_keys: BTreeSet<&'static str>,
     leader: usize,
     /// When large removals began, for each leader and class.
@@ -98,6 +98,7 @@ impl Laws {
     /// The cluster is as it was when the laws were `earlier`.
     pub(crate) fn rewind(&mut self, earlier: Self) {
         let Self { leader, labels, with_other_keys, .. } = std::mem::take(self);
+        let with_other_keys = &with_other_keys | &earlier.with_other_keys;
         *self = Self { leader: leader + 1, labels, with_other_keys, ..earlier };
     }
 
@@ -190,6 +191,9 @@ impl Laws {
             let before = self.settled.insert(name, self.pasts[name].view.clone()).unwrap_or_default();
             contents::check_settled(&self.at_rest(world, name));
             access::check(&Reconcile { before: &before, ..self.at_rest(world, name) });
+            if self.pasts[name].view.says("Ready", "True") {
+                self.with_other_keys.remove(name);
+            }
         }
     }
 
