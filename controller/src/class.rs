@@ -1,3 +1,4 @@
 //! The reconcile of a class: its finalizer, its revisions and its status.
 
+mod canaries;
 pub(crate) mod class_reconcile;

@@ -54,7 +54,7 @@ controller:
   workers: 32
   # How often each namespace is reconciled if nothing changes.
   periodicPassSeconds: 600
-  # WhenOwed: a namespace has our finalizer while it has cluster-scoped objects, so that they are deleted first. Never:
+  # WhenOwed: a namespace has our finalizer while it has objects outside of it, so that they are deleted first. Never:
   # they are deleted after the namespace.
   namespaceFinalizer: WhenOwed
   # The log filter, such as `info,nsclass_controller=debug`. By default, that of the program.

@@ -35,6 +35,7 @@ pub mod template;
 mod trust;
 pub mod validate;
 pub mod variables;
+pub(crate) mod wait_for;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::Value;
@@ -171,6 +172,11 @@ impl<'t> CompiledClass<'t> {
     /// The namespaces that get an edit first.
     pub fn canary(&self) -> Option<&Selector> {
         self.canary.as_ref()
+    }
+
+    /// Whether an item has the annotation `nsclass.io/wait-for`.
+    pub fn waits_for_health(&self) -> bool {
+        self.items.iter().any(|item| item.wait_for.is_some())
     }
 
     fn with_selectors(mut self, selector: Option<&LabelSelector>, canary: Option<&LabelSelector>) -> Self {

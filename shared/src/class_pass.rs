@@ -1,10 +1,11 @@
 //! The reconcile of a class, without I/O: its finalizer, its revisions, its rollout and its status.
 //!
 //! ```text
-//! caches ──ClassPass::begin──▶ finalizer ──▶ outcome: the revisions to store, the status, when to look again
+//! caches ──ClassPass::begin──▶ finalizer ──▶ awaited objects ──▶ outcome: the revisions to store, the status, when to look again
 //! ```
 //! The finalizer comes first and needs no discovery, so that a class can be deleted while an API server is away.
 
+mod canaries;
 pub mod status;
 mod usage;
 
@@ -14,16 +15,19 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 
-use crate::api::{ClassStatus, NamespaceClassBinding, Revision};
+use crate::api::{Assessment, ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition};
+use crate::class::CompiledClass;
 use crate::class::selection::Selecting;
-use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, class_status};
+use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, status_with_remark};
 use crate::config::Settings;
 use crate::kinds::Kinds;
 use crate::plan::pace::Waits;
 use crate::reason::{Reason, Remark};
-use crate::rollout::{Checkpoint, RolloutState, Wait};
-use crate::scope::Snapshot;
+use crate::rollout::{Checkpoint, RolloutState, StepFacts, Wait};
+use crate::scope::{Snapshot, Verdict};
 use crate::wanted::{Catalog, ParsedClass, has_finalizer};
+use canaries::Health;
+pub use canaries::{Awaited, Unhealthy};
 use usage::Usage;
 pub use usage::other_instance;
 
@@ -53,6 +57,8 @@ pub struct Leader {
     pub label_refused: Option<String>,
     /// What the last revision stores about its rollout, if the pass [needs it](ClassPass::needs_checkpoint).
     pub checkpoint: Option<Checkpoint>,
+    /// What is wrong with the [awaited](ClassPass::awaited) objects.
+    pub unhealthy: Vec<Unhealthy>,
 }
 
 /// What to write, in this order.
@@ -67,6 +73,8 @@ pub struct ClassOutcome {
     pub holds_until: Option<Timestamp>,
     /// Whether namespaces wait for the class label. No event tells the class if one of them stops matching.
     pub awaits_labels: bool,
+    /// Whether the health of the canaries counts now. No event tells the class if that changes.
+    pub awaits_health: bool,
 }
 
 /// The revisions of a class that must be stored (class.md C71).
@@ -83,6 +91,14 @@ pub struct KeptRevisions {
     pub checkpoint: Option<Checkpoint>,
     /// Whether a stored checkpoint is out of date. It stays after a rollout that ended only because no namespace was left.
     pub is_rolled_out: bool,
+}
+
+/// A rollout after a reconcile.
+struct Step {
+    rollout: (RolloutState, Wait),
+    halted_by: Vec<String>,
+    /// Only while it counts.
+    health: Option<Health>,
 }
 
 /// One reconcile of a class.
@@ -102,7 +118,7 @@ impl<'a> ClassPass<'a> {
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
         let last = caches.catalog.composed(class, &caches.settings.guarded);
-        Self { caches, class, name: class.name_any(), last, usage: Usage::of(caches, class, bindings) }
+        Self { caches, class, name: class.name_any(), usage: Usage::of(caches, class, &last, bindings), last }
     }
 
     /// The class with those that it includes. [`Self::outcome`] needs the kinds of its items.
@@ -128,30 +144,29 @@ impl<'a> ClassPass<'a> {
         self.last.rollout.is_some() && ClassStatus::of(self.class).is_none_or(|status| status.revision.is_none())
     }
 
+    /// The objects to read before [`Self::outcome`]. There are some only during the step of the canaries.
+    pub fn awaited(&self, kinds: &dyn Kinds, leader: &Leader) -> &[Awaited] {
+        let is_due = self.class_in_canary_step(&self.stored_rollout(leader).0).is_some()
+            && !self.is_frozen(&self.last.accepted(self.caches.settings, kinds));
+        if is_due { &self.usage.awaited } else { &[] }
+    }
+
     /// Judges the class, takes the next step of its rollout, and sums up its namespaces.
     pub fn outcome(&self, kinds: &dyn Kinds, leader: &Leader, now: Timestamp) -> ClassOutcome {
         let Self { caches, class, name, last, usage } = self;
         let before = ClassStatus::of(class);
-        let mut state = before.as_ref().map(RolloutState::of).unwrap_or_default();
-        let mut halted_by = before.as_ref().and_then(|it| it.halted_by.clone()).unwrap_or_default();
+        let state = before.as_ref().map(RolloutState::of).unwrap_or_default();
         let accepted = last.accepted(caches.settings, kinds);
         let (is_accepted, suspended) = (accepted.status == Some(true), caches.catalog.suspended_part(name).is_some());
-        let is_frozen = !is_accepted || (last.rollout.is_some() && suspended);
-        let (is_new, mut used) = (state.revision != Some(last.revision), self.used(&state));
-        let rollout = if is_frozen {
-            state.frozen(last.revision)
+        let (is_frozen, is_new, mut used) =
+            (self.is_frozen(&accepted), state.revision != Some(last.revision), self.used(&state));
+        let Step { rollout, halted_by, health } = if is_frozen {
+            let halted_by = before.as_ref().and_then(|it| it.halted_by.clone()).unwrap_or_default();
+            Step { rollout: state.frozen(last.revision), halted_by, health: None }
         } else {
-            if let (Some(checkpoint), Some(rollout), None) = (&leader.checkpoint, &last.rollout, state.revision) {
-                state = RolloutState::restored(checkpoint, name, rollout, last.revision, &usage.namespaces);
-                halted_by.clone_from(&checkpoint.halted_by);
-            } else if is_new {
-                halted_by.clear();
-            }
-            let rollout =
-                state.next_after(&halted_by, name, last.rollout.as_ref(), last.revision, &usage.namespaces, now);
-            halted_by = self.halted_by(&halted_by, &rollout.1);
-            rollout
+            self.step(before.as_ref().filter(|_| !is_new), leader, now)
         };
+        let remark = health.as_ref().and_then(Health::words).or_else(|| self.lack_of_canaries());
         used.extend(self.used(&rollout.0));
         let progress = rollout.0.progress.as_ref();
         let revisions = KeptRevisions {
@@ -179,12 +194,79 @@ impl<'a> ClassPass<'a> {
         };
         let unlabelled = if is_accepted { self.unlabelled(&state) } else { Vec::new() };
         let awaits_labels = !unlabelled.is_empty();
-        let mut status = class_status(before.as_ref(), &state, &[usage.namespaces.clone(), unlabelled].concat(), now);
+        let namespaces = [usage.namespaces.clone(), unlabelled].concat();
+        let mut status = status_with_remark(before.as_ref(), &state, &namespaces, remark.as_deref(), now);
+        let awaits_health = health.is_some();
+        status.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
+        status.conditions.extend(health.and_then(|health| health.condition));
         status.halted_by = Some(halted_by).filter(|names| !names.is_empty());
         // The counts of an earlier release can be equal and still lack `total` or `bound`.
         let is_stored = before.as_ref() == Some(&status)
             && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
-        ClassOutcome { revisions, status: (!is_stored).then_some(status), holds_until, awaits_labels }
+        let status = (!is_stored && (is_frozen || !self.is_step_of_other_instance(leader))).then_some(status);
+        ClassOutcome { revisions, status, holds_until, awaits_labels, awaits_health }
+    }
+
+    fn is_frozen(&self, accepted: &Assessment) -> bool {
+        accepted.status != Some(true)
+            || (self.last.rollout.is_some() && self.caches.catalog.suspended_part(&self.name).is_some())
+    }
+
+    /// The rollout as the status or the checkpoint has it, and the namespaces that have halted that of the last revision.
+    fn stored_rollout(&self, leader: &Leader) -> (RolloutState, Vec<String>) {
+        let (status, Self { name, last, usage, .. }) = (ClassStatus::of(self.class).unwrap_or_default(), self);
+        if let (Some(checkpoint), Some(rollout), None) = (&leader.checkpoint, &last.rollout, status.revision) {
+            return (
+                RolloutState::restored(checkpoint, name, rollout, last.revision, &usage.namespaces),
+                checkpoint.halted_by.clone(),
+            );
+        }
+        (
+            RolloutState::of(&status),
+            status.halted_by.filter(|_| status.revision == Some(last.revision)).unwrap_or_default(),
+        )
+    }
+
+    /// Takes the next step of the rollout, if it is due. `before` is the status, if it is about the last revision.
+    fn step(&self, before: Option<&ClassStatus>, leader: &Leader, now: Timestamp) -> Step {
+        let (Self { name, last, usage, .. }, (mut state, halted_by)) = (self, self.stored_rollout(leader));
+        let health = self.class_in_canary_step(&state).map(|class| {
+            let behind = self.canaries().filter_map(|canary| Unhealthy::unless_applied(canary, class, last.revision));
+            let stored = before.and_then(|status| get_condition(&status.conditions, conditions::CANARIES_HEALTHY));
+            Health::of(behind.chain(leader.unhealthy.clone()).collect(), stored, now)
+        });
+        if let Some(progress) = state.progress.as_mut().filter(|_| health.as_ref().is_some_and(Health::is_pending)) {
+            progress.ready_since = None;
+        }
+        let counted = health.as_ref().map(|health| health.counted(&usage.namespaces, last.revision));
+        let facts = StepFacts { halted_by: &halted_by, waits_for_health: health.is_some() };
+        let namespaces = counted.as_ref().unwrap_or(&usage.namespaces);
+        let rollout = state.next_after(facts, name, last.rollout.as_ref(), last.revision, namespaces, now);
+        let health = health.filter(|_| rollout.0.progress.as_ref().is_some_and(|progress| progress.step == 0));
+        Step { halted_by: self.halted_by(&halted_by, &rollout.1), rollout, health }
+    }
+
+    fn canaries(&self) -> impl Iterator<Item = &NamespaceSummary> {
+        self.usage.namespaces.iter().filter(|namespace| namespace.is_canary)
+    }
+
+    /// The class, if it waits for the health of its canaries, and only they get its last revision.
+    fn class_in_canary_step(&self, state: &RolloutState) -> Option<&CompiledClass<'static>> {
+        let class = self.last.waiting_for_health().filter(|_| self.canaries().next().is_some())?;
+        let progress =
+            state.progress_of(&self.name, self.last.rollout.as_ref()?, self.last.revision, &self.usage.namespaces)?;
+        (progress.step == 0).then_some(class)
+    }
+
+    /// All instances write the status of a class, but only the one that manages the canaries can read their objects.
+    fn is_step_of_other_instance(&self, leader: &Leader) -> bool {
+        self.canaries().all(|canary| self.caches.scope.verdict(&canary.namespace) != Verdict::InScope)
+            && self.class_in_canary_step(&self.stored_rollout(leader).0).is_some()
+    }
+
+    fn lack_of_canaries(&self) -> Option<String> {
+        let lacks = self.last.waiting_for_health().is_some() && self.canaries().next().is_none();
+        lacks.then(|| "no namespace is a canary, so nsclass.io/wait-for has no effect".to_owned())
     }
 
     fn used(&self, state: &RolloutState) -> BTreeSet<Revision> {

@@ -53,6 +53,12 @@ pub const WHEN_ANNOTATION: &str = "nsclass.io/when";
 pub const FROM_ANNOTATION: &str = "nsclass.io/from";
 /// On an item of a custom kind: the paths of the lists that may be `[]` (class.md C27).
 pub const ALLOW_EMPTY_ANNOTATION: &str = "nsclass.io/allow-empty";
+/// On an item: the type of a condition that its object must have in the canaries of a rollout (class.md C78).
+pub const WAIT_FOR_ANNOTATION: &str = "nsclass.io/wait-for";
+/// On such an item: how long a canary may lack that condition before it counts as failing.
+pub const WAIT_TIMEOUT_ANNOTATION: &str = "nsclass.io/wait-timeout";
+/// On a locked object: the included class that had its item when it was last written. Only the message of the lock uses it.
+pub const ITEM_CLASS_ANNOTATION: &str = "nsclass.io/item-class";
 /// A mark of an object that is in another namespace than the one that it belongs to (class.md C26).
 pub const ELSEWHERE_ANNOTATION: &str = "nsclass.io/elsewhere";
 /// On an object of others: the name of another namespace whose class may adopt it.

@@ -56,6 +56,15 @@ pub enum Wait {
     Halted(Vec<String>),
 }
 
+/// What a step depends on besides the namespaces.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct StepFacts<'a> {
+    /// These have halted the rollout of this revision. They count until they are ready with it, also if they are gone (class.md C72).
+    pub(crate) halted_by: &'a [String],
+    /// Whether the canaries must be healthy. Their step is then taken also if the class has no other namespaces.
+    pub(crate) waits_for_health: bool,
+}
+
 /// The place of a namespace in the order of the class. It differs between classes, so that not always the same namespaces
 /// come first.
 fn place(class: &str, namespace: &str) -> u32 {
@@ -96,14 +105,32 @@ impl RolloutState {
         namespaces: &[NamespaceSummary],
         now: Timestamp,
     ) -> (Self, Wait) {
-        self.next_after(&[], class, rollout, revision, namespaces, now)
+        self.next_after(StepFacts::default(), class, rollout, revision, namespaces, now)
     }
 
-    /// As [`Self::next`]. `halted_by` have halted the rollout of this revision, and count until they are ready with it, also
-    /// if they are gone (class.md C72).
+    /// How far this revision has come before the next step. Nothing if all namespaces get it.
+    pub(crate) fn progress_of(
+        &self,
+        class: &str,
+        rollout: &Rollout,
+        revision: Revision,
+        namespaces: &[NamespaceSummary],
+    ) -> Option<RolloutProgress> {
+        match self.revision {
+            None => recovered(class, rollout, revision, namespaces),
+            Some(current) if current == revision => self.progress.clone(),
+            Some(current) => {
+                // An edit replaces the one that is under way.
+                let previous = self.progress.as_ref().map_or(current, |progress| progress.previous);
+                (previous != revision).then_some(RolloutProgress { previous, step: 0, below: 0, ready_since: None })
+            }
+        }
+    }
+
+    /// As [`Self::next`], with further facts.
     pub(crate) fn next_after(
         self,
-        halted_by: &[String],
+        StepFacts { halted_by, waits_for_health }: StepFacts<'_>,
         class: &str,
         rollout: Option<&Rollout>,
         revision: Revision,
@@ -111,15 +138,7 @@ impl RolloutState {
         now: Timestamp,
     ) -> (Self, Wait) {
         let (over, begins) = (Self { revision: Some(revision), progress: None }, self.revision != Some(revision));
-        let progress = match (rollout, self.revision, self.progress) {
-            (Some(_), Some(current), progress) if begins => {
-                // An edit replaces the one that is under way.
-                let previous = progress.map_or(current, |progress| progress.previous);
-                (previous != revision).then_some(RolloutProgress { previous, step: 0, below: 0, ready_since: None })
-            }
-            (Some(rollout), None, _) => recovered(class, rollout, revision, namespaces),
-            (_, _, progress) => progress,
-        };
+        let progress = rollout.and_then(|rollout| self.progress_of(class, rollout, revision, namespaces));
         let (Some(rollout), Some(mut progress)) = (rollout, progress) else { return (over, Wait::Over) };
         let failing = failing(halted_by, revision, namespaces);
         if failing.len() > usize::try_from(rollout.max_failing).unwrap_or(usize::MAX) {
@@ -148,7 +167,9 @@ impl RolloutState {
             progress.ready_since = None;
         }
         // That the other namespaces are gone proves nothing, unless none is left.
-        if reached(&progress).len() == namespaces.len() && (begins || takes_step || namespaces.is_empty()) {
+        if reached(&progress).len() == namespaces.len()
+            && ((begins && !waits_for_health) || takes_step || namespaces.is_empty())
+        {
             return (over, Wait::Over);
         }
         let wait = wait.filter(|_| !takes_step).unwrap_or(Wait::Applying);
@@ -243,7 +264,7 @@ fn failing(halted_by: &[String], revision: Revision, namespaces: &[NamespaceSumm
     for it in namespaces {
         if it.ready == Some(false) && it.failing_since == Some(revision) {
             failing.insert(&it.namespace);
-        } else if it.ready == Some(true) && it.revision == Some(revision) {
+        } else if it.is_ready_with(revision) {
             failing.remove(&it.namespace);
         }
     }
@@ -258,7 +279,7 @@ fn hold(
     reached: &[&NamespaceSummary],
     now: Timestamp,
 ) -> Option<Wait> {
-    let is_ready = |it: &NamespaceSummary| it.ready == Some(true) && it.revision == Some(revision);
+    let is_ready = |it: &NamespaceSummary| it.is_ready_with(revision);
     let is_done = |it: &NamespaceSummary| it.ready == Some(false) || (is_ready(it) && !it.is_losing);
     // New namespaces come all day in some classes. They neither restart the pause nor hold up the step.
     let known = || reached.iter().filter(|it| it.ready.is_some() || it.revision.is_some());

@@ -10,7 +10,7 @@ mod remedy;
 mod typo;
 
 pub(crate) use compare::{order, same};
-pub(crate) use excerpt::excerpt;
+pub(crate) use excerpt::{excerpt, quoted};
 pub use few::{and_more, counted, few, first_few};
 pub(crate) use hex::hash_of_text;
 pub use hex::hex;

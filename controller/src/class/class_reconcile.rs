@@ -166,6 +166,8 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         let namespace = &settings.config.operator_namespace;
         leader.checkpoint = context.classes.revisions.checkpoint(namespace, name, pass.last().revision).await?;
     }
+    let awaited = pass.awaited(&kinds, &leader);
+    leader.unhealthy = super::canaries::unhealthy(context, awaited).await;
     let outcome = pass.outcome(&kinds, &leader, now());
     write(context, written, &class, &pass, outcome).await?;
     written.record_count(name);
@@ -231,7 +233,7 @@ async fn write(
         let left = Duration::try_from(until.duration_since(now())).unwrap_or_default();
         context.class_queue.add_at(&name, Instant::now() + left);
     }
-    if outcome.awaits_labels {
+    if outcome.awaits_labels || outcome.awaits_health {
         context.class_queue.add_at(&name, Instant::now() + STATUS_EVERY);
     }
     let Some(status) = outcome.status else { return Ok(()) };

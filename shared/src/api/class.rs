@@ -206,6 +206,7 @@ pub struct ClassStatus {
     /// every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if
     /// something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or
     /// its rollout is halted.
+    /// `CanariesHealthy` exists only while the rollout waits for an item with `nsclass.io/wait-for`.
     /// `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for
     /// their objects to be removed, and how to stop the removal or speed it up.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -12,6 +12,8 @@ pub const ACCEPTED: &str = "Accepted";
 pub const NAMESPACES_SELECTED: &str = "NamespacesSelected";
 /// Of a class with rollouts: whether all namespaces have its last revision.
 pub const ROLLED_OUT: &str = "RolledOut";
+/// Of a class, and only while it is false: the rollout waits for a condition of an object in a canary.
+pub const CANARIES_HEALTHY: &str = "CanariesHealthy";
 /// Of a class or a binding: large removals wait for their turn.
 pub const REMOVALS_WAITING: &str = "RemovalsWaiting";
 /// Of a binding, and only while it is true: access that should be gone is not.

@@ -8,6 +8,7 @@ use super::{
     leaves::{self, Found},
     list, metadata,
     repeat::{self, Repeat},
+    wait_for::{self, WaitFor},
 };
 use crate::api::OnDelete;
 use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
@@ -35,6 +36,7 @@ pub struct CompiledItem<'t> {
     when: Selector,
     list: Vec<Variable>,
     repeats: Vec<Repeat>,
+    pub(crate) wait_for: Option<WaitFor>,
     /// The items for the same object that come before this one.
     pub(super) yields_to: Vec<Earlier>,
     pub(super) settings: ItemSettings,
@@ -259,6 +261,7 @@ pub(super) fn compile<'t>(
     }
     let is_template = metadata::is_template(&manifest);
     metadata::strip(&mut manifest);
+    let wait_for = wait_for::take(&item, &mut manifest, &mut findings);
     let found = if is_template { leaves::find(&item, &manifest, values, room) } else { Found::default() };
     let Found { leaves, findings: mistakes, warning, uncounted } = found;
     let (repeats, misplaced) = repeat::find(&item, gvk.as_ref().map_or("", |gvk| &gvk.group), &manifest, &leaves);
@@ -280,6 +283,7 @@ pub(super) fn compile<'t>(
             when: metadata::when(&manifest),
             list,
             repeats,
+            wait_for,
             yields_to: Vec::new(),
             manifest,
             leaves,

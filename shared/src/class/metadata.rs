@@ -6,7 +6,8 @@ use crate::json::Json;
 use crate::manifest::Manifest;
 use crate::names::{
     ALLOW_EMPTY_ANNOTATION, DOMAIN, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, ITEM_ANNOTATIONS,
-    KEYS_ANNOTATION, ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WHEN_ANNOTATION,
+    KEYS_ANNOTATION, ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION,
+    WHEN_ANNOTATION,
 };
 use crate::scope::Selector;
 
@@ -83,15 +84,25 @@ fn entry(item: &ItemRef, field: &str, key: &str, value: &Json<'_>) -> Option<Fin
             let remedy = "write a label selector as for kubectl, such as var.nsclass.io/size in (small, large)";
             return invalid(error.to_string(), remedy.to_owned());
         }
-        // `copy`, `list` and `repeat` check these together with the rest of the item.
-        FROM_ANNOTATION | KEYS_ANNOTATION | FOR_EACH_ANNOTATION | ALLOW_EMPTY_ANNOTATION if field == "annotations" => {
+        // `copy`, `list`, `repeat` and `wait_for` check these together with the rest of the item.
+        FROM_ANNOTATION
+        | KEYS_ANNOTATION
+        | FOR_EACH_ANNOTATION
+        | ALLOW_EMPTY_ANNOTATION
+        | WAIT_FOR_ANNOTATION
+        | WAIT_TIMEOUT_ANNOTATION
+            if field == "annotations" =>
+        {
             return None;
         }
         _ => {
-            let known = ITEM_ANNOTATIONS.join(", ");
+            let known =
+                [&ITEM_ANNOTATIONS[..], &[ALLOW_EMPTY_ANNOTATION, WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION]]
+                    .concat()
+                    .join(", ");
             return invalid(
                 format!("keys under {DOMAIN} are reserved for the operator"),
-                format!("remove it; items can have the annotations {known}, {ALLOW_EMPTY_ANNOTATION}"),
+                format!("remove it; items can have the annotations {known}"),
             );
         }
     };

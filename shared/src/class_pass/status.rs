@@ -53,6 +53,17 @@ pub fn class_status(
     namespaces: &[NamespaceSummary],
     now: Timestamp,
 ) -> ClassStatus {
+    status_with_remark(before, class, namespaces, None, now)
+}
+
+/// The same with a remark about the canaries, for the condition `RolledOut`.
+pub(super) fn status_with_remark(
+    before: Option<&ClassStatus>,
+    class: &ClassNow<'_>,
+    namespaces: &[NamespaceSummary],
+    remark: Option<&str>,
+    now: Timestamp,
+) -> ClassStatus {
     let generation = Some(class.generation);
     let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
     let mut failing: Vec<&NamespaceSummary> = namespaces.iter().filter(|n| n.ready == Some(false)).collect();
@@ -68,7 +79,7 @@ pub fn class_status(
     status.namespaces =
         NamespaceCounts { total: count(namespaces.len()), ready: count(ready_ones), failing: count(failing.len()) };
     status.exceptions = namespaces.iter().map(|namespace| namespace.exceptions).sum();
-    let rolled_out = rolled_out(class, progress.as_ref(), wait);
+    let rolled_out = rolled_out(class, progress.as_ref(), wait, remark);
     let health::Health { ready, reconciling, stalled } = health::of(class, namespaces, &failing, &rolled_out);
     // The other conditions are added only when they are first needed. The type can contain the name of the
     // instance, so that instances do not overwrite each other's conditions.
@@ -116,32 +127,38 @@ fn selected(selection: Option<&Selection>) -> Assessment {
     Assessment { status: Some(true), reason: Remark::SelectorsOverlap.to_string(), message }
 }
 
-fn rolled_out(class: &ClassNow<'_>, progress: Option<&RolloutProgress>, wait: &Wait) -> Assessment {
+fn rolled_out(
+    class: &ClassNow<'_>,
+    progress: Option<&RolloutProgress>,
+    wait: &Wait,
+    remark: Option<&str>,
+) -> Assessment {
+    let remark = remark.map(|remark| format!("; {remark}")).unwrap_or_default();
     let (class, is_suspended) = (class.name, class.suspended);
     let reached = match progress.map_or(0, |progress| progress.step) {
         0 => "the canaries".to_owned(),
         step => format!("the namespaces of step {step}"),
     };
     let (status, reason, message) = match wait {
-        Wait::Over => (true, Remark::RolledOut, "all namespaces get the last revision of the class".to_owned()),
+        Wait::Over => (true, Remark::RolledOut, format!("all namespaces get the last revision of the class{remark}")),
         _ if is_suspended => (
             false,
             Remark::RollingOut,
             format!("the rollout has reached {reached}, and waits while the class is suspended"),
         ),
-        Wait::Applying => (false, Remark::RollingOut, format!("{reached} are getting the last revision")),
+        Wait::Applying => (false, Remark::RollingOut, format!("{reached} are getting the last revision{remark}")),
         Wait::Holding(until) => {
             let until = until.strftime("%Y-%m-%dT%H:%M:%SZ");
-            (false, Remark::RollingOut, format!("{reached} are ready; the next step begins at {until}"))
+            (false, Remark::RollingOut, format!("{reached} are ready; the next step begins at {until}{remark}"))
         }
         Wait::Paused => (
             false,
             Remark::RolloutPaused,
-            format!("the rollout is paused after {reached}; to go on, run nsclass rollout resume {class}"),
+            format!("the rollout is paused after {reached}{remark}; to go on, run nsclass rollout resume {class}"),
         ),
         Wait::Halted(failing) => {
             let message = format!(
-                "the rollout is halted, because namespaces fail since they have the last revision: {}. To take it back, run \
+                "the rollout is halted, because namespaces fail since they have the last revision: {}{remark}. To take it back, run \
                  nsclass rollout undo {class}. If they are gone and the edit is right, run nsclass rollout resume {class}",
                 first_few(failing, ", ")
             );

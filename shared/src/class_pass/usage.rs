@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 
-use super::{Caches, Leader};
+use super::{Awaited, Caches, Leader};
 use crate::api::NamespaceClassBinding;
 use crate::class::selection::Selecting;
 use crate::class_pass::status::{NamespaceSummary, Selection};
@@ -14,7 +14,7 @@ use crate::names::{CLASS_LABEL, SELECTED_ANNOTATION};
 use crate::plan::is_suspended;
 use crate::reason::Reason;
 use crate::scope::{Snapshot, Verdict};
-use crate::wanted::{class_of, suspension};
+use crate::wanted::{ParsedClass, class_of, suspension};
 
 /// The namespaces that use a class, and what their bindings report.
 #[derive(Default)]
@@ -23,6 +23,8 @@ pub(super) struct Usage {
     pub(super) namespaces: Vec<NamespaceSummary>,
     /// Namespaces in our scope that another instance manages, with the name of that instance.
     pub(super) elsewhere: Vec<(String, String)>,
+    /// The objects with `nsclass.io/wait-for` in those of our canaries that are ready with the last revision.
+    pub(super) awaited: Vec<Awaited>,
     /// A managed namespace requests it.
     pub(super) requested: bool,
     /// A namespace that is not managed requests it.
@@ -36,6 +38,7 @@ impl Usage {
     pub(super) fn of(
         caches: Caches<'_>,
         object: &DynamicObject,
+        last: &ParsedClass,
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
         let Caches { catalog, scope, settings } = caches;
@@ -56,6 +59,11 @@ impl Usage {
                 usage.requested_elsewhere = true;
             }
         }
+        let (own, waiting) = (catalog.parsed(object).compiled.ok(), last.waiting_for_health());
+        let canary = own.as_ref().and_then(|class| class.canary());
+        let is_canary = |name: &str| {
+            canary.is_some_and(|canary| scope.namespace(name).is_some_and(|it| canary.matches(it.labels())))
+        };
         bindings(&mut |binding| {
             let name = &binding.spec.namespace_name;
             let asked_for = binding.status.as_ref().map_or("", |status| status.requested_class.as_str());
@@ -65,6 +73,13 @@ impl Usage {
                 let mut summary = NamespaceSummary::of(binding);
                 if !deleting && is_outdated(caches, class, binding, &summary) {
                     summary.ready = None;
+                }
+                if let Some(class) = waiting
+                    && summary.is_ready_with(last.revision)
+                    && is_canary(name)
+                    && scope.verdict(name) == Verdict::InScope
+                {
+                    usage.awaited.extend(Awaited::of(class, binding, &settings.guarded));
                 }
                 asking.insert(name.clone(), summary);
             }
@@ -76,10 +91,8 @@ impl Usage {
         });
         // Nobody should wait for a namespace that is being deleted, because that can take any time.
         asking.retain(|_, summary| !summary.says(&[Reason::NamespaceTerminating]));
-        if let Some(canary) = catalog.parsed(object).compiled.ok().as_ref().and_then(|class| class.canary()) {
-            for summary in asking.values_mut() {
-                summary.is_canary = scope.namespace(&summary.namespace).is_some_and(|it| canary.matches(it.labels()));
-            }
+        for summary in asking.values_mut() {
+            summary.is_canary = is_canary(&summary.namespace);
         }
         usage.namespaces = asking.into_values().collect();
         usage

@@ -26,10 +26,10 @@ pub struct ControllerConfig {
 /// When a namespace has our finalizer.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum NamespaceFinalizer {
-    /// While its inventory contains cluster-scoped objects.
+    /// While its inventory contains objects that are cluster-scoped or in other namespaces.
     #[default]
     WhenOwed,
-    /// Never. Cluster-scoped objects are deleted after the namespace is gone.
+    /// Never. These objects are deleted after the namespace is gone.
     Never,
 }
 

@@ -63,7 +63,8 @@ impl Remark {
                 "class: Ready, Reconciling, Stalled"
             }
             Self::RemovalsPaced | Self::NothingRemoved => "class: RemovalsWaiting",
-            Self::RolledOut | Self::RollingOut | Self::RolloutPaused => "class: RolledOut",
+            Self::RolledOut | Self::RolloutPaused => "class: RolledOut",
+            Self::RollingOut => "class: RolledOut, CanariesHealthy",
             Self::RolloutHalted => "class: RolledOut, Stalled",
             Self::Selected | Self::SelectorsOverlap | Self::SelectionRefused | Self::NoSelector => {
                 "class: NamespacesSelected"

@@ -54,6 +54,11 @@ impl NamespaceSummary {
         reasons.iter().any(|reason| self.reason == reason.as_str())
     }
 
+    /// Whether it has everything of this revision.
+    pub(crate) fn is_ready_with(&self, revision: Revision) -> bool {
+        self.ready == Some(true) && self.revision == Some(revision)
+    }
+
     /// Whether the operator has yet to apply this revision here, and will try without anybody's help.
     pub(crate) fn awaits(&self, revision: Option<Revision>) -> bool {
         let is_held =

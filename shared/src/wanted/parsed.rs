@@ -80,6 +80,11 @@ impl ParsedClass {
         Assessment { status: Some(status), reason: reason.to_string(), message }
     }
 
+    /// Its items, if it has a rollout that waits for the condition of an object (class.md C78).
+    pub fn waiting_for_health(&self) -> Option<&CompiledClass<'static>> {
+        self.compiled.as_deref().ok().filter(|class| self.rollout.is_some() && class.waits_for_health())
+    }
+
     /// Why the class is not accepted: the errors in it, or why it cannot be read.
     pub(super) fn errors(&self, settings: &Settings, kinds: &dyn Kinds) -> Result<Vec<Finding>, String> {
         let findings = self.compiled.clone()?.validate(&settings.policy, kinds, &settings.guarded);
