@@ -389,7 +389,13 @@ fn compare<'a>(
     report.notes.extend(homes::notes((&before, &now), (&after, &next)));
     report.expired = timing::ending([&before, &after], [&now, &next]);
     let classes: BTreeSet<&str> = report.groups.iter().map(|group| group.effect.class.as_str()).collect();
-    report.notes.extend(classes.into_iter().filter_map(|class| timing::delay(class, [&now, &next])));
+    for class in &classes {
+        report
+            .notes
+            .extend(timing::delay(class, [&now, &next]).or_else(|| timing::skipped_rollout(class, [&now, &next])));
+    }
+    let concerned = next.names.iter().filter(|class| next.has_part(class, &edited));
+    report.notes.extend(concerned.filter_map(|class| timing::too_few_canaries(class, cluster, edit, &next)));
     Ok((report, next))
 }
 

@@ -1,6 +1,7 @@
 //! `nsclass rollout`: shows, pauses and takes back edits of a class, like `kubectl rollout` (class.md C74).
 
 mod progress;
+mod status;
 mod undo;
 
 use std::collections::BTreeMap;
@@ -12,13 +13,11 @@ use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
 use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::text::url_segment;
 use serde_json::{Value, json};
-use tokio::time::{Instant, sleep};
 
-use self::progress::Progress;
 use crate::cluster::block_on;
 use crate::connection::connect;
 use crate::output::{Output, Style};
@@ -28,6 +27,8 @@ use crate::pages;
 pub(crate) enum Rollout {
     /// Show how far the last edit has come, and wait until all namespaces have it
     #[command(after_help = "\
+It also waits for the namespaces of the classes that include this one.
+
 Exit code 0: all namespaces have it, or it is on its way and --watch is false; 1: namespaces fail, the
 class is suspended or not accepted, the rollout is halted, or the time is over; 2: an error.")]
     Status {
@@ -84,7 +85,7 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
         let client = connect().await?;
         match command {
-            Rollout::Status { class, watch, timeout } => status(&client, &class.name, *watch, *timeout, out).await,
+            Rollout::Status { class, watch, timeout } => status::run(&client, &class.name, *watch, *timeout, out).await,
             Rollout::History { class, revision } => history(&client, class, *revision, out).await,
             Rollout::Pause(class) => pause(&client, &class.name, true, out).await,
             Rollout::Resume(class) => pause(&client, &class.name, false, out).await,
@@ -99,35 +100,6 @@ fn classes(client: &Client) -> Api<DynamicObject> {
 
 async fn class(client: &Client, name: &str) -> Result<DynamicObject> {
     classes(client).get(&url_segment(name)).await.with_context(|| format!("NamespaceClass {name}"))
-}
-
-async fn status(client: &Client, name: &str, watch: bool, timeout: Duration, out: &mut Output) -> Result<ExitCode> {
-    let (start, mut last) = (Instant::now(), String::new());
-    loop {
-        let class = class(client, name).await?;
-        let status = ClassStatus::of(&class).unwrap_or_default();
-        let (progress, message) = progress::of(&status, class.metadata.generation);
-        let counts =
-            progress::counts(&status).filter(|counts| progress == Progress::Underway && !message.contains(counts));
-        let line =
-            format!("NamespaceClass {name}: {message}{}", counts.map(|it| format!("; {it}")).unwrap_or_default());
-        if line != last {
-            out.line(&line)?;
-            out.flush_now()?;
-            last = line;
-        }
-        let is_waiting = progress == Progress::Underway && watch;
-        if !is_waiting || (!timeout.is_zero() && start.elapsed() > timeout) {
-            out.data(
-                &json!({ "class": name, "progress": progress, "message": message, "namespaces": status.namespaces }),
-            )?;
-            if is_waiting {
-                out.complain(Style::Bad, "error", &format!("the rollout is not over after {timeout:?}"));
-            }
-            return Ok(ExitCode::from(u8::from(is_waiting || progress == Progress::Failed)));
-        }
-        sleep(Duration::from_secs(1)).await;
-    }
 }
 
 /// The revisions of a class, the last one at the end.

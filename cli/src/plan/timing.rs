@@ -143,3 +143,36 @@ pub(super) fn delay(class: &str, [now, next]: [&Classes<'_>; 2]) -> Option<Strin
         steps.join(", then ")
     ))
 }
+
+/// Warns if an edit reaches a class without a rollout through an included class that has one.
+pub(super) fn skipped_rollout(class: &str, [now, next]: [&Classes<'_>; 2]) -> Option<String> {
+    let composed = |classes: &Classes<'_>, name: &str| {
+        Some(classes.catalog.composed(&*classes.catalog.get(name)?, &next.rules().settings.guarded))
+    };
+    let rolls_out = |part: &String| {
+        composed(now, part)
+            .zip(composed(next, part))
+            .is_some_and(|(old, new)| new.rollout.is_some() && old.revision != new.revision)
+    };
+    let part = next.catalog.included_in(class).into_iter().find(rolls_out)?;
+    composed(next, class)?.rollout.is_none().then(|| {
+        format!("NamespaceClass {class} skips the rollout of {part}: its namespaces get the change at once. Give it a spec.rollout of its own")
+    })
+}
+
+/// Warns if the rollout of a class waits for health, and has too few canaries to halt.
+pub(super) fn too_few_canaries(class: &str, cluster: &Cluster, edit: &Edit, next: &Classes<'_>) -> Option<String> {
+    let last = next.catalog.composed(&*next.catalog.get(class)?, &next.rules().settings.guarded);
+    let (selector, allowed) = (last.waiting_for_health()?.canary(), last.rollout.as_ref()?.max_failing);
+    let is_canary = |namespace: &&WatchedNamespace| {
+        let relabelled = edit.relabel(namespace);
+        let after = next.labelled(relabelled.as_ref().unwrap_or(namespace));
+        class_of(&after) == Some(class) && selector.is_some_and(|selector| selector.matches(after.labels()))
+    };
+    let why = match u32::try_from(cluster.namespaces.iter().filter(is_canary).count()) {
+        Ok(0) => "none of its namespaces is a canary",
+        Ok(count) if count <= allowed => "maxFailing lets all its canaries fail",
+        _ => return None,
+    };
+    Some(format!("nsclass.io/wait-for cannot halt the rollout of NamespaceClass {class}, because {why}"))
+}

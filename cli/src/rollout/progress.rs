@@ -1,21 +1,25 @@
 //! Reads from the status of a class whether its last edit has arrived (class.md C75).
 
 use nsclass_shared::api::conditions;
-use nsclass_shared::api::{ClassStatus, get_condition};
+use nsclass_shared::api::{ClassStatus, Revision, get_condition};
 use nsclass_shared::reason::Remark;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+/// The worst comes last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 pub(super) enum Progress {
-    Underway,
     Complete,
+    Underway,
     /// A person has to act.
     Failed,
 }
 
-/// The progress, and the sentence that explains it.
-pub(super) fn of(status: &ClassStatus, generation: Option<i64>) -> (Progress, &str) {
+/// The progress, and the sentence that explains it. An edit of an included class changes only the `revision`, and not the generation.
+pub(super) fn of(status: &ClassStatus, generation: Option<i64>, revision: Option<Revision>) -> (Progress, &str) {
     let condition = |kind| get_condition(&status.conditions, kind);
-    let Some(ready) = condition(conditions::READY).filter(|_| status.observed_generation == generation) else {
+    let is_behind = revision.zip(status.revision).is_some_and(|(last, stored)| last != stored);
+    let is_stopped = |reason: &str| [Remark::NotAccepted, Remark::Suspended].iter().any(|it| reason == it.as_str());
+    let ready = condition(conditions::READY).filter(|ready| !is_behind || is_stopped(&ready.reason));
+    let Some(ready) = ready.filter(|_| status.observed_generation == generation) else {
         return (Progress::Underway, "the controller has not processed the last edit yet");
     };
     let step = condition(conditions::ROLLED_OUT).filter(|_| status.rollout.is_some());

@@ -7,17 +7,21 @@ use nsclass_shared::class::{
     path::FieldPath,
     rights::{Right, State},
 };
+use nsclass_shared::text::first_few;
 
 /// The limit of the schema. Only a review that does not come from the API server can have more.
 const MAX_INCLUDES: usize = 20;
 
 /// The part of a stored class that concerns other classes.
 #[derive(Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub(super) struct Outline {
     pub(super) includes: Vec<String>,
     pub(super) suspended: bool,
     pub(super) deleting: bool,
     pub(super) has_max_ttl: bool,
+    pub(super) has_rollout: bool,
+    pub(super) waits_for_health: bool,
     /// The permissions to suspend it.
     pub(super) to_suspend: Vec<Right>,
 }
@@ -59,7 +63,30 @@ impl Graph {
             .chain(missing)
             .chain(limited)
             .map(|message| Finding { severity: Severity::Warning, ..error(message, "") })
+            .chain(self.rollout_warnings(name, class))
             .collect()
+    }
+
+    /// Warnings about a rollout that protects less than it seems to.
+    fn rollout_warnings(&self, name: &str, state: &State<'_>) -> Vec<Finding> {
+        let Some(class) = state.class.as_ref().ok().filter(|class| class.spec.rollout.is_some()) else {
+            return Vec::new();
+        };
+        let skips = |(other, outline): &(&String, &Outline)| {
+            *other != name && !outline.has_rollout && self.reached(name, &outline.includes).contains(name)
+        };
+        let skipping = first_few(self.0.iter().filter(skips).map(|(other, _)| other), ", ");
+        let mut included = self.reached(name, includes(state)).into_iter().filter_map(|other| self.0.get(other));
+        let waits = class.compiled.waits_for_health() || included.any(|other| other.waits_for_health);
+        let messages = [
+            (!skipping.is_empty())
+                .then(|| format!("including classes without a rollout get each edit at once: {skipping}")),
+            (waits && class.compiled.canary().is_none())
+                .then(|| "without a canary, nsclass.io/wait-for has no effect".to_owned()),
+        ];
+        let warning =
+            |message| Finding { severity: Severity::Warning, path: "spec.rollout".to_owned(), ..error(message, "") };
+        messages.into_iter().flatten().map(warning).collect()
     }
 
     /// The classes that a change suspends or resumes through an include. A change does that by the annotation, or by
@@ -137,6 +164,24 @@ mod tests {
             messages,
             ["this class includes itself through NamespaceClass prod", "NamespaceClass gone does not exist"]
         );
+    }
+
+    #[test]
+    fn c70_c78_a_rollout_that_others_skip_or_that_has_no_canary_gets_a_warning() {
+        let mut graph = graph();
+        graph.0.get_mut("team").unwrap().has_rollout = true;
+        graph.0.insert("store".into(), Outline { waits_for_health: true, ..Outline::default() });
+        let messages = |rollout| {
+            let class = ReadClass::of_value("base", json!({ "includes": ["store"], "rollout": rollout }));
+            graph
+                .warnings("base", &State { class, ..base(&[], false) })
+                .into_iter()
+                .map(|it| it.message)
+                .collect::<Vec<_>>()
+        };
+        let skipped = "including classes without a rollout get each edit at once: prod";
+        assert_eq!(messages(json!({ "canary": {} })), [skipped]);
+        assert_eq!(messages(json!({})), [skipped, "without a canary, nsclass.io/wait-for has no effect"]);
     }
 
     #[test]

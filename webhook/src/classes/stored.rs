@@ -83,6 +83,8 @@ fn outline(object: &TextObject) -> Outline {
         includes: includes(&class).to_vec(),
         suspended: class.suspended,
         has_max_ttl: super::includes::has_max_ttl(&class),
+        has_rollout: class.class.as_ref().is_ok_and(|class| class.spec.rollout.is_some()),
+        waits_for_health: class.class.as_ref().is_ok_and(|class| class.compiled.waits_for_health()),
         deleting: object.meta().deletion_timestamp.is_some(),
         to_suspend: to_suspend(&class),
     }
