@@ -133,7 +133,7 @@ enum Format {
 enum FailOn {
     /// An object cannot be applied
     Blocked,
-    /// An object or a namespace is deleted, also if only a wrong order or the end of a suspension does that, a namespace loses its Pod Security level, or an edit of a class takes the last subject from a role binding
+    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, a namespace loses its Pod Security level, or an edit of a class takes the last subject from a role binding
     Removals,
 }
 

@@ -8,7 +8,7 @@ use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{FROM_ANNOTATION, RENDERED_ANNOTATION};
-use nsclass_shared::plan::ClassState;
+use nsclass_shared::plan::{ClassState, Decision};
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::Version;
 use serde::Serialize;
@@ -31,6 +31,9 @@ pub(crate) struct Effect {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) previous_class: Option<String>,
     pub(crate) changes: Vec<Change>,
+    /// What would be removed, if nothing held that back.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) kept: Vec<Kept>,
     /// What cannot be applied because of the change.
     pub(crate) problems: Vec<String>,
     /// The class whose pace of removals applies.
@@ -42,6 +45,13 @@ pub(crate) struct Effect {
     /// What happens instead of `changes`, unless the rollout reaches the namespace at once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) earlier_revision: Option<EarlierRevision>,
+}
+
+/// An object that leaves its class, and stays for now.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub(crate) struct Kept {
+    pub(crate) object: String,
+    pub(crate) reason: &'static str,
 }
 
 /// A namespace gets an earlier revision of its class until a rollout reaches it (class.md C70).
@@ -139,7 +149,11 @@ impl Comparison<'_> {
         let problems = unknown(then.problems(), &mut known);
         let differing = caused(&then, &anyway);
         let first = first.filter(|(.., first)| !caused(first, &anyway).is_empty());
-        if differing.is_empty() && problems.is_empty() && first.is_none() {
+        let is_held =
+            |simulation: &Simulation<'_>, object| simulation.decisions.get(object).is_some_and(|it| it.is_held_back());
+        let held: Vec<_> =
+            then.decisions.iter().filter(|(object, _)| is_held(&then, *object) && !is_held(&anyway, *object)).collect();
+        if differing.is_empty() && problems.is_empty() && held.is_empty() && first.is_none() {
             return Compared { pending, ..Compared::default() };
         }
         let bound = binding.map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
@@ -162,10 +176,16 @@ impl Comparison<'_> {
         let access = access::changes(&differing, as_it_was, stored, self.existing, &then.failures);
         let edited = if had == has { &differing[..] } else { &[] };
         let emptied = access::emptied(edited, || [as_it_was(), self.next.rendered(&new, before, stored)]);
+        let had_manifests = if held.is_empty() { BTreeMap::new() } else { self.now.manifests([&old, &new], before) };
+        let kept = |(object, decision): (&ObjectIdentity, &Decision)| Kept {
+            object: title(object, had_manifests.get(object), &after.name_any()),
+            reason: decision.reason(),
+        };
         let effect = Effect {
             class: has.or(had).unwrap_or_default().to_owned(),
             previous_class: had.filter(|had| has.is_some_and(|has| has != *had)).map(str::to_owned),
             changes: self.describe_all(&then, differing, [&old, &new], [before, after]),
+            kept: held.into_iter().map(kept).collect(),
             problems,
             paced,
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
@@ -210,7 +230,6 @@ impl Comparison<'_> {
         new: &BTreeMap<ObjectIdentity, General>,
     ) -> Change {
         let (old, new) = (old.get(object), new.get(object));
-        let name = new.or(old).and_then(|general| general.manifest["metadata"]["name"].as_str());
         let action = match change {
             simulation::Change::Created(_) => Action::Create,
             simulation::Change::Updated(_) => Action::Update,
@@ -231,9 +250,14 @@ impl Comparison<'_> {
             }
             _ => Arc::default(),
         };
-        let object = format!("{} {}{}", object.kind, with_variables(name.unwrap_or(&object.name)), object.place(home));
-        Change { object, action, diff, fields, reason: None }
+        Change { object: title(object, new.or(old), home), action, diff, fields, reason: None }
     }
+}
+
+/// Kind and name of an object, without variables of the namespace.
+fn title(object: &ObjectIdentity, general: Option<&General>, home: &str) -> String {
+    let name = general.and_then(|general| general.manifest["metadata"]["name"].as_str());
+    format!("{} {}{}", object.kind, with_variables(name.unwrap_or(&object.name)), object.place(home))
 }
 
 /// The changes that would not happen `anyway`.

@@ -78,7 +78,16 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
         .then(|| format!("{}, when the suspension ends", first_few(&report.removed_on_resume, ", ")));
     let emptied = report.emptied.iter().map(|(object, namespaces)| format!("{object} in {}", places(namespaces)));
     let emptied = (!report.emptied.is_empty()).then(|| format!("all subjects of {}", first_few(emptied, "; ")));
-    expired.into_iter().chain(emptied).chain(resumed).chain(report.wrong_orders.iter().map(order))
+    let mut kept = BTreeMap::<_, Vec<&String>>::new();
+    for Group { namespaces, effect } in &report.groups {
+        for object in &effect.kept {
+            kept.entry((&object.object, object.reason)).or_default().extend(namespaces);
+        }
+    }
+    let kept = kept.into_iter().map(|((object, reason), namespaces)| {
+        format!("{object} leaves its class in {}, but is kept for now, because {reason}", places(&namespaces))
+    });
+    expired.into_iter().chain(kept).chain(emptied).chain(resumed).chain(report.wrong_orders.iter().map(order))
 }
 
 /// The last line of a plan with changes.
@@ -92,6 +101,7 @@ pub(super) fn totals(report: &Report) -> String {
         (objects(Action::Adopt), "object", "to take over"),
         (objects(Action::Release), "object", "to release"),
         (objects(Action::Delete), "object", "to delete"),
+        (sum(&|group| group.effect.kept.len()), "object", "kept for now"),
         (report.expired.len(), "namespace", "to delete"),
         (sum(&|group| usize::from(group.effect.is_blocked())), "namespace", "blocked"),
     ];

@@ -102,6 +102,13 @@ impl Records {
     }
 }
 
+impl Decision {
+    /// Whether it has left its class, and stays only until something else can be applied.
+    pub fn is_held_back(self) -> bool {
+        [UNKNOWN_KIND, NEW_GUARDRAILS, NEW_PLACE].contains(&self.reason)
+    }
+}
+
 /// The input of a rule.
 struct Case<'a> {
     record: Recorded<'a>,
