@@ -164,6 +164,9 @@ impl<'a> Wanted<'a> {
             records::spare(&mut situation, catalog, settings, target);
             let today = target.variables(lookups, "");
             records::compare_keys(&mut situation, settings, &today);
+            if let Some(class) = self.class() {
+                situation.note_failed_items(class, &today);
+            }
         }
         situation.own_access = own.and_then(|(own, target)| own.access(target, lookups, settings)).map(Arc::new);
         let stays = subject.namespace.filter(|_| self.left.is_none());

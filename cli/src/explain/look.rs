@@ -58,7 +58,12 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
         Ok(home) => home,
         Err(error) => allowed(Err(error.downcast()?), &mut missing, "list namespaces and namespaceclaims.nsclass.io")?,
     };
-    let events = events(reader, name).await;
+    // For tenants, the last event in their namespace takes the place of the binding.
+    let events = if binding.is_some() {
+        events(reader, name, "default", MOST_EVENTS).await
+    } else {
+        events(reader, name, name, 1).await
+    };
     let is_earlier =
         namespace.as_ref().zip(binding.as_ref().and_then(Option::as_ref)).is_some_and(|(namespace, binding)| {
             let class = class_of(namespace)
@@ -85,13 +90,16 @@ fn allowed<T>(answer: kube::Result<T>, missing: &mut Vec<String>, right: &str) -
 }
 
 /// The last events of the operator about the namespace.
-async fn events(reader: &Reader, namespace: &str) -> Vec<Event> {
-    let api: Api<Event> = Api::namespaced(reader.client.clone(), "default");
+async fn events(reader: &Reader, namespace: &str, stored_in: &str, most: usize) -> Vec<Event> {
+    let api: Api<Event> = Api::namespaced(reader.client.clone(), stored_in);
     let about = format!("involvedObject.kind=Namespace,involvedObject.name={namespace}");
     // Events are only additional information.
     let found = api.list(&ListParams::default().fields(&about)).await.map(|events| events.items).unwrap_or_default();
     let mut events: Vec<Event> =
         found.into_iter().filter(|event| event.reporting_component.as_deref() == Some(REPORTING_CONTROLLER)).collect();
-    events.sort_by_key(|event| event.metadata.creation_timestamp.as_ref().map(|time| time.0));
-    events.split_off(events.len().saturating_sub(MOST_EVENTS))
+    events.sort_by_key(|event| {
+        let repeated = event.series.as_ref().and_then(|series| series.last_observed_time.as_ref());
+        repeated.or(event.event_time.as_ref()).map(|time| time.0)
+    });
+    events.split_off(events.len().saturating_sub(most))
 }

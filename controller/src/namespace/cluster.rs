@@ -5,7 +5,7 @@ use std::time::Duration;
 use nsclass_shared::{
     api::NamespaceClassBinding,
     backoff::{jittered, random},
-    plan::{Cluster, Confirmation, Desired, Outcome, Step, Trial},
+    plan::{Cluster, Confirmation, Desired, Outcome, Situation, Step, Trial},
     wanted::Basis,
 };
 
@@ -29,6 +29,7 @@ pub(super) struct RealCluster<'a> {
     pub(super) worker: &'a mut Worker,
     /// What the caches said when the reconcile began.
     pub(super) cached: &'a Basis,
+    pub(super) situation: &'a Situation,
     /// Whether all objects are compared, or only those in `drift`.
     pub(super) check_all: bool,
     pub(super) drift: PossibleDrift,
@@ -40,6 +41,8 @@ pub(super) struct RealCluster<'a> {
 
 impl Cluster for RealCluster<'_> {
     async fn send(&mut self, step: &Step) -> Outcome {
+        let with_item_class = self.situation.with_item_class(step);
+        let step = with_item_class.as_ref().unwrap_or(step);
         let mut outcome = execute_by(self.worker, self.context, self.name, step).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.

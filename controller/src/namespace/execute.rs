@@ -224,6 +224,7 @@ fn without_marks(uid: &str) -> Value {
             names::OWNER_UID_ANNOTATION,
             names::DRIFT_ANNOTATION,
             names::ELSEWHERE_ANNOTATION,
+            names::ITEM_CLASS_ANNOTATION,
             names::ADOPT_FOR_ANNOTATION,
             names::RENDERED_ANNOTATION,
             names::SOURCE_VERSION_ANNOTATION,

@@ -105,8 +105,17 @@ async fn observe_and_run(
     let (cached, verdict) = observe::cached(context, name).await?;
     let situation = observe(context, name, (&cached, verdict), check_all, drift.clone()).await?;
     let (reason_before, retry_after) = (ready_reason(cached.binding.as_deref()), Duration::ZERO);
-    let mut cluster =
-        RealCluster { context, name, worker, cached: &cached, check_all, drift, retry_after, error: None };
+    let mut cluster = RealCluster {
+        context,
+        name,
+        worker,
+        cached: &cached,
+        situation: &situation,
+        check_all,
+        drift,
+        retry_after,
+        error: None,
+    };
     let pass = Box::pin(plan::reconcile(&mut cluster, &situation)).await;
     if let Some(class) = context.removals.reconciled(name, &pass) {
         context.class_queue.add(&class);
@@ -114,6 +123,9 @@ async fn observe_and_run(
     let [before, after] = [cached.binding.as_ref(), pass.binding()].map(|it| it?.status.as_ref()?.remaining_access());
     if let (None, Some(message)) = (before, after) {
         context.events.warn_of_namespace(name, conditions::ACCESS_REMAINS, message);
+    }
+    if let Some((reason, note)) = situation.notice_for_tenants(&pass) {
+        context.events.tell_tenants(name, reason, note);
     }
     cluster.error.map_or(Ok(Ran { pass, reason_before, retry_after: cluster.retry_after }), Err)
 }

@@ -5,7 +5,7 @@
 //! task writes the events with a pause after each. kube's recorder combines repeated events into a series, so a class gets
 //! each reason at most once a minute. Warnings are written before other events. While many namespaces are queued, other
 //! events are written more slowly, and none only says that objects were created. Events that cannot be written are
-//! counted and dropped.
+//! counted and dropped. Tenants cannot read these events, and get their own in their namespace.
 
 use std::{collections::HashMap, sync::Mutex, time::Duration};
 
@@ -33,6 +33,8 @@ use tokio_util::sync::CancellationToken;
 
 /// The capacity of the queue of warnings, and of the queue of other events.
 const WAITING: usize = 256;
+/// The capacity of the queue for tenants. It is larger, because they have no other way to learn of a failure.
+const WAITING_FOR_TENANTS: usize = 10_000;
 /// The pause after each event, so that events do not slow down reconciles.
 const PAUSE: Duration = Duration::from_millis(100);
 /// The pause after an event that is not a warning while [`MANY`] namespaces are queued. Most of their events are
@@ -66,6 +68,7 @@ struct Summary {
 #[derive(Debug)]
 pub struct Events {
     warnings: Sender<Pending>,
+    tenants: Sender<Pending>,
     others: Sender<Pending>,
     waiting: Mutex<Option<Waiting>>,
     scope: ScopeHandle,
@@ -77,6 +80,7 @@ pub struct Events {
 #[derive(Debug)]
 struct Waiting {
     warnings: Receiver<Pending>,
+    tenants: Receiver<Pending>,
     others: Receiver<Pending>,
 }
 
@@ -86,6 +90,7 @@ impl Waiting {
         tokio::select! {
             biased;
             Some(pending) = self.warnings.recv() => Some(pending),
+            Some(pending) = self.tenants.recv() => Some(pending),
             pending = self.others.recv() => pending,
         }
     }
@@ -95,8 +100,9 @@ impl Events {
     /// Creates empty queues.
     pub fn new(scope: ScopeHandle, counts: IntCounterVec) -> Self {
         let ((warnings, warned), (others, pending)) = (channel(WAITING), channel(WAITING));
-        let waiting = Mutex::new(Some(Waiting { warnings: warned, others: pending }));
-        Self { warnings, others, waiting, scope, counts }
+        let (tenants, for_tenants) = channel(WAITING_FOR_TENANTS);
+        let waiting = Mutex::new(Some(Waiting { warnings: warned, tenants: for_tenants, others: pending }));
+        Self { warnings, tenants, others, waiting, scope, counts }
     }
 
     /// Queues the event of a reconcile, if it has one. Never waits. `class` is the name and UID of the class that the
@@ -123,6 +129,15 @@ impl Events {
     /// Queues a warning about a namespace. Never waits.
     pub(crate) fn warn_of_namespace(&self, namespace: &str, reason: &str, note: &str) {
         self.record(self.about(namespace), reason, true, note.to_owned());
+    }
+
+    /// Queues an event in the namespace itself. These keep their order. Never waits.
+    pub(crate) fn tell_tenants(&self, namespace: &str, reason: Reason, note: String) {
+        let about = ObjectReference { namespace: Some(namespace.to_owned()), ..self.about(namespace) };
+        let summary = summary_of(reason.as_str(), "Reconcile", reason != Reason::BindingRecorded, note);
+        if self.tenants.try_send(Pending { about, class: None, summary }).is_err() {
+            self.count("dropped");
+        }
     }
 
     fn about(&self, namespace: &str) -> ObjectReference {
@@ -207,12 +222,12 @@ impl Events {
         self.count(if written.is_ok() { "written" } else { "failed" });
     }
 
-    /// Whether the event is about one of our own objects in a namespace that is no longer in scope. Nothing is written
+    /// Whether the event is for tenants, or about one of our own objects, in a namespace that is no longer in scope. Nothing is written
     /// there.
     fn is_out_of_scope(&self, about: &ObjectReference) -> bool {
         let is_of_ours =
             about.api_version.as_deref().is_some_and(|version| version.split('/').next() == Some(names::GROUP));
-        let namespace = about.namespace.as_deref().filter(|_| is_of_ours);
+        let namespace = about.namespace.as_deref().filter(|_| is_of_ours || about.kind.as_deref() == Some("Namespace"));
         namespace.is_some_and(|namespace| self.scope.verdict(namespace) != Verdict::InScope)
     }
 

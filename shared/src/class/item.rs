@@ -15,7 +15,7 @@ use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, ItemRef, Reason, most_of_many};
 use crate::class::object_name::NameRule;
 use crate::class::path::FieldPath;
-use crate::class::template::{Template, Values, Variable};
+use crate::class::template::{EvaluateError, Template, Values, Variable};
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
 use crate::json::{Json, Map};
@@ -96,6 +96,14 @@ impl<'t> CompiledItem<'t> {
     /// The templates in it.
     pub fn leaves(&self) -> &[Leaf] {
         &self.leaves
+    }
+
+    /// The keys of the labels and annotations that it needs, and that a namespace lacks.
+    pub fn lacking_keys(&self, variables: &Variables<'_>) -> Vec<String> {
+        let errors = self.leaves.iter().filter_map(|leaf| leaf.template.evaluate(0, |it| variables.get(it)).err());
+        let key =
+            |error| if let EvaluateError::Missing(variable) = error { variable.key().map(str::to_owned) } else { None };
+        errors.flatten().filter_map(key).collect()
     }
 
     /// The text of a field, if it is the same in every namespace, and not empty.

@@ -4,6 +4,7 @@ pub(crate) mod access;
 pub(crate) mod binding;
 pub(crate) mod progress;
 pub(crate) mod report;
+mod tenants;
 pub(crate) mod waiting;
 
 use jiff::Timestamp;

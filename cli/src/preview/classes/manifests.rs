@@ -18,8 +18,6 @@ use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::{Target, Version, last_applied};
 use serde_json::Value;
 
-use nsclass_shared::class::template::EvaluateError;
-
 use super::Classes;
 
 /// Stands for the name of a namespace. It is short, and valid wherever a real name is.
@@ -100,12 +98,7 @@ impl Classes<'_> {
         let withheld =
             version.rendered(target, &self.environment.lookups(namespace), &self.environment.settings).withheld;
         let items = class.items().iter().filter(|item| withheld.iter().any(|it| it.item == *item.item_ref()));
-        let errors = items
-            .flat_map(CompiledItem::leaves)
-            .filter_map(|leaf| leaf.template.evaluate(0, |it| variables.get(it)).err());
-        let key =
-            |error| if let EvaluateError::Missing(variable) = error { variable.key().map(str::to_owned) } else { None };
-        errors.flatten().filter_map(key).collect()
+        items.flat_map(|item| item.lacking_keys(&variables)).collect()
     }
 
     /// The manifests of a class for a namespace, with `{{ .Namespace.Name }}` and `{{ .Namespace.UID }}` in place of their

@@ -168,6 +168,8 @@ impl Grant {
                 ),
                 rule("apiextensions.k8s.io", &["customresourcedefinitions"], &["get", "list", "watch"]),
                 roles,
+                // To tell tenants in their namespace why something is missing (class.md C38).
+                events,
                 // To detect another installation of the same instance by its Lease.
                 named(LEASE_GROUP, "leases", &["get"], &[&own.lease]),
             ],

@@ -37,6 +37,8 @@ pub struct Situation {
     /// Recorded objects in other namespaces whose permit was withdrawn. They can only lose subjects, or be removed.
     pub(crate) unpermitted: BTreeSet<ObjectIdentity>,
     pub(crate) successor: Option<Successor>,
+    /// The items that cannot be applied, in words that tenants may see.
+    pub(crate) failed_items: Vec<String>,
 }
 
 /// The class that takes over a selected namespace after its class is deleted (class.md C66).
@@ -63,6 +65,7 @@ impl From<Observed> for Situation {
             left_their_list: BTreeSet::new(),
             unpermitted: BTreeSet::new(),
             successor: None,
+            failed_items: Vec::new(),
         }
     }
 }

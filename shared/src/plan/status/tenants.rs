@@ -1,0 +1,84 @@
+//! What tenants are told about their namespace (class.md C38).
+//!
+//! It never has the message of a failure, which can quote a Secret or name another namespace.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::api::{BindingStatus, conditions, get_condition};
+use crate::class::CompiledClass;
+use crate::class::rank::Rank;
+use crate::class::variables::Variables;
+use crate::names::{DRIFT_ANNOTATION, ITEM_CLASS_ANNOTATION};
+use crate::plan::{ClassState, Progress, Rendering, Situation, Step, Waiting};
+use crate::reason::Reason;
+use crate::text::first_few;
+
+impl Situation {
+    /// The reason and the message of an event in the namespace, if a pass has changed why it is not ready, or has ended a failure.
+    pub fn notice_for_tenants(&self, pass: &Progress) -> Option<(Reason, String)> {
+        let (before, status) = (self.observed.status(), pass.binding()?.status.as_ref()?);
+        let (had, has) = (before.and_then(reason), reason(status).filter(|_| pass.has_ended())?);
+        let was_failing = had.is_some_and(is_failure) || before.is_some_and(|before| before.failing_since.is_some());
+        if has == Reason::BindingRecorded && was_failing {
+            return Some((has, "The namespace has everything that its class defines.".to_owned()));
+        }
+        if !is_failure(has) || had == Some(has) {
+            return None;
+        }
+        let name = &self.observed.name;
+        let objects = pass.report.failures.iter().filter_map(|failure| failure.object.as_ref());
+        let objects =
+            objects.map(|it| if it.namespace.as_ref() == Some(name) { it.readable() } else { it.kind.clone() });
+        let things: BTreeSet<String> = objects.chain(self.failed_items.clone()).collect();
+        let affected =
+            if things.is_empty() { String::new() } else { format!(" Affected: {}.", first_few(things, "; ")) };
+        Some((has, format!("{}{affected} A cluster admin sees more with: nsclass explain {name}", has.meaning())))
+    }
+
+    /// Notes the items that cannot be applied, with the keys that the namespace lacks for them.
+    pub(crate) fn note_failed_items(&mut self, class: &CompiledClass<'_>, variables: &Variables<'_>) {
+        let words = |failed: &Waiting| {
+            let of_kind = || class.items().iter().filter(|item| item.gvk().group_kind() == failed.kind);
+            let name = failed.name.as_ref().filter(|_| of_kind().all(|item| item.target().is_none()));
+            let items =
+                of_kind().filter(|item| item.constant(&["metadata", "name"]).is_none_or(|it| Some(it) == failed.name));
+            let keys: BTreeSet<String> = items.flat_map(|item| item.lacking_keys(variables)).collect();
+            let lacks = (!keys.is_empty()).then(|| format!("(the namespace lacks {})", first_few(keys, ", ")));
+            Vec::from_iter([Some(failed.kind.kind.clone()), name.cloned(), lacks].into_iter().flatten()).join(" ")
+        };
+        self.failed_items =
+            self.rendering().iter().flat_map(|it| it.waiting.iter().chain(&it.left_out)).map(words).collect();
+    }
+
+    /// The apply of a locked object from an included class, with the name of that class for the message of the lock. The name is
+    /// not part of the manifest or its hash, so it never causes a write.
+    pub fn with_item_class(&self, step: &Step) -> Option<Step> {
+        let Step::Apply { object, manifest, precondition, force } = step else { return None };
+        let class = self.rendering()?.included.get(&object.identity)?;
+        let is_locked = Rank::of(&object.identity.group, &object.identity.kind) != Rank::Plain
+            && !manifest["metadata"]["annotations"][DRIFT_ANNOTATION].is_null();
+        let mut manifest = is_locked.then(|| manifest.clone())?;
+        Arc::make_mut(&mut manifest)["metadata"]["annotations"][ITEM_CLASS_ANNOTATION] = class.as_str().into();
+        Some(Step::Apply { object: object.clone(), manifest, precondition: precondition.clone(), force: *force })
+    }
+
+    fn rendering(&self) -> Option<&Rendering> {
+        if let Some((_, ClassState::Accepted(_, rendering))) = &self.observed.requested {
+            Some(rendering)
+        } else {
+            None
+        }
+    }
+}
+
+fn reason(status: &BindingStatus) -> Option<Reason> {
+    let ready = get_condition(&status.conditions, conditions::READY)?;
+    Reason::ALL.iter().copied().find(|reason| reason.as_str() == ready.reason)
+}
+
+/// Nothing is written in a namespace that is suspended, out of scope or being deleted.
+fn is_failure(reason: Reason) -> bool {
+    use Reason::{Applying, BindingRecorded, NamespaceTerminating, OutOfScope, Suspended};
+    !matches!(reason, BindingRecorded | Applying | Suspended | OutOfScope | NamespaceTerminating)
+}
