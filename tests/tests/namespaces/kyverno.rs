@@ -92,7 +92,7 @@ async fn existing(world: &Stage) -> Result<BTreeMap<(usize, &'static str), Dynam
 async fn nothing_came_or_went(world: &Stage, since: Mark) -> Result<()> {
     let names: Vec<String> = (0..MANY).map(|index| world.name(&format!("n{index}"))).collect();
     let all = world.cp.audit().since(since).await?.writes().accepted();
-    let all = all.filter(|request| names.contains(&request.namespace) && request.resource != "events");
+    let all = all.filter(|request| names.contains(&request.namespace) && !request.resource.starts_with("events"));
     // An apply that creates an object is answered with 201.
     let wrong = all.filter(|request| request.verb.starts_with("delete") || request.code == 201);
     ensure!(wrong.is_empty(), "objects were created or deleted:\n{wrong}");

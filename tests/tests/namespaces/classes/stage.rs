@@ -9,6 +9,7 @@ use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, get_condition};
 use nsclass_testkit::audit::{Mark, Requests};
+use nsclass_testkit::replica::EVENTS;
 pub(crate) use nsclass_testkit::says;
 use nsclass_testkit::{ControlPlane, Operator, World, eventually};
 use serde_json::{Value, json};
@@ -50,9 +51,9 @@ pub(crate) async fn about(cp: &ControlPlane, since: Mark, namespace: &str) -> Re
     Ok(all.filter(|r| r.namespace == namespace || r.name == namespace))
 }
 
-/// The controller's requests.
+/// The controller's requests, without its events (class.md C38).
 pub(crate) fn of_controller(requests: &Requests) -> Requests {
-    requests.by_agent("nsclass-controller")
+    requests.by_agent("nsclass-controller").filter(|request| request.resource != EVENTS)
 }
 
 /// Requests for objects of classes, without bindings and classes.
