@@ -1,5 +1,6 @@
 //! Classes and their namespaces: objects are applied, kept, repaired and deleted.
 
+mod canaries;
 mod causes;
 pub(crate) mod classes;
 mod deleting;

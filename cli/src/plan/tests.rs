@@ -15,7 +15,11 @@ use effect::Action;
 use report::Group;
 
 fn environment() -> Environment {
-    let kinds = |gvk: &Gvk| if gvk.kind == "ClusterRole" { Scope::ClusterScoped } else { Scope::Namespaced };
+    let kinds = |gvk: &Gvk| match &*gvk.kind {
+        "ClusterRole" => Scope::ClusterScoped,
+        "Absent" => Scope::NotServed,
+        _ => Scope::Namespaced,
+    };
     Environment {
         roles: KnownRoles::default(),
         settings: Config::default().settings().unwrap(),
@@ -536,6 +540,7 @@ fn c39_c80_a_namespace_that_leaves_a_suspended_class_is_shown_as_suspended() {
 }
 
 mod namespaces;
+mod waiting;
 
 fn with_wrong_orders(cluster: &Cluster, edit: &Edit) -> Report {
     let environment = environment();

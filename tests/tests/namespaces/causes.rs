@@ -1,9 +1,10 @@
 //! `nsclass explain` names each cause, once, and the word that a typo may mean (class.md C81).
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::Namespace;
+use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::Api;
-use kube::api::{Patch, PatchParams};
+use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, Program, World, eventually};
 use serde_json::json;
@@ -137,4 +138,43 @@ async fn c81_an_object_that_outlives_its_item_has_the_reason() -> Result<()> {
         &explained(world.cp, &[&world.name("pay")], 1).await?,
         &["it is kept, because it may be replaced by an item of an unknown kind"],
     )
+}
+
+#[tokio::test]
+async fn c38_c81_a_tenant_sees_why_something_is_missing_but_no_secret_and_no_other_namespace() -> Result<()> {
+    let cp = ControlPlane::start(Options::default()).await?;
+    let (_operator, world) = (Operator::start(&cp, OperatorOptions::default()).await?, World::new(&cp, "c38"));
+    cp.apply_yaml(include_str!("../../../deploy/policies/lock.yaml")).await?;
+    let admins = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "team" },
+        "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "admin" },
+        "subjects": [{ "kind": "Group", "name": "devs" }],
+    });
+    world.class("base", items(&[admins])).await?;
+    let failing = json!([
+        config_map("costs", &json!({ "centre": "{{ .Namespace.Labels.costcentre }}" })),
+        { "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "key" }, "stringData": { "a": "{{ swordfish }}" } },
+        { "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "copy", "annotations": { "nsclass.io/from": "vault/root" } } },
+    ]);
+    world.class("std", json!({ "includes": [world.name("base")], "resources": failing })).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    let (tenant, name) = (Identity::user("tenant", &["devs"]), world.name("pay"));
+    let sees = async |words: &str| {
+        eventually(format!("the tenant sees {words}"), async || {
+            let (_, said) = super::plan::nsclass(&cp, &tenant, &["explain", &name]).await?;
+            says(&said, &[words]).map(|()| said)
+        })
+        .await
+    };
+    let said = sees("ConfigMap costs (the namespace lacks costcentre); Secret copy; Secret key").await?;
+    ensure!(!said.contains("swordfish") && !said.contains("vault"), "{said}");
+    world.class("std", json!({ "includes": [world.name("base")] })).await?;
+    ensure!(!sees("has everything").await?.contains("costcentre"));
+
+    let bindings = Api::<RoleBinding>::namespaced(cp.client(&tenant), &name);
+    eventually("the lock names the class that has the item", async || {
+        let refusal = bindings.delete("team", &DeleteParams::default().dry_run()).await.err().context("not locked")?;
+        says(&refusal.to_string(), &[&world.name("base")])
+    })
+    .await
 }

@@ -1,5 +1,6 @@
 //! `cargo interop`: tests the operator together with Gitea and Flux, and compares its import with Kyverno.
 
+mod canary;
 mod kyverno;
 mod move_in;
 mod repository;

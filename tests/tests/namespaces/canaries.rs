@@ -1,0 +1,187 @@
+//! A rollout waits for the health of its canaries, and the commands count including classes (class.md C75, C78).
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use kube::api::{DynamicObject, Patch, PatchParams};
+use kube::{Api, ResourceExt};
+use nsclass_shared::api::{ClassStatus, get_condition};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually, holds_for};
+use serde_json::{Value, json};
+
+use super::classes::stage::{Stage, class_says, config_map, follows, items, objects, of_controller, says};
+use super::plan::nsclass;
+
+const GAUGES: &str = "
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: gauges.canaries.example.com }
+spec:
+  group: canaries.example.com
+  scope: Namespaced
+  names: { kind: Gauge, plural: gauges }
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources: { status: {} }
+    schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+";
+/// The controller reads the objects of canaries every five seconds.
+const TWO_READS: Duration = Duration::from_secs(11);
+
+fn rollout(pause: &str) -> Value {
+    json!({ "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "pause": pause })
+}
+
+fn spec(value: u8, timeout: &str, pause: &str) -> Value {
+    let metadata =
+        json!({ "name": "g", "annotations": { "nsclass.io/wait-for": "Ready", "nsclass.io/wait-timeout": timeout } });
+    let gauge = json!({ "apiVersion": "canaries.example.com/v1", "kind": "Gauge", "metadata": metadata, "spec": { "v": value } });
+    json!({ "resources": [gauge], "rollout": rollout(pause) })
+}
+
+/// Gives the namespace `canary` and these others the class `std`.
+async fn fill(cp: &ControlPlane, world: &World, spec: Value, others: &[&str]) -> Result<()> {
+    cp.apply_yaml(GAUGES).await?;
+    let class = world.class("std", spec).await?;
+    world.namespace("canary").of_class("std").label("var.nsclass.io/stage", "canary").create().await?;
+    for short in others {
+        world.namespace(short).of_class("std").create().await?;
+        follows(world, short, &class).await?;
+    }
+    follows(world, "canary", &class).await.map(drop)
+}
+
+fn gauges(world: &World, short: &str) -> Api<DynamicObject> {
+    objects(world, short, "canaries.example.com/v1", "Gauge", "gauges")
+}
+
+async fn has(world: &World, short: &str, value: u8) -> Result<()> {
+    let gauge = gauges(world, short).get("g").await?;
+    ensure!(gauge.data["spec"]["v"] == value, "{short}: {}", gauge.data);
+    Ok(())
+}
+
+async fn report(world: &World, status: &str, message: &str) -> Result<()> {
+    let conditions = json!([{ "type": "Ready", "status": status, "reason": "Probed", "message": message }]);
+    let patch = Patch::Merge(json!({ "status": { "conditions": conditions } }));
+    Ok(gauges(world, "canary").patch_status("g", &PatchParams::default(), &patch).await.map(drop)?)
+}
+
+async fn rolled_out(world: &World, reason: &str, words: &str) -> Result<ClassStatus> {
+    class_says(world, "std", |status| {
+        let said = get_condition(&status.conditions, "RolledOut").context("no condition")?;
+        ensure!(said.reason == reason && said.message.contains(words), "{}: {}", said.reason, said.message);
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c78_an_unhealthy_canary_halts_the_rollout_until_it_recovers_and_no_other_namespace_counts() -> Result<()> {
+    let world = Stage::open("c78-halt").await?;
+    fill(world.cp, &world, spec(1, "3s", "0s"), &["other"]).await?;
+    report(&world, "False", "no such path").await?;
+    let class = world.class("std", spec(2, "3s", "0s")).await?;
+    rolled_out(&world, "RolloutHalted", r#"Ready=False with the reason "Probed": "no such path""#).await?;
+    follows(&world, "canary", &class).await?;
+    let (code, said) = nsclass(world.cp, &Identity::Admin, &["rollout", "status", &class.name_any()]).await?;
+    ensure!(code == 1 && said.contains("no such path"), "{said}");
+
+    let (mark, mut attempt) = (world.mark().await?, 0);
+    holds_for(TWO_READS, "the other namespace keeps its revision", async || {
+        attempt += 1;
+        report(&world, "False", &format!("attempt {attempt}")).await?;
+        has(&world, "other", 1).await
+    })
+    .await?;
+    let writes = of_controller(&world.cp.audit().since(mark).await?).writes();
+    ensure!(
+        writes.named(&class.name_any()).is_empty() && writes.in_namespace(&world.name("canary")).is_empty(),
+        "{writes}"
+    );
+    ensure!(world.asked(mark, "other").await?.is_empty(), "{}", world.asked(mark, "other").await?);
+
+    report(&world, "True", "").await?;
+    let status = rolled_out(&world, "RolledOut", "").await?;
+    ensure!(get_condition(&status.conditions, "CanariesHealthy").is_none(), "{status:?}");
+    eventually("the other namespace gets the edit", async || has(&world, "other", 2).await).await?;
+    let mark = world.mark().await?;
+    holds_for(TWO_READS, "nothing is read any more", async || {
+        let asked = world.asked(mark, "canary").await?;
+        ensure!(asked.is_empty(), "{asked}");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c78_the_wait_ends_a_pause_survives_a_restart_begins_again_with_an_edit_and_holds_no_undo() -> Result<()> {
+    let cp = ControlPlane::start(Options::default()).await?;
+    let (operator, world) = (Operator::start(&cp, OperatorOptions::default()).await?, World::new(&cp, "c78"));
+    fill(&cp, &world, spec(1, "1h", "1h"), &[]).await?;
+    report(&world, "True", "").await?;
+    world.class("std", spec(2, "1h", "1h")).await?;
+    rolled_out(&world, "RollingOut", "the next step begins").await?;
+    let waits_since = async |words: &str| {
+        let status = rolled_out(&world, "RollingOut", words).await?;
+        ensure!(status.rollout.as_ref().is_some_and(|progress| progress.ready_since.is_none()), "{status:?}");
+        Ok(get_condition(&status.conditions, "CanariesHealthy").context("no condition")?.last_transition_time.0)
+    };
+    report(&world, "False", "").await?;
+    let first = waits_since("Ready=False").await?;
+
+    operator.kill_for_good(&cp).await?;
+    report(&world, "Unknown", "").await?;
+    // Conditions have whole seconds.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
+    ensure!(waits_since("Ready=Unknown").await? == first);
+
+    world.class("std", spec(3, "1h", "1h")).await?;
+    ensure!(waits_since("Ready=Unknown").await? > first);
+    has(&world, "canary", 3).await?;
+    world.class("std", spec(1, "1h", "1h")).await?;
+    rolled_out(&world, "RolledOut", "").await?;
+    eventually("the canary has the first revision", async || has(&world, "canary", 1).await).await
+}
+
+#[tokio::test]
+async fn c50_c72_a_rollout_that_a_missing_role_has_halted_finishes_when_the_role_comes() -> Result<()> {
+    let world = Stage::open("c72-role").await?;
+    let (version, role) = ("rbac.authorization.k8s.io/v1", world.name("late"));
+    let with = |role: &str| {
+        let binding = json!({
+            "apiVersion": version, "kind": "RoleBinding", "metadata": { "name": "team" }, "subjects": [{ "kind": "Group", "name": "devs" }],
+            "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role },
+        });
+        json!({ "resources": [binding], "rollout": rollout("0s") })
+    };
+    fill(world.cp, &world, with("view"), &["other"]).await?;
+    let class = world.class("std", with(&role)).await?;
+    rolled_out(&world, "RolloutHalted", "").await?;
+    world
+        .cp
+        .apply_yaml(&json!({ "apiVersion": version, "kind": "ClusterRole", "metadata": { "name": role } }).to_string())
+        .await?;
+    follows(&world, "other", &class).await.map(drop)
+}
+
+#[tokio::test]
+async fn c75_the_status_of_a_class_counts_the_namespaces_of_those_that_include_it() -> Result<()> {
+    let world = Stage::open("c75-includes").await?;
+    let base = async |value: &str| world.class("base", items(&[config_map("a", &json!({ "v": value }))])).await;
+    let name = base("1").await?.name_any();
+    fill(world.cp, &world, json!({ "includes": [name], "rollout": rollout("0s") }), &["other"]).await?;
+    let status = async || nsclass(world.cp, &Identity::Admin, &["rollout", "status", &name]).await;
+    base("{{ .Namespace.Labels.absent }}").await?;
+    let (code, said) = status().await?;
+    ensure!(code == 1 && !said.contains("all namespaces have"), "{said}");
+    says(&said, &[&format!("{}, which includes it: the rollout is halted", world.name("std"))])?;
+    base("2").await?;
+    let (code, said) = status().await?;
+    let map = objects(&world, "other", "v1", "ConfigMap", "configmaps").get("a").await?;
+    ensure!(code == 0 && map.data["data"]["v"] == "2", "{said}");
+    Ok(())
+}
