@@ -143,8 +143,8 @@ webhook:
 
 # The certificate of the admission port.
 certificates:
-  # BuiltIn: the leader creates a CA, issues certificates, renews both in time, and writes the webhook configuration. An
-  # attacker with its token could also register webhooks, and read all Secrets that are written from then on.
+  # BuiltIn: the leader creates a CA, issues certificates, renews both in time, and writes the webhook configuration. A
+  # policy of the release keeps it from registering any other webhook.
   # CertManager: cert-manager issues the certificate. Files: you provide the certificate in a Secret. With these two,
   # the chart installs the webhook configuration, and the controller cannot write it. Read docs/certificates.md before you
   # change this for an installed release.

@@ -76,3 +76,15 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: {{ index . 2 }}, name: {{ 
 subjects:
 - { kind: ServiceAccount, namespace: {{ (index . 0).Release.Namespace }}, name: {{ index . 1 }} }
 {{- end -}}
+
+{{- /* The binding that enforces an admission policy: (list . POLICY). */ -}}
+{{- define "nsclass.denyingBinding" -}}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ index . 1 }}
+  labels: {{- include "nsclass.labels" (index . 0) | nindent 4 }}
+spec:
+  policyName: {{ index . 1 }}
+  validationActions: [Deny]
+{{- end -}}

@@ -23,7 +23,7 @@ pub enum Grant {
     /// The controller, if it issues certificates itself.
     ControllerCertificates,
     /// The controller, if it writes the webhook configuration, which it does if it issues certificates. RBAC cannot
-    /// limit `create` to a name, so an attacker with these permissions could register webhooks for all requests.
+    /// limit `create` to a name, so a policy confines it (admission.md A28).
     ControllerWebhooks,
     /// The controller, if it writes usage reports.
     ControllerUsage,
