@@ -30,7 +30,7 @@ chart, and what an earlier installation has left.
 
 After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your
 permissions and those of the controller, that a controller leads, that the API server reaches the
-webhook, and the webhook's certificate.
+webhook, and the webhook's certificate. If write-back has its own Deployment, it checks that too.
 
 It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
 
@@ -84,11 +84,17 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     report.add(Ok(subject.definitions_are_current().await?))?;
     let found = installation.configuration(&subject.client).await;
     let config = found.map(|found| found.map_or_else(|| installation.defaults(), |(config, _)| config));
-    report.add(subject.policies_deny(config.as_ref().ok()).await)?;
+    // The check of the controller's rights reports it if role bindings cannot be read.
+    let writer = subject.account_of("writeback").await.ok().flatten();
+    report.add(subject.policies_deny(config.as_ref().ok(), writer.is_some()).await)?;
     report.add(subject.user_can_write_classes().await)?;
     report.add(subject.controller_leads().await)?;
     let config = config.context("cannot read the operator's configuration")?;
-    report.add(subject.controller_has_rights(&config).await)?;
+    report.add(subject.controller_has_rights(&config, writer.is_some()).await)?;
+    if let Some(account) = &writer {
+        report.add(subject.writer_has_rights(account).await)?;
+        report.add(subject.writer_leads().await)?;
+    }
     let configuration = subject.webhook_configuration().await?.ok_or_else(|| {
         Failure::error(
             format!("instance {} has no webhook configuration, so classes and their authors are not checked", config.instance),

@@ -29,7 +29,7 @@ What it does, in this order:
   1. It marks the instance as released, on its Lease in the operator's namespace. The controller
      then stops writing and gives up the lease, and does not lead again until the mark is removed.
      The Lease is deleted with the operator's configuration, so a new installation has no mark.
-  2. It waits until no controller leads: the lease was given up, or has expired.
+  2. It waits until no controller leads and nothing writes back: the leases were given up, or have expired.
   3. It removes the finalizer nsclass.io/finalizer from namespaces and classes, so that they can be
      deleted.
   4. It frees the bindings (spec.instance becomes empty), so that another instance can take them

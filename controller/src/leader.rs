@@ -22,6 +22,7 @@ use std::sync::Arc;
 use anyhow::bail;
 use futures::{Stream, StreamExt, pin_mut};
 use nsclass_shared::lease::{Action, Elector, Lost, Moment, Timing, WriteResult};
+use nsclass_shared::runtime::Latch;
 use tokio_util::sync::CancellationToken;
 
 pub use fence::Fence;
@@ -62,6 +63,13 @@ impl Candidate {
     /// # Errors
     /// The leadership was lost, so the process must exit.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
+        let at_once = Latch::default();
+        at_once.set();
+        self.run_after(at_once, shutdown).await
+    }
+
+    /// The same, but it only watches the Lease until `may_lead` is set. The lease of a dead holder expires meanwhile.
+    pub(crate) async fn run_after(self, may_lead: Latch, shutdown: CancellationToken) -> anyhow::Result<()> {
         // If this task panics, the lease is no longer renewed, so writes must stop then too.
         let _closed_at_the_end = self.guard.closes_on_drop();
         let mut elector = Elector::new(&self.identity, self.timing);
@@ -70,7 +78,7 @@ impl Candidate {
         tracing::info!(lease = %self.lease, identity = self.identity, "started leader election");
         loop {
             self.publish(&elector);
-            match self.step(&mut elector, events.as_mut(), &shutdown).await? {
+            match self.step(&mut elector, events.as_mut(), &may_lead, &shutdown).await? {
                 Next::Again => {}
                 Next::Stop => break,
             }
@@ -82,7 +90,8 @@ impl Candidate {
     async fn step(
         &self,
         elector: &mut Elector,
-        mut events: impl Stream<Item = Result<LeaseEvent, LeaseError>> + Unpin,
+        events: impl Stream<Item = Result<LeaseEvent, LeaseError>> + Unpin,
+        may_lead: &Latch,
         shutdown: &CancellationToken,
     ) -> anyhow::Result<Next> {
         let now = self.guard.now();
@@ -99,15 +108,9 @@ impl Candidate {
                 self.metrics.leader.set(0);
                 bail!("leadership is lost: {lost}; exiting, so that another replica can lead");
             }
-            Action::Wait(until) => {
-                tokio::select! {
-                    () = shutdown.cancelled() => return Ok(Next::Stop),
-                    () = self.guard.sleep_until(until) => {}
-                    event = events.next() => match event {
-                        Some(event) => self.observe(elector, event),
-                        None => bail!("the watch of the lease ended"),
-                    },
-                }
+            Action::Wait(until) => return self.wait(elector, events, self.guard.sleep_until(until), shutdown).await,
+            Action::Write(_) if !may_lead.is_set() => {
+                return self.wait(elector, events, may_lead.wait(), shutdown).await;
             }
             Action::Read => {
                 let read = self.with_timeout(elector, now, self.lease.read());
@@ -136,6 +139,25 @@ impl Candidate {
                 };
                 elector.answered(now, self.guard.now(), answer);
             }
+        }
+        Ok(Next::Again)
+    }
+
+    /// Waits for `until`, or for the next event of the watch.
+    async fn wait(
+        &self,
+        elector: &mut Elector,
+        mut events: impl Stream<Item = Result<LeaseEvent, LeaseError>> + Unpin,
+        until: impl Future<Output = ()>,
+        shutdown: &CancellationToken,
+    ) -> anyhow::Result<Next> {
+        tokio::select! {
+            () = shutdown.cancelled() => return Ok(Next::Stop),
+            () = until => {}
+            event = events.next() => match event {
+                Some(event) => self.observe(elector, event),
+                None => bail!("the watch of the lease ended"),
+            },
         }
         Ok(Next::Again)
     }
@@ -186,9 +208,9 @@ impl Candidate {
         if state == State::Released {
             tracing::warn!(lease = %self.lease, "the instance is released; nsclass release --undo resumes writes");
         } else if let State::StandingBy(leader) = &state {
-            tracing::info!(leader, "another replica leads; standing by");
+            tracing::info!(leader, lease = %self.lease, "another replica leads; standing by");
         } else {
-            tracing::info!(identity = self.identity, transitions = elector.transitions(), "elected leader");
+            tracing::info!(identity = self.identity, transitions = elector.transitions(), lease = %self.lease, "elected leader");
         }
         self.standing.set(state);
     }

@@ -1,7 +1,7 @@
 //! `nsclass-controller`: see `--help`.
 
 use clap::Parser;
-use nsclass_controller::{args::Args, run::run};
+use nsclass_controller::{args::CommandLine, run::run_as};
 use nsclass_shared::runtime::run_process;
 use tokio_util::sync::CancellationToken;
 
@@ -15,5 +15,6 @@ fn main() -> std::process::ExitCode {
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     // An error means that the process already has a TLS provider.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    run_process("nsclass-controller", Args::parse(), |args, settings| run(args, settings, CancellationToken::new()))
+    let CommandLine { args, role, .. } = CommandLine::parse();
+    run_process("nsclass-controller", args, |args, settings| run_as(role, args, settings, CancellationToken::new()))
 }

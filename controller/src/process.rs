@@ -3,8 +3,10 @@
 pub mod args;
 pub(crate) mod definitions;
 pub(crate) mod duplicate_instance;
+mod handover;
 pub(crate) mod ready;
 pub(crate) mod reload;
 pub mod run;
 pub(crate) mod time;
 mod writeback;
+mod writer;

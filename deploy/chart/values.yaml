@@ -192,11 +192,19 @@ claims:
   enabled: false
 
 # Write-back: live objects are written back to Git, as GitProvider, GitTarget and WatchRule objects say. While it is disabled, these objects can be
-# created but have no effect. While it is enabled, the controller may read the Secrets that GitProviders name, in every namespace. For the kinds
-# that rules name, it needs `get, list, watch` from a ClusterRole with the label rbac.nsclass.io/aggregate-to-controller. It also needs the image that
-# the Dockerfile's target `writeback` builds; see docs/writeback.md.
+# created but have no effect. See docs/writeback.md.
 writeback:
   enabled: false
+  # Recommended: write-back runs in pods of its own, with their own account. They have the other values of `controller`, such as extraEnv, volumes
+  # and placement. Otherwise it runs inside the controller, which then needs the image for write-back and may read every Secret.
+  deployment:
+    enabled: false
+    # The image for write-back, as REPOSITORY:TAG or REPOSITORY@DIGEST. By default, that of `image`.
+    image: ""
+    replicas: 1
+    resources:
+      requests: { cpu: 50m, memory: 96Mi }
+      limits: { memory: 384Mi }
   # How often each branch is fetched while there is nothing to write, in seconds.
   pollSeconds: 60
   # The maximum size of a local copy of a repository. Copies are kept in an emptyDir, one for each branch, and are fetched again when lost.
@@ -204,14 +212,14 @@ writeback:
   # The age recipients (age1…) that Secrets are encrypted for, with the program `sops` in the image. If empty, Secrets are refused and counted.
   encryptTo: []
   # Whether a GitProvider can name a file:/// path, or a loopback, link-local or metadata address. Users who can write a GitProvider can then make
-  # the controller send requests to services that only its node can reach.
+  # write-back send requests to services that only its node can reach.
   allowLocal: false
   # Receives the API server's audit events through a Service, so that each commit has the author of its change.
   audit:
     enabled: false
     # The name of a Secret in the operator's namespace, with `tls.crt`, `tls.key`, and the `token` that the API server sends.
     secret: nsclass-audit
-    # The port of the controller and of the Service.
+    # The port of the pod and of the Service.
     port: 9444
     # A fixed address for the Service, because most API servers cannot resolve the names of Services.
     clusterIP: ""

@@ -162,6 +162,14 @@ pub fn controller_lease(instance: &str) -> String {
     format!("nsclass-controller-{instance}")
 }
 
+/// Name of the Lease of the process that writes back, whether that is a controller or not (folders.md F68).
+pub fn writeback_lease(instance: &str) -> String {
+    format!("nsclass-writeback-{instance}")
+}
+
+/// Annotation on the Lease of the controllers: the last leader that has left write-back to a process of its own.
+pub const WITHOUT_WRITEBACK_ANNOTATION: &str = "nsclass.io/without-writeback";
+
 /// Label on the namespace of an installation, by which another installation of the same instance finds it. Tenants
 /// cannot set it, because of its domain (class.md C19).
 pub fn installation_label(instance: &str) -> String {

@@ -27,4 +27,4 @@ mod watch;
 
 pub use reconcile::process::{Process, PublishEvent};
 pub use released::*;
-pub use run::start;
+pub use run::{ensure_key, start};

@@ -6,12 +6,14 @@ use std::sync::Arc;
 
 use nsclass_shared::{
     api::{ClusterWatchRule, GitProvider, GitTarget, WatchRule},
+    config::Config,
     runtime::{ChangeQueue, Latch, Supervisor},
     scope::Change,
 };
 use tokio_util::sync::CancellationToken;
 
 use self::setup::set_up;
+use crate::merge::store::Store;
 use crate::reconcile::{self, feed::feed, objects::Cache, parts::WriteBack, process::Process};
 
 /// Starts write-back.
@@ -22,6 +24,15 @@ pub async fn start(process: Process, tasks: &mut Supervisor, shutdown: &Cancella
     let changes = process.scope.subscribe("writeback");
     let parts = set_up(process, tasks, shutdown).await?;
     spawn(&parts, changes, tasks, shutdown);
+    Ok(())
+}
+
+/// Creates the key of the agreed states unless it exists, for a process that may only read it.
+///
+/// # Errors
+/// If a request fails, or the Secret has no key.
+pub async fn ensure_key(client: kube::Client, config: &Config) -> anyhow::Result<()> {
+    Store::new(client, &config.operator_namespace, &config.instance).read_key().await?;
     Ok(())
 }
 

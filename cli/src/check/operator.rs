@@ -5,7 +5,7 @@ use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{crds, lacking};
-use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease};
+use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease, writeback_lease};
 
 use super::Subject;
 use super::failure::Failure;
@@ -41,15 +41,17 @@ impl Subject<'_> {
 
     /// Before an install: the mark of an earlier installation would stop the new controller.
     pub(crate) async fn is_not_released(&self) -> Result<Outcome> {
-        self.lease().await?;
+        self.lease(&controller_lease(&self.installation.instance)).await?;
         Ok(Outcome::Passed("no earlier installation has left a released Lease".to_owned()))
     }
 
     /// The Lease. It is an error if the instance is released.
-    async fn lease(&self) -> Result<Option<Lease>> {
+    async fn lease(&self, name: &str) -> Result<Option<Lease>> {
         let Installation { instance, operator_namespace: namespace } = self.installation;
-        let (api, name) = (Api::<Lease>::namespaced(self.client.clone(), namespace), controller_lease(instance));
-        let lease = api.get_opt(&name).await.with_context(|| format!("cannot read Lease {namespace}/{name}"))?;
+        let lease = Api::<Lease>::namespaced(self.client.clone(), namespace)
+            .get_opt(name)
+            .await
+            .with_context(|| format!("cannot read Lease {namespace}/{name}"))?;
         match lease.as_ref().and_then(|lease| lease.annotations().get(RELEASED_ANNOTATION)) {
             None => Ok(lease),
             Some(since) => Err(Failure::error(
@@ -59,16 +61,26 @@ impl Subject<'_> {
         }
     }
 
-    /// A lease with a holder is not enough: a dead controller still holds its lease, but does not renew it.
     pub(crate) async fn controller_leads(&self) -> Result<Outcome> {
+        let instance = &self.installation.instance;
+        let holder = self.leader(&controller_lease(instance), "controller", "controller").await?;
+        Ok(Outcome::Passed(format!("{holder} leads instance {instance}")))
+    }
+
+    pub(super) async fn writer_leads(&self) -> Result<Outcome> {
+        let holder = self.leader(&writeback_lease(&self.installation.instance), "writer", "writeback").await?;
+        Ok(Outcome::Passed(format!("{holder} writes back")))
+    }
+
+    /// A lease with a holder is not enough: a dead process still holds its lease, but does not renew it.
+    async fn leader(&self, name: &str, process: &str, component: &str) -> Result<String> {
         let Installation { instance, operator_namespace: namespace } = self.installation;
-        let name = controller_lease(instance);
         let title = format!("Lease {namespace}/{name}");
         let mut first: Option<(String, String)> = None;
         let leader = until(self.timeout, async || {
-            let Some(lease) = self.lease().await? else {
+            let Some(lease) = self.lease(name).await? else {
                 return Err(Failure::error(
-                    format!("{title} does not exist: no controller of instance {instance} has ever run in {namespace}"),
+                    format!("{title} does not exist: no {process} of instance {instance} has ever run in {namespace}"),
                     "install the chart, or set the correct ones with --instance and --operator-namespace",
                 ));
             };
@@ -87,11 +99,11 @@ impl Subject<'_> {
             })
         });
         match leader.await? {
-            Ok(holder) => Ok(Outcome::Passed(format!("{holder} leads instance {instance}"))),
+            Ok(holder) => Ok(holder),
             Err(seen) => Err(Failure::error(
-                format!("no controller leads instance {instance} ({title}: {seen})"),
+                format!("no {process} leads instance {instance} ({title}: {seen})"),
                 format!(
-                    "run kubectl get pods -n {namespace} -l app.kubernetes.io/component=controller; the last line of its log shows \
+                    "run kubectl get pods -n {namespace} -l app.kubernetes.io/component={component}; the last line of its log shows \
                      why a pod failed, and /readyz?verbose why it is not ready"
                 ),
             )),

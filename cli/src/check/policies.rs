@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding};
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
-use nsclass_shared::config::Config;
+use nsclass_shared::config::{CertificateSource, Config};
 
 use super::Subject;
 use super::failure::Failure;
@@ -24,7 +24,7 @@ const REQUIRED: [&str; 6] = [
 const FOR_CLAIMS: [&str; 2] = ["claims", "confined"];
 
 impl Subject<'_> {
-    pub(super) async fn policies_deny(&self, config: Option<&Config>) -> Result<Outcome> {
+    pub(super) async fn policies_deny(&self, config: Option<&Config>, has_writer: bool) -> Result<Outcome> {
         let all = ListParams::default();
         let policies = Api::<ValidatingAdmissionPolicy>::all(self.client.clone()).list_metadata(&all).await;
         let policies = policies.context("cannot list ValidatingAdmissionPolicies")?;
@@ -37,11 +37,15 @@ impl Subject<'_> {
             policies.iter().any(|policy| policy.name_any() == name) && actions.any(|action| action == "Deny")
         };
         let mut missing = REQUIRED.map(str::to_owned).to_vec();
-        let mut remedy = "run helm upgrade with policies.enabled, or kubectl apply -f deploy/policies";
+        let mut remedy = "run helm upgrade with policies.enabled, or apply the policies in deploy/manifests.yaml";
         if let Some(config) = config.filter(|config| config.claims.enabled) {
             missing.extend(FOR_CLAIMS.map(|name| format!("nsclass-{}-{name}", config.instance)));
             remedy = "run helm upgrade with policies.enabled and claims.enabled";
         }
+        let registers = config.is_some_and(|config| config.certificates.source == CertificateSource::BuiltIn);
+        let of_accounts = [registers.then_some("own-webhook"), has_writer.then_some("writeback")];
+        missing
+            .extend(of_accounts.iter().flatten().map(|name| format!("nsclass-{}-{name}", self.installation.instance)));
         missing.retain(|name| !denies(name));
         if !missing.is_empty() {
             return Err(Failure::error(

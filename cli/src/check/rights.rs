@@ -5,7 +5,7 @@ use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessR
 use k8s_openapi::api::rbac::v1::{ClusterRoleBinding, PolicyRule};
 use kube::Api;
 use kube::api::PostParams;
-use nsclass_shared::class::rights::own::{Grant, Place};
+use nsclass_shared::class::rights::own::{Grant, Place, WritebackGrant};
 use nsclass_shared::config::{CertificateSource, Config};
 use nsclass_shared::licence::GateMode;
 
@@ -78,36 +78,64 @@ impl Subject<'_> {
         Ok(missing)
     }
 
-    pub(super) async fn controller_has_rights(&self, config: &Config) -> Result<Outcome> {
-        let (instance, home) = (&config.instance, &config.operator_namespace);
-        let prefix = format!("nsclass-{instance}");
-        let binding =
-            Api::<ClusterRoleBinding>::all(self.client.clone()).get_opt(&format!("{prefix}-controller")).await;
-        let binding = binding.context("cannot read the controller's ClusterRoleBinding")?;
-        let name = binding.and_then(|binding| binding.subjects?.into_iter().next());
-        let account = [home.clone(), name.map_or_else(|| "nsclass-controller".to_owned(), |subject| subject.name)];
-        let (own, mut missing) = (config.own_objects(&prefix), Vec::new());
-        for grant in grants(config) {
-            let namespace = match grant.place() {
+    /// The namespace and the name of the account that the chart has for a component.
+    pub(super) async fn account_of(&self, component: &str) -> Result<Option<[String; 2]>> {
+        let name = format!("nsclass-{}-{component}", self.installation.instance);
+        let binding = Api::<ClusterRoleBinding>::all(self.client.clone()).get_opt(&name).await;
+        let binding = binding.with_context(|| format!("cannot read ClusterRoleBinding {name}"))?;
+        let subject = binding.and_then(|binding| binding.subjects?.into_iter().next());
+        Ok(subject.map(|subject| [self.installation.operator_namespace.clone(), subject.name]))
+    }
+
+    async fn ensure_granted(
+        &self,
+        process: &str,
+        account: &[String; 2],
+        granted: impl IntoIterator<Item = (Place, Vec<PolicyRule>)>,
+    ) -> Result<()> {
+        let mut missing = Vec::new();
+        for (place, rules) in granted {
+            let namespace = match place {
                 Place::Cluster => None,
-                Place::Home => Some(home.as_str()),
+                Place::Home => Some(account[0].as_str()),
                 Place::Default => Some("default"),
             };
-            for rule in grant.rules(&own) {
+            for rule in rules {
                 for right in rights_in(&rule) {
                     let name = rule.resource_names.iter().flatten().next().cloned();
                     let asked = ResourceAttributes { name, ..attributes(&right, namespace) };
-                    if !missing.contains(&right) && !account_may(&self.client, &account, asked).await? {
+                    if !missing.contains(&right) && !account_may(&self.client, account, asked).await? {
                         missing.push(right);
                     }
                 }
             }
         }
-        let shown = account.join("/");
-        if !missing.is_empty() {
-            let what = format!("the controller's ServiceAccount {shown} may not {}", missing.join(", "));
-            return Err(Failure::error(what, "run helm upgrade, which restores its roles"));
+        if missing.is_empty() {
+            return Ok(());
         }
+        let what = format!("the {process}'s ServiceAccount {} may not {}", account.join("/"), missing.join(", "));
+        Err(Failure::error(what, "run helm upgrade, which restores its roles"))
+    }
+
+    pub(super) async fn writer_has_rights(&self, account: &[String; 2]) -> Result<Outcome> {
+        let grants = [WritebackGrant::Cluster, WritebackGrant::Namespace, WritebackGrant::Lease];
+        self.ensure_granted(
+            "writer",
+            account,
+            grants.map(|grant| (grant.place(), grant.rules(&self.installation.instance))),
+        )
+        .await?;
+        Ok(Outcome::Passed("the writer has its own permissions".to_owned()))
+    }
+
+    pub(super) async fn controller_has_rights(&self, config: &Config, has_writer: bool) -> Result<Outcome> {
+        let (instance, home) = (&config.instance, &config.operator_namespace);
+        let account =
+            self.account_of("controller").await?.unwrap_or_else(|| [home.clone(), "nsclass-controller".to_owned()]);
+        let (own, shown) = (config.own_objects(&format!("nsclass-{instance}")), account.join("/"));
+        let granted = grants(config, has_writer).map(|grant| (grant.place(), grant.rules(&own)));
+        let key = has_writer.then(|| (Place::Home, WritebackGrant::Key.rules(instance)));
+        self.ensure_granted("controller", &account, granted.chain(key)).await?;
         let classes = classes_without_rights(&self.client, &account).await?;
         if classes.is_empty() {
             return Ok(Outcome::Passed("the controller has its own permissions, and those for all classes".to_owned()));
@@ -122,8 +150,8 @@ impl Subject<'_> {
 }
 
 /// The grants that the controller needs with this configuration.
-fn grants(config: &Config) -> impl Iterator<Item = Grant> {
-    Grant::ALL.into_iter().filter(|grant| match grant {
+fn grants(config: &Config, has_writer: bool) -> impl Iterator<Item = Grant> {
+    Grant::ALL.into_iter().filter(move |grant| match grant {
         Grant::ControllerCluster | Grant::ControllerNamespace | Grant::ControllerEvents => true,
         Grant::ControllerCertificates | Grant::ControllerWebhooks => {
             config.certificates.source == CertificateSource::BuiltIn
@@ -131,7 +159,7 @@ fn grants(config: &Config) -> impl Iterator<Item = Grant> {
         Grant::ControllerClaims => config.claims.enabled,
         Grant::ControllerUsage => config.usage.enabled,
         Grant::ControllerLicence => config.gate.mode != GateMode::None,
-        Grant::ControllerWriteback => config.writeback.enabled,
+        Grant::ControllerWriteback => config.writeback.enabled && !has_writer,
         _ => false,
     })
 }

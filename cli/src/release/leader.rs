@@ -8,7 +8,7 @@ use k8s_openapi::api::coordination::v1::Lease;
 use kube::api::{ObjectMeta, Patch, PostParams};
 use kube::{Api, Resource, ResourceExt};
 use nsclass_shared::lease::LONGEST_LEASE;
-use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease};
+use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease, writeback_lease};
 use serde_json::json;
 use tokio::time::sleep;
 
@@ -110,12 +110,23 @@ impl Task<'_> {
         })
     }
 
-    /// Waits until the lease is given up, or is not renewed for its whole duration. Only the local clock is used.
+    /// Waits until no controller leads, and no process writes back.
     pub(super) async fn until_free(&self, timeout: Duration, out: &mut Output) -> Result<String> {
+        let free = self.until_given_up(&self.lease_name(), timeout, out).await?;
+        match self.until_given_up(&writeback_lease(&self.command.installation.instance), timeout, out).await {
+            Err(error) if matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code == 403) => {
+                Ok(format!("{free}; write-back stops too, but you may not read its Lease to wait for that"))
+            }
+            stopped => stopped.map(|_| free),
+        }
+    }
+
+    /// Waits until a lease is given up, or is not renewed for its whole duration. Only the local clock is used.
+    async fn until_given_up(&self, name: &str, timeout: Duration, out: &mut Output) -> Result<String> {
         let begin = Instant::now();
         let mut seen: Option<(String, Instant)> = None;
         loop {
-            let lease = self.leases().get_opt(&self.lease_name()).await.with_context(|| self.lease_title())?;
+            let lease = self.leases().get_opt(name).await.with_context(|| format!("Lease {name}"))?;
             let Some((lease, holder)) = lease.and_then(|lease| holder(&lease).map(|holder| (lease, holder))) else {
                 return Ok("no controller leads".to_owned());
             };

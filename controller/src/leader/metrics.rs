@@ -27,12 +27,35 @@ impl LeaderMetrics {
                 &["request"],
             )?,
         };
+        metrics.registered(registry)
+    }
+
+    /// Those of the Lease of write-back.
+    pub(crate) fn of_writeback(registry: &Registry) -> prometheus::Result<Self> {
+        let metrics = Self {
+            leader: IntGauge::new("nsclass_writeback_leader", "1 while this process is the one that writes back.")?,
+            transitions: IntGauge::new(
+                "nsclass_writeback_lease_transitions",
+                "How often the process that writes back has changed.",
+            )?,
+            failures: IntCounterVec::new(
+                Opts::new(
+                    "nsclass_writeback_lease_failures_total",
+                    "Failed requests for the lease of write-back, by request.",
+                ),
+                &["request"],
+            )?,
+        };
+        metrics.registered(registry)
+    }
+
+    fn registered(self, registry: &Registry) -> prometheus::Result<Self> {
         for request in ["read", "write", "watch"] {
-            metrics.failures.with_label_values(&[request]);
+            self.failures.with_label_values(&[request]);
         }
-        registry.register(Box::new(metrics.leader.clone()))?;
-        registry.register(Box::new(metrics.transitions.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        Ok(metrics)
+        registry.register(Box::new(self.leader.clone()))?;
+        registry.register(Box::new(self.transitions.clone()))?;
+        registry.register(Box::new(self.failures.clone()))?;
+        Ok(self)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 use nsclass_shared::{
     config::Config,
     runtime::{CommonArgs, ConfigSource},
@@ -13,6 +13,32 @@ use nsclass_shared::{
 /// The cluster is found as kubectl does it: from $KUBECONFIG, ~/.kube/config, or the pod's service account.
 #[derive(Parser, Debug, Clone)]
 #[command(name = "nsclass-controller", version, about, long_about, after_help = EXAMPLES)]
+#[non_exhaustive]
+pub struct CommandLine {
+    /// The flags that have a setting in the file, and those that all processes share.
+    #[command(flatten)]
+    pub args: Args,
+
+    /// What this process does if write-back is enabled.
+    #[arg(long, env = "NSCLASS_ROLE", value_name = "ROLE", default_value = "all")]
+    pub role: Role,
+}
+
+/// What a process does if write-back is enabled.
+#[derive(ValueEnum, Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Role {
+    /// Classes and write-back.
+    All,
+    /// Classes. Another process has the role `writeback`.
+    Controller,
+    /// Only write-back.
+    Writeback,
+}
+
+/// The command line without the role.
+#[derive(Parser, Debug, Clone)]
+#[command(name = "nsclass-controller", version, about, after_help = EXAMPLES)]
 pub struct Args {
     /// The flags that all processes share.
     #[command(flatten)]

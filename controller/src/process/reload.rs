@@ -2,14 +2,24 @@
 
 use std::sync::Arc;
 
+use arc_swap::ArcSwap;
 use kube::ResourceExt;
-use nsclass_shared::config::Settings;
+use nsclass_shared::{config::Settings, runtime::Scope};
 
 use crate::{namespace::scope, state::context::Context, watch::watches};
 
 /// Applies new settings, and enqueues everything that they may affect.
-pub fn take(context: &Context, mut settings: Settings) {
-    let now = context.settings();
+pub fn take(context: &Context, settings: Settings) {
+    store(&context.settings, &context.scope, settings);
+    context.certificates.request_reconcile();
+    context.licence.settings_changed.notify_one();
+    watches::enqueue_labelled(context);
+    context.classes.watched().state().iter().for_each(|class| context.class_queue.add(&class.name_any()));
+}
+
+/// Stores new settings, and applies their scope.
+pub(super) fn store(current: &ArcSwap<Settings>, managed: &Scope, mut settings: Settings) {
+    let now = current.load_full();
     let fixed = |s: &Settings| {
         let c = &s.config;
         let parts = (c.controller.clone(), c.leader_election.clone(), c.writeback.clone(), c.certificates.source);
@@ -25,10 +35,6 @@ pub fn take(context: &Context, mut settings: Settings) {
     }
     scope::log_empty_selector(&settings);
     let rule = settings.scope.clone();
-    context.settings.store(Arc::new(settings));
-    context.scope.set_rule(&rule);
-    context.certificates.request_reconcile();
-    context.licence.settings_changed.notify_one();
-    watches::enqueue_labelled(context);
-    context.classes.watched().state().iter().for_each(|class| context.class_queue.add(&class.name_any()));
+    current.store(Arc::new(settings));
+    managed.set_rule(&rule);
 }

@@ -32,13 +32,14 @@ use crate::{
     namespace::reconcile,
     namespace::roles,
     namespace::scope,
-    process::args::Args,
+    process::args::{Args, Role},
     process::definitions,
     process::duplicate_instance,
     process::ready::Ready,
     process::reload,
     process::time,
     process::writeback,
+    process::writer,
     state::bindings::{Bindings, Guarded},
     state::classes::{self, Classes},
     state::context::{Context, Listed, WatchedDefinition},
@@ -65,6 +66,31 @@ const GRACE: Duration = Duration::from_secs(25);
 /// # Errors
 /// The cluster cannot be used, or a task failed.
 pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
+    run_as(Role::All, args, settings, shutdown).await
+}
+
+/// The same in this role.
+///
+/// # Errors
+/// As [`run`].
+pub async fn run_as(role: Role, args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
+    let mut tasks = Supervisor::new(shutdown.clone());
+    match role {
+        Role::Writeback => writer::start(args, settings, &mut tasks, &shutdown).await?,
+        Role::All | Role::Controller => start(role, args, settings, &mut tasks, &shutdown).await?,
+    }
+    tasks.run(GRACE).await?;
+    tracing::info!("stopped");
+    Ok(())
+}
+
+async fn start(
+    role: Role,
+    args: Args,
+    settings: Settings,
+    tasks: &mut Supervisor,
+    shutdown: &CancellationToken,
+) -> anyhow::Result<()> {
     let guard = LeaderGuard::default();
     let clients = connect(&guard).await?;
     let client = clients.gated;
@@ -106,19 +132,25 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     });
     tracing::info!(address = %listener.local_addr()?, workers, "starting");
 
-    let mut tasks = Supervisor::new(shutdown.clone());
     tasks.spawn("signals", stop_on_signal(shutdown.clone()));
     let (readiness, registry) = (Arc::new(Ready(context.clone())), context.metrics.registry.clone());
     tasks.spawn("admin", serve_admin(listener, readiness, registry, managed.routes(), shutdown.clone()));
-    let candidate =
-        Candidate { lease, identity: identity(), timing, guard, standing, metrics: context.metrics.leader.clone() };
+    let (identity, leads) = (identity(), Latch::default());
+    let candidate = Candidate {
+        lease,
+        identity: identity.clone(),
+        timing,
+        guard,
+        standing,
+        metrics: context.metrics.leader.clone(),
+    };
     tasks.spawn("lease", candidate.run(shutdown.clone()));
     tasks.spawn("follow the scope", {
         let context = context.clone();
         managed.subscribe("namespaces").follow(move |change| scope::on_change(&context, change), shutdown.clone())
     });
     tasks.spawn("watch namespaces", scope_task.run(client, shutdown.clone()));
-    let timelines = watch_own_kinds(&context, class_writer, &mut tasks, &shutdown);
+    let timelines = watch_own_kinds(&context, class_writer, tasks, shutdown);
     tasks.spawn("follow configuration", {
         let (config, metrics) = (context.settings().config.clone(), context.metrics.reloads.clone());
         let context = context.clone();
@@ -130,14 +162,15 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     tasks.spawn("certificates", certs::run(certificates(&context), shutdown.clone()));
     tasks.spawn("events", write_events(context.clone(), shutdown.clone()));
     tasks.spawn("count", count(context.clone(), shutdown.clone()));
-    tasks.spawn("start leading", start_leading(context.clone(), timelines, shutdown.clone()));
+    tasks.spawn("start leading", start_leading(context.clone(), timelines, leads.clone(), shutdown.clone()));
     tasks.spawn("classes", class_reconcile::work(context.clone(), shutdown.clone()));
-    writeback::start(&context, &mut tasks, &shutdown).await?;
     tasks.spawn("namespaces", reconcile::work(context.clone(), workers, shutdown.clone()));
     tasks.spawn("deferred bindings", deferred_bindings::write(context.clone(), shutdown.clone()));
-    tasks.run(GRACE).await?;
-    tracing::info!("stopped");
-    Ok(())
+    match role {
+        _ if !context.settings().config.writeback.enabled => Ok(()),
+        Role::All => writeback::start_inside(&context, identity, leads, tasks, shutdown).await,
+        _ => writeback::leave_to_writer(&context, identity, leads, tasks, shutdown),
+    }
 }
 
 /// Starts the watches of classes, bindings and CRDs. Returns the timelines of the first two.
@@ -206,10 +239,11 @@ fn certificates(context: &Context) -> certs::Handles {
 
 /// Waits for the election and for the first complete list of each watch, then opens the queues and starts the watches
 /// of managed and of copied objects. Before that, an object that is missing in a store may exist. Fails if another
-/// installation of this instance leads, or if the cluster has gone back in time.
+/// installation of this instance leads, or if the cluster has gone back in time. Otherwise it sets `leads`.
 async fn start_leading(
     context: Arc<Context>,
     timelines: [Timeline; 2],
+    leads: Latch,
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     let elected = async {
@@ -225,6 +259,7 @@ async fn start_leading(
         () = shutdown.cancelled() => return Ok(()),
         alone = elected => alone?,
     }
+    leads.set();
     context.removals.resume(&context.bindings, &context.settings().config);
     context.namespace_queue.open();
     context.class_queue.open();

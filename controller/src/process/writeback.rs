@@ -1,29 +1,54 @@
-//! Starts write-back with the shared state of this process.
+//! What the controller does about write-back: it runs it, or leaves it to a process of its own (folders.md F68).
 
 use std::sync::Arc;
 
-use nsclass_shared::runtime::Supervisor;
+use nsclass_shared::names::writeback_lease;
+use nsclass_shared::runtime::{Latch, Supervisor};
 use nsclass_writeback::{Process, report::Leadership};
 use tokio_util::sync::CancellationToken;
 
-use crate::{leader::LeaderGuard, state::context::Context};
+use super::handover;
+use crate::leader::connect::connect;
+use crate::leader::{Candidate, LeaderGuard, LeaderMetrics, LeaseApi};
+use crate::state::context::Context;
 
-/// Starts write-back if it is enabled in the configuration.
+/// Starts write-back with the shared state of this process. Once the controller `leads`, it takes the Lease of write-back too.
 ///
 /// # Errors
-/// The port of the audit webhook cannot be opened, or its token cannot be read.
-pub async fn start(context: &Arc<Context>, tasks: &mut Supervisor, shutdown: &CancellationToken) -> anyhow::Result<()> {
-    if !context.settings().config.writeback.enabled {
-        return Ok(());
-    }
+/// The cluster does not respond, the port of the audit webhook cannot be opened, or its token cannot be read.
+pub(super) async fn start_inside(
+    context: &Arc<Context>,
+    identity: String,
+    leads: Latch,
+    tasks: &mut Supervisor,
+    shutdown: &CancellationToken,
+) -> anyhow::Result<()> {
+    let (config, guard) = (context.settings().config.clone(), LeaderGuard::default());
+    let (clients, metrics) = (connect(&guard).await?, LeaderMetrics::of_writeback(&context.metrics.registry)?);
+    let lease = LeaseApi::new(clients.lease, &config.operator_namespace, &writeback_lease(&config.instance));
+    let (client, guard) = if lease.is_forbidden().await? {
+        tracing::warn!(%lease, "the controller may not use this Lease; writing back without it");
+        let (leads, shutdown) = (leads.clone(), shutdown.clone());
+        tasks.spawn("metric of write-back", async move {
+            metrics.leader.set(shutdown.run_until_cancelled(leads.wait()).await.is_some().into());
+            shutdown.cancelled().await;
+            Ok(())
+        });
+        (context.client.clone(), context.guard.clone())
+    } else {
+        let timing = config.leader_election.timing();
+        let candidate = Candidate { lease, identity, timing, guard: guard.clone(), standing: Arc::default(), metrics };
+        tasks.spawn("lease of write-back", candidate.run_after(leads.clone(), shutdown.clone()));
+        (clients.gated, guard)
+    };
     let (settings, events) = (context.clone(), context.clone());
     let process = Process {
-        client: context.client.clone(),
+        client,
         scope: context.scope.clone(),
         kinds: context.kinds.clone(),
         settings: Arc::new(move || settings.settings()),
-        leadership: Arc::new(context.guard.clone()),
-        preconditions: vec![context.listed.namespaces.clone(), context.guard.election().clone()],
+        preconditions: vec![leads, guard.election().clone()],
+        leadership: Arc::new(BothLeases(context.guard.clone(), guard)),
         registry: context.metrics.registry.clone(),
         watch_errors: context.metrics.watch_errors.clone(),
         publish_event: Arc::new(move |about, reason, is_warning, note| {
@@ -31,6 +56,33 @@ pub async fn start(context: &Arc<Context>, tasks: &mut Supervisor, shutdown: &Ca
         }),
     };
     nsclass_writeback::start(process, tasks, shutdown).await
+}
+
+/// Lets another process write back, once the controller `leads`.
+pub(super) fn leave_to_writer(
+    context: &Context,
+    identity: String,
+    leads: Latch,
+    tasks: &mut Supervisor,
+    shutdown: &CancellationToken,
+) -> anyhow::Result<()> {
+    // The gauge stays zero here, so that the alert fires if no writer runs at all.
+    LeaderMetrics::of_writeback(&context.metrics.registry)?;
+    let (client, config, shutdown) = (context.client.clone(), context.settings().config.clone(), shutdown.clone());
+    tasks.spawn("hand write-back over", async move {
+        shutdown.run_until_cancelled(handover::offer(&client, &config, &identity, &leads)).await;
+        Ok(())
+    });
+    Ok(())
+}
+
+/// A push inside the controller needs its Lease too, because the next leader may not use that of write-back.
+struct BothLeases(LeaderGuard, LeaderGuard);
+
+impl Leadership for BothLeases {
+    fn begin(&self) -> Option<Box<dyn Send>> {
+        Some(Box::new((self.0.begin()?, self.1.begin()?)))
+    }
 }
 
 impl Leadership for LeaderGuard {

@@ -291,6 +291,21 @@ groups:
         Run nsclass explain with the name of the home. An edit of a class, a guarded key or a lower limit causes this. Undo that,
         raise the limit, or delete namespaces. The operator deletes none for it.
       runbook_section: docs/reference/alerts.md#nsclasshomeoverlimit
+  - alert: NsclassWritebackDown
+    expr: max by (namespace, app_kubernetes_io_instance) (nsclass_writeback_leader) == 0
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: No process writes back.
+      description: >-
+        For five minutes, no process has held the Lease of write-back. Live changes do not reach Git, and the status of each
+        GitTarget is out of date.
+      runbook: >-
+        Check its pods: kubectl get pods -A -l app.kubernetes.io/name=nsclass,app.kubernetes.io/component=writeback. If a pod is not
+        ready, /readyz?verbose says what is missing. If it runs out of memory, raise writeback.deployment.resources. If write-back
+        runs inside the controller, see NsclassNoLeader.
+      runbook_section: docs/reference/alerts.md#nsclasswritebackdown
   - alert: NsclassWritebackNotReady
     expr: max by (namespace, app_kubernetes_io_instance, reason) (nsclass_writeback_targets_not_ready) > 0
     for: 15m

@@ -40,12 +40,12 @@ writeback:
   {{- end }}
 {{- end -}}
 
-{{- /* Not empty if the controller receives audit events. */ -}}
+{{- /* Not empty if write-back receives audit events. */ -}}
 {{- define "nsclass.audits" -}}
 {{- if and (.Values.writeback).enabled ((.Values.writeback).audit).enabled }}true{{ end -}}
 {{- end -}}
 
-{{- /* The configuration file of both processes. */ -}}
+{{- /* The configuration file of all processes. */ -}}
 {{- define "nsclass.config" -}}
 {{ include "nsclass.config.fixed" . }}
 scope:

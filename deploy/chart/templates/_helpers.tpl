@@ -16,6 +16,7 @@ nsclass-{{ .Values.instance }}
 
 {{- define "nsclass.controllerName" -}}{{ include "nsclass.fullname" . }}-controller{{- end -}}
 {{- define "nsclass.webhookName" -}}{{ include "nsclass.fullname" . }}-webhook{{- end -}}
+{{- define "nsclass.writebackName" -}}{{ include "nsclass.fullname" . }}-writeback{{- end -}}
 {{- define "nsclass.hooksName" -}}{{ include "nsclass.fullname" . }}-hooks{{- end -}}
 
 {{- define "nsclass.labels" -}}
@@ -44,6 +45,17 @@ app.kubernetes.io/component: {{ index . 1 }}
 {{- else if and (not .tag) (hasPrefix (printf "%s@" .repository) $published) }}{{ $published }}
 {{- else }}{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
 {{- end -}}
+{{- end -}}
+
+{{- /* The component that writes back: writeback, controller, or none. */ -}}
+{{- define "nsclass.writer" -}}
+{{- if (.Values.writeback).enabled }}{{ if (.Values.writeback.deployment).enabled }}writeback{{ else }}controller{{ end }}{{ end -}}
+{{- end -}}
+
+{{- /* The components with a Deployment, with spaces between them. */ -}}
+{{- define "nsclass.components" -}}
+{{- include "nsclass.deprecated" . -}}
+{{- list "controller" "webhook" (include "nsclass.writer" .) | compact | uniq | join " " -}}
 {{- end -}}
 
 {{- /* The rules of a role, generated from shared/src/class/rights/own.rs: (list . FILE). */ -}}

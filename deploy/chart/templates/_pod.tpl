@@ -43,10 +43,10 @@ imagePullSecrets:
 {{- include "nsclass.override" (list $defaults .containerSecurityContext) -}}
 {{- end -}}
 
-{{- /* The labels of the pods of a component: (list . COMPONENT). */ -}}
+{{- /* The labels of the pods of a component: (list . COMPONENT). Write-back has the values of the controller. */ -}}
 {{- define "nsclass.podLabels" -}}
 {{- $values := (index . 0).Values -}}
-{{- $own := (get $values (index . 1)).podLabels | default dict -}}
+{{- $own := (get $values (index . 1 | replace "writeback" "controller")).podLabels | default dict -}}
 {{- toYaml (merge (include "nsclass.selector" . | fromYaml) $own ($values.commonLabels | default dict)) -}}
 {{- end -}}
 
@@ -57,7 +57,7 @@ imagePullSecrets:
 {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" -}}
 {{- $defaults = append $defaults (dict "maxSkew" 1 "topologyKey" . "whenUnsatisfiable" "ScheduleAnyway" "labelSelector" $selector) -}}
 {{- end -}}
-{{- toYaml ((get (index . 0).Values (index . 1)).topologySpreadConstraints | default $defaults) -}}
+{{- toYaml ((get (index . 0).Values (index . 1 | replace "writeback" "controller")).topologySpreadConstraints | default $defaults) -}}
 {{- end -}}
 
 {{- /* /livez: the process runs. /readyz: the process can do its work, also as a standby. */ -}}

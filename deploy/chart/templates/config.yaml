@@ -22,4 +22,13 @@ metadata:
   name: nsclass-controller-{{ .Values.instance }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "nsclass.labels" . | nindent 4 }}
+{{- if .Values.writeback.enabled }}
+---
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata:
+  name: nsclass-writeback-{{ .Values.instance }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "nsclass.labels" . | nindent 4 }}
+{{- end }}
 {{- end }}

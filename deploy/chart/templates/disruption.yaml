@@ -1,5 +1,5 @@
 {{- if .Values.podDisruptionBudget.enabled -}}
-{{- range $component := list "controller" "webhook" -}}
+{{- range $component := include "nsclass.components" . | splitList " " -}}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

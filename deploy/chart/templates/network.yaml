@@ -1,6 +1,6 @@
 {{- if .Values.networkPolicy.enabled -}}
 {{- $peers := .Values.networkPolicy.metricsFrom | default list -}}
-{{- range $component := list "controller" "webhook" -}}
+{{- range $component := include "nsclass.components" . | splitList " " -}}
 ---
 # Egress is not restricted, because the chart does not know the addresses of the API server.
 apiVersion: networking.k8s.io/v1
@@ -27,7 +27,7 @@ spec:
         matchLabels: {{- include "nsclass.selector" (list $ "controller") | nindent 10 }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- else if include "nsclass.audits" $ }}
+  {{- else if and (include "nsclass.audits" $) (eq $component (include "nsclass.writer" $)) }}
   - ports:
     - { port: audit }
     {{- with $.Values.networkPolicy.admissionFrom }}

@@ -14,5 +14,7 @@ mod rendered;
 mod rights;
 mod stage;
 mod start;
+mod tokens;
 mod values;
 mod webhooks;
+mod writer;

@@ -198,7 +198,7 @@ impl Store {
     }
 
     /// Reads the key of the instance, or creates it. It is in a Secret, because more users may read revisions.
-    async fn read_key(&self) -> Result<Key, StoreError> {
+    pub(crate) async fn read_key(&self) -> Result<Key, StoreError> {
         let name = agreed_state_key(&self.instance);
         if let Some(secret) = request(self.secrets.get_opt(&name)).await? {
             let key = secret.data.and_then(|mut data| data.remove("key")).filter(|key| !key.0.is_empty());

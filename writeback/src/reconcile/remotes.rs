@@ -11,6 +11,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use nsclass_shared::{
     api::GitProvider,
+    config::Config,
     runtime::{Scoped, ScopedClient},
 };
 use tokio::time::{Instant, timeout};
@@ -50,7 +51,7 @@ struct Cached {
 impl Remotes {
     /// Reads the Secrets of new and changed providers, and of those whose cache entry has expired. Removes all other
     /// providers.
-    pub(super) async fn refresh(&mut self, client: &ScopedClient, providers: &[Arc<GitProvider>], allow_local: bool) {
+    pub(super) async fn refresh(&mut self, client: &ScopedClient, providers: &[Arc<GitProvider>], config: &Config) {
         let names: HashSet<Name> = providers.iter().map(name).collect();
         self.0.retain(|name, _| names.contains(name));
         let now = Instant::now();
@@ -64,13 +65,14 @@ impl Remotes {
         let read = stream::iter(due).map(|provider| {
             let client = client.clone();
             async move {
-                let data = timeout(TIMEOUT, secret(&client, &provider)).await.unwrap_or(Err(ReadError::NoAnswer));
+                let data =
+                    timeout(TIMEOUT, secret(&client, &provider, config)).await.unwrap_or(Err(ReadError::NoAnswer));
                 (provider, data)
             }
         });
         for (provider, data) in read.buffer_unordered(MAX_CONCURRENT_READS).collect::<Vec<_>>().await {
             let remote = match data {
-                Ok(data) => remote(&provider, data.as_ref(), allow_local),
+                Ok(data) => remote(&provider, data.as_ref(), config.writeback.allow_local),
                 Err(ReadError::Missing(fault)) => Err(fault),
                 // Keep the cached Secret if the API server cannot be reached.
                 Err(ReadError::NoAnswer) => continue,
@@ -112,7 +114,11 @@ enum ReadError {
 }
 
 /// Reads the Secret of a provider, or returns `None` if it has none.
-async fn secret(client: &ScopedClient, provider: &GitProvider) -> Result<Option<BTreeMap<String, Vec<u8>>>, ReadError> {
+async fn secret(
+    client: &ScopedClient,
+    provider: &GitProvider,
+    config: &Config,
+) -> Result<Option<BTreeMap<String, Vec<u8>>>, ReadError> {
     let Some(reference) = &provider.spec.secret_ref else { return Ok(None) };
     match client.get::<Secret>(&provider.namespace().unwrap_or_default(), &reference.name).await {
         Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(ReadError::OutOfScope),
@@ -125,13 +131,22 @@ async fn secret(client: &ScopedClient, provider: &GitProvider) -> Result<Option<
         ))),
         Err(kube::Error::Api(status)) if status.code == 403 => Err(ReadError::Missing(fault(
             format!("the operator may not read Secret {}", reference.name),
-            "grant the operator's ServiceAccount the verb get on Secrets in this namespace",
+            &how_to_allow(&provider.namespace().unwrap_or_default(), config),
         ))),
         Err(error) => {
             tracing::warn!(secret = reference.name, %error, "could not read the Secret of a GitProvider; still using its last known contents");
             Err(ReadError::NoAnswer)
         }
     }
+}
+
+/// The chart names the account of write-back like the Service of the webhook.
+fn how_to_allow(namespace: &str, Config { instance, operator_namespace, certificates, .. }: &Config) -> String {
+    let prefix = certificates.service.strip_suffix("-webhook").unwrap_or("nsclass");
+    format!(
+        "let it read the Secrets of this namespace; for the Deployment of write-back, run: kubectl create rolebinding nsclass-writeback \
+         -n {namespace} --clusterrole nsclass-{instance}-writeback-secrets --serviceaccount {operator_namespace}:{prefix}-writeback"
+    )
 }
 
 /// Builds the access data. For an invalid provider this fails; its status gets the reason from the rules for providers.

@@ -57,7 +57,7 @@ impl Reconciler {
             |provider: &&Arc<GitProvider>| scope.verdict(&provider.namespace().unwrap_or_default()) == Verdict::InScope;
         let used: Vec<_> = seen.providers.iter().filter(in_scope).cloned().collect();
         let client = ScopedClient::new(self.parts.process.client.clone(), self.parts.process.scope.handle().clone());
-        self.remotes.refresh(&client, &used, allow_local).await;
+        self.remotes.refresh(&client, &used, &(self.parts.process.settings)().config).await;
         let answers = self.readers.answers();
         let evaluation = evaluate(&World {
             providers: &seen.providers,

@@ -14,6 +14,10 @@ spec:
   - subjects:
     - kind: ServiceAccount
       serviceAccount: { name: {{ include "nsclass.controllerName" . | quote }}, namespace: {{ .Release.Namespace | quote }} }
+    {{- if eq (include "nsclass.writer" .) "writeback" }}
+    - kind: ServiceAccount
+      serviceAccount: { name: {{ include "nsclass.writebackName" . | quote }}, namespace: {{ .Release.Namespace | quote }} }
+    {{- end }}
     resourceRules:
     - apiGroups: [coordination.k8s.io]
       resources: [leases]

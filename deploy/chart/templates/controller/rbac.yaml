@@ -22,7 +22,7 @@ rules:
 {{- if eq .Values.certificates.source "BuiltIn" }}
 {{ include "nsclass.rights" (list . "controller-webhooks") }}
 {{- end }}
-{{- if .Values.writeback.enabled }}
+{{- if eq (include "nsclass.writer" .) "controller" }}
 {{ include "nsclass.rights" (list . "controller-writeback") }}
 {{- end }}
 {{- if (.Values.claims).enabled }}
@@ -49,9 +49,11 @@ rules:
 {{ include "nsclass.rights" (list . "controller-namespace") }}
 {{- if eq .Values.certificates.source "BuiltIn" }}
 {{ include "nsclass.rights" (list . "controller-certificates") }}
-{{- else if .Values.writeback.enabled }}
-# To create the key of the agreed state. The rights for certificates include this one.
-- { apiGroups: [''], resources: [secrets], verbs: [create] }
+{{- end }}
+{{- if .Values.writeback.enabled }}
+{{ include "nsclass.rights" (list . "writeback-key") }}
+# Also beside a writer, so that the old leader can give the Lease up during the switch.
+{{ include "nsclass.rights" (list . "writeback-lease") }}
 {{- end }}
 {{- if .Values.usage.enabled }}
 {{ include "nsclass.rights" (list . "controller-usage") }}

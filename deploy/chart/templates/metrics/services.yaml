@@ -1,4 +1,4 @@
-{{- range $component := list "controller" "webhook" -}}
+{{- range $component := include "nsclass.components" . | splitList " " -}}
 ---
 # The port has metrics and /debug/scope.
 apiVersion: v1

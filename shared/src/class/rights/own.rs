@@ -4,7 +4,7 @@
 use k8s_openapi::api::rbac::v1::PolicyRule;
 
 use super::RBAC_GROUP;
-use crate::names::GROUP;
+use crate::names::{GROUP, agreed_state_key, controller_lease, writeback_lease};
 
 /// The verbs that the controller needs for each kind in a class.
 pub const KIND_VERBS: [&str; 6] = ["get", "list", "watch", "create", "patch", "delete"];
@@ -213,20 +213,8 @@ impl Grant {
                 rule(GROUP, &["namespaceclaims/status"], &["patch"]),
                 events,
             ],
-            Self::ControllerWriteback => vec![
-                rule(GROUP, &WRITEBACK_KINDS, &["list", "watch"]),
-                rule(
-                    GROUP,
-                    &WRITEBACK_KINDS.map(|kind| format!("{kind}/status")).each_ref().map(String::as_str),
-                    &["patch"],
-                ),
-                rule(REVIEW_GROUP, &["subjectaccessreviews"], &["create"]),
-                // The replicas of their targets are not written.
-                rule("autoscaling", &["horizontalpodautoscalers"], &["list"]),
-                // Each GitProvider names a Secret in its own namespace.
-                rule("", &["secrets"], &["get"]),
-                events,
-            ],
+            // Each GitProvider names a Secret in its own namespace.
+            Self::ControllerWriteback => [writeback_rules(), vec![rule("", &["secrets"], &["get"])]].concat(),
             Self::Webhook => vec![
                 // `get` is for new namespaces that are not in the snapshot yet.
                 rule("", &["namespaces"], &["get", "list", "watch"]),
@@ -246,6 +234,13 @@ impl Grant {
             Self::ReleaseNamespace => vec![
                 rule(LEASE_GROUP, &["leases"], &["create"]),
                 mark,
+                // To wait until write-back has stopped too.
+                named(
+                    LEASE_GROUP,
+                    "leases",
+                    &["get"],
+                    &[&own.lease.replacen(&controller_lease(""), &writeback_lease(""), 1)],
+                ),
                 // To make the configuration the owner of the Lease.
                 rule("", &["configmaps"], &["list"]),
                 named("", "secrets", &["delete"], &secrets),
@@ -253,6 +248,66 @@ impl Grant {
             Self::ReleaseUndo => vec![mark],
         }
     }
+}
+
+/// The rules that write-back needs beside or in place of [`Grant::ControllerWriteback`] (folders.md F68).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum WritebackGrant {
+    /// A writer with its own Deployment, in the whole cluster.
+    Cluster,
+    /// That writer, in the operator's namespace. A policy confines its writes.
+    Namespace,
+    /// The controller beside that writer.
+    Key,
+    /// Whichever process writes back.
+    Lease,
+}
+
+impl WritebackGrant {
+    /// All of them, each with the name of its file in the chart.
+    pub const ALL: &[(Self, &str)] = &[
+        (Self::Cluster, "writeback-cluster"),
+        (Self::Namespace, "writeback-namespace"),
+        (Self::Key, "writeback-key"),
+        (Self::Lease, "writeback-lease"),
+    ];
+
+    /// Where the rules apply.
+    pub fn place(self) -> Place {
+        if self == Self::Cluster { Place::Cluster } else { Place::Home }
+    }
+
+    /// The rules for an instance.
+    pub fn rules(self, instance: &str) -> Vec<PolicyRule> {
+        let key = named("", "secrets", &["get"], &[&agreed_state_key(instance)]);
+        match self {
+            Self::Cluster => [writeback_rules(), vec![rule("", &["namespaces"], &["get", "list", "watch"])]].concat(),
+            Self::Namespace => vec![
+                key,
+                rule("apps", &["controllerrevisions"], &["list", "create", "delete"]),
+                rule(LEASE_GROUP, &["leases"], &["create"]),
+                named(LEASE_GROUP, "leases", &["list", "watch"], &[&controller_lease(instance)]),
+            ],
+            // Whoever can create Secrets and read one can get the token of another account, so the writer must not.
+            Self::Key => vec![rule("", &["secrets"], &["create"]), key],
+            Self::Lease => {
+                vec![named(LEASE_GROUP, "leases", &["get", "list", "watch", "patch"], &[&writeback_lease(instance)])]
+            }
+        }
+    }
+}
+
+/// What write-back does in the whole cluster, in either process.
+fn writeback_rules() -> Vec<PolicyRule> {
+    vec![
+        rule(GROUP, &WRITEBACK_KINDS, &["list", "watch"]),
+        rule(GROUP, &WRITEBACK_KINDS.map(|kind| format!("{kind}/status")).each_ref().map(String::as_str), &["patch"]),
+        rule(REVIEW_GROUP, &["subjectaccessreviews"], &["create"]),
+        // The replicas of their targets are not written.
+        rule("autoscaling", &["horizontalpodautoscalers"], &["list"]),
+        rule("events.k8s.io", &["events"], &["create", "patch"]),
+    ]
 }
 
 /// The kinds of write-back.

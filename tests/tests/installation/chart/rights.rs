@@ -87,7 +87,7 @@ async fn basic_flow(world: &World) -> Result<()> {
 }
 
 /// The accounts and roles of the hooks, which Helm creates only while a hook runs.
-async fn install_hook_rights(cp: &ControlPlane, rendered: &Rendered) -> Result<()> {
+pub(super) async fn install_hook_rights(cp: &ControlPlane, rendered: &Rendered) -> Result<()> {
     for object in rendered.all() {
         let is_hook = object["metadata"]["annotations"]["helm.sh/hook"].is_string();
         if is_hook && object["kind"] != "Job" {

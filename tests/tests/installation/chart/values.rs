@@ -32,11 +32,17 @@ pub(crate) const EXTRAS: &[&str] = &[
 /// The webhook on the network of its node.
 pub(crate) const HOST_NETWORK: &[&str] = &[r#"webhook={ "hostNetwork": true, "port": 10260, "adminPort": 10261 }"#];
 
+/// Write-back in its own Deployment.
+pub(crate) const WRITER: &[&str] = &[
+    r#"writeback={ "enabled": true, "audit": { "enabled": true }, "deployment": { "enabled": true, "image": "nsclass:writeback" } }"#,
+];
+
 /// Each of them renders.
 pub(crate) const COMBINATIONS: &[Combination] = &[
     ("defaults", &[]),
     ("extras", EXTRAS),
     ("claims", &["claims.enabled=true", "policies.enabled=false"]),
+    ("a writer", WRITER),
     ("host network", HOST_NETWORK),
     ("another instance", &["instance=\"blue\"", "crds.enabled=false", "policies.enabled=false"]),
     (

@@ -237,6 +237,15 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
         at: &[("12m", false), ("17m", true), ("40m", false)],
     },
     Scenario {
+        alert: "NsclassWritebackDown",
+        about: "the pod of write-back is gone for twenty minutes",
+        wrong: &[
+            Is("nsclass_writeback_leader", "pod=\"controller-a\"", "0x1500"),
+            Is("nsclass_writeback_leader", "pod=\"writeback-a\"", "1x9 stale _x19 1x1470"),
+        ],
+        at: &[("12m", false), ("17m", true), ("40m", false)],
+    },
+    Scenario {
         alert: "NsclassRolloutHalted",
         about: "a canary fails until the edit is taken back",
         wrong: &[Is("nsclass_rollouts_halted", "pod=\"controller-a\"", "0x9 1x20 0x1470")],

@@ -14,7 +14,7 @@ use super::stage::{LABEL, Stage};
 use crate::guide::followed::blocks;
 
 const PAGE: &str = include_str!("../../../../docs/writeback.md");
-/// What the page expects to exist. The chart has such a role for the controller.
+/// What the page expects to exist. The chart has such a role for write-back.
 const GIVEN: &str = r#"
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -25,7 +25,7 @@ subjects: [{ kind: User, name: jane }]
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: guide-kinds }
-aggregationRule: { clusterRoleSelectors: [{ matchLabels: { rbac.nsclass.io/aggregate-to-controller: "true" } }] }
+aggregationRule: { clusterRoleSelectors: [{ matchLabels: { rbac.nsclass.io/aggregate-to-writeback: "true" } }] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

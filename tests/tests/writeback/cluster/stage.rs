@@ -10,7 +10,7 @@ use kube::api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams
 use kube::core::NamespaceResourceScope;
 use kube::{Api, Resource, ResourceExt};
 use nsclass_shared::api::{GitProvider, GitTarget, WatchRule};
-use nsclass_shared::class::rights::own::Grant;
+use nsclass_shared::class::rights::own::{Grant, WritebackGrant};
 use nsclass_shared::config::Config;
 pub(crate) use nsclass_testkit::git_server::SETTINGS;
 use nsclass_testkit::git_server::{Https, Origin, Right};
@@ -86,7 +86,8 @@ impl Stage {
         let own = Config::parse(&config)?.own_objects(&self.name("webhooks"));
         ensure_namespace(&self.cp.admin(), OPERATOR_NAMESPACE).await?;
         let account = self.name("controller");
-        self.cp.apply_yaml(&manifests(&Self::grants(), &own, [OPERATOR_NAMESPACE, &account], &self.reads())).await?;
+        let more = [self.reads(), WritebackGrant::Lease.rules(&self.name("one"))].concat();
+        self.cp.apply_yaml(&manifests(&Self::grants(), &own, [OPERATOR_NAMESPACE, &account], &more)).await?;
         let identity = Some(self.cp.service_account(OPERATOR_NAMESPACE, &account).await?);
         Operator::start_with_programs(self.cp, OperatorOptions { config, args, identity }, programs).await
     }

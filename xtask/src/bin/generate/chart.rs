@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use kube::core::ObjectMeta;
-use nsclass_shared::class::rights::own::{Grant, KIND_VERBS, OwnObjects};
+use nsclass_shared::class::rights::own::{Grant, KIND_VERBS, OwnObjects, WritebackGrant};
 use nsclass_shared::names::{controller_lease, usage_report};
 use nsclass_testkit::helm::{Helm, RELEASE};
 
@@ -42,6 +42,9 @@ pub(crate) fn rights() -> Vec<GeneratedFile> {
     };
     let file = |name: &str, text: String| GeneratedFile { name: format!("{name}.yaml"), text };
     let mut files: Vec<_> = Grant::ALL.iter().map(|grant| file(grant.name(), rules(&grant.rules(&own)))).collect();
+    files.extend(
+        WritebackGrant::ALL.iter().map(|(grant, name)| file(name, rules(&grant.rules("{{ .Values.instance }}")))),
+    );
     files.push(file("kind-verbs", format!("# {HEADER}\n[{}]\n", KIND_VERBS.join(", "))));
     files
 }

@@ -8,7 +8,7 @@ use crate::tree::GeneratedFile;
 pub(crate) fn page() -> GeneratedFile {
     let programs = [
         nsclass_cli::command("nsclass"),
-        nsclass_controller::args::Args::command(),
+        nsclass_controller::args::CommandLine::command(),
         nsclass_webhook::args::Args::command(),
     ];
     let mut sections = Vec::new();

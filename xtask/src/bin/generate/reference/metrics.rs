@@ -22,7 +22,7 @@ pub(crate) fn page() -> Result<GeneratedFile> {
     metrics.extend(aliases);
     ensure!(metrics.len() > 40, "only {} metrics were found", metrics.len());
     let text = format!(
-        "Both processes serve them at `/metrics` on port 8080. [Alerts](alerts.md) explains the alerts.\n\n{}",
+        "The processes serve them at `/metrics` on port 8080. [Alerts](alerts.md) explains the alerts.\n\n{}",
         table(["metric", "type", "labels", "description"], metrics)
     );
     Ok(markdown::page("metrics.md", "Metrics", &text))

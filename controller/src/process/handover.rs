@@ -1,0 +1,106 @@
+//! How the controller hands write-back over to a process of its own (folders.md F68).
+//!
+//! An earlier release writes back without the Lease of write-back, and so does a controller that lacks the right for it. So the writer
+//! starts only after the leader has said on its own Lease that it does not write back. By then, the key of the agreed states exists, and
+//! no other installation of this instance leads.
+
+use std::time::Duration;
+
+use anyhow::bail;
+use k8s_openapi::api::coordination::v1::Lease;
+use kube::api::{Patch, PatchParams};
+use kube::runtime::watcher::{self, Event};
+use kube::{Api, Client, ResourceExt};
+use nsclass_shared::config::Config;
+use nsclass_shared::lease::Lost;
+use nsclass_shared::names::{FIELD_MANAGER, RELEASED_ANNOTATION, WITHOUT_WRITEBACK_ANNOTATION, controller_lease};
+use nsclass_shared::runtime::{Latch, Unscoped, WATCH_SECONDS, follow_watch, sentence, watch_own};
+use prometheus::IntCounterVec;
+use serde_json::json;
+use tokio_util::sync::CancellationToken;
+
+/// How often the leader checks that the key and its annotation still exist.
+const CHECK_EVERY: Duration = Duration::from_secs(15);
+
+/// The part of the controller. It never ends.
+pub(super) async fn offer(client: &Client, config: &Config, identity: &str, leads: &Latch) {
+    leads.wait().await;
+    loop {
+        if let Err(error) = offer_once(client, config, identity).await {
+            tracing::warn!(error = sentence(&*error), "could not hand write-back over to its Deployment; retrying");
+        }
+        tokio::time::sleep(CHECK_EVERY).await;
+    }
+}
+
+async fn offer_once(client: &Client, config: &Config, identity: &str) -> anyhow::Result<()> {
+    nsclass_writeback::ensure_key(client.clone(), config).await?;
+    let (api, name) = (leases(client, config), controller_lease(&config.instance));
+    if !is_offered(&api.get(&name).await?) {
+        let patch = Patch::Merge(json!({ "metadata": { "annotations": { WITHOUT_WRITEBACK_ANNOTATION: identity } } }));
+        api.patch(&name, &PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() }, &patch)
+            .await?;
+    }
+    Ok(())
+}
+
+/// The part of the writer: sets `offered` when it may begin.
+///
+/// # Errors
+/// The instance is released after that.
+pub(super) async fn follow(
+    client: Client,
+    config: Config,
+    offered: Latch,
+    errors: IntCounterVec,
+    shutdown: CancellationToken,
+) -> anyhow::Result<()> {
+    let by_name = format!("metadata.name={}", controller_lease(&config.instance));
+    let events =
+        watch_own(leases(&client, &config), watcher::Config::default().fields(&by_name).timeout(WATCH_SECONDS));
+    let released = Latch::default();
+    let on_event = |event: Event<Lease>| match event {
+        Event::Apply(lease) | Event::InitApply(lease) if is_offered(&lease) => offered.set(),
+        Event::Apply(lease) | Event::InitApply(lease) if offered.is_set() && is_released(&lease) => released.set(),
+        _ => {}
+    };
+    tokio::select! {
+        ended = follow_watch("Lease", events, &errors, shutdown, on_event) => ended,
+        () = released.wait() => bail!("{}; exiting, and waiting for that after the restart", Lost::Released),
+    }
+}
+
+/// Without a holder, the word of the last one counts, so that a writer can restart while the controller is down.
+fn is_offered(lease: &Lease) -> bool {
+    let holder = lease.spec.as_ref().and_then(|spec| spec.holder_identity.as_ref()).filter(|holder| !holder.is_empty());
+    let offered_by = lease.annotations().get(WITHOUT_WRITEBACK_ANNOTATION);
+    offered_by.is_some() && (holder.is_none() || holder == offered_by) && !is_released(lease)
+}
+
+fn is_released(lease: &Lease) -> bool {
+    lease.annotations().contains_key(RELEASED_ANNOTATION)
+}
+
+fn leases(client: &Client, config: &Config) -> Api<Lease> {
+    Unscoped::OwnNamespace.api(client.clone(), &config.operator_namespace)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn f68_only_the_word_of_the_last_leader_lets_a_writer_begin() {
+        let of_a = json!({ WITHOUT_WRITEBACK_ANNOTATION: "a" });
+        for (holder, annotations, expected) in [
+            (Some("a"), &of_a, true),
+            (None, &of_a, true),
+            (Some("b"), &of_a, false),
+            (None, &json!({}), false),
+            (None, &json!({ WITHOUT_WRITEBACK_ANNOTATION: "a", RELEASED_ANNOTATION: "" }), false),
+        ] {
+            let lease = json!({ "metadata": { "annotations": annotations }, "spec": { "holderIdentity": holder } });
+            assert_eq!(is_offered(&serde_json::from_value(lease.clone()).unwrap()), expected, "{lease}");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! Write-back as a process of its own, with its own account and Lease (folders.md F68).
+
+use std::sync::Arc;
+
+use anyhow::{Context as _, ensure};
+use arc_swap::ArcSwap;
+use nsclass_shared::config::Settings;
+use nsclass_shared::names::writeback_lease;
+use nsclass_shared::runtime::{
+    Latch, Readiness, ReloadMetrics, Scope, ServedKinds, Supervisor, follow_config, listen, serve_admin, stop_on_signal,
+};
+use nsclass_writeback::Process;
+use prometheus::Registry;
+use tokio_util::sync::CancellationToken;
+
+use super::{args::Args, handover, reload};
+use crate::leader::connect::connect;
+use crate::leader::{Candidate, LeaderGuard, LeaderMetrics, LeaseApi, Standing, identity};
+use crate::metrics::Metrics;
+use crate::state::events::Events;
+
+/// Starts its tasks.
+pub(super) async fn start(
+    args: Args,
+    settings: Settings,
+    tasks: &mut Supervisor,
+    shutdown: &CancellationToken,
+) -> anyhow::Result<()> {
+    let (config, guard) = (settings.config.clone(), LeaderGuard::default());
+    ensure!(config.writeback.enabled, "--role writeback needs writeback.enabled in the configuration");
+    let (clients, address) = (connect(&guard).await?, config.controller.admin_address);
+    let listener = listen(address).await.with_context(|| format!("controller.adminAddress {address}"))?;
+    tracing::info!(address = %listener.local_addr()?, "starting");
+
+    // The other metrics of the controller are not served, because they would hide that no controller runs.
+    let (Metrics { events, watch_errors, .. }, registry) = (Metrics::new()?, Registry::new());
+    registry.register(Box::new(events.clone()))?;
+    registry.register(Box::new(watch_errors.clone()))?;
+    let (scope, scope_task) = Scope::new(settings.scope.clone(), None, &registry)?;
+    let (client, events) = (clients.gated, Arc::new(Events::new(scope.handle().clone(), events)));
+    let (settings, reloads) = (Arc::new(ArcSwap::from_pointee(settings)), ReloadMetrics::new(&registry)?);
+    let ready = Arc::new(Ready {
+        namespaces: scope.seeded().clone(),
+        offered: Latch::default(),
+        standing: Arc::default(),
+        reloads,
+    });
+    let candidate = Candidate {
+        lease: LeaseApi::new(clients.lease, &config.operator_namespace, &writeback_lease(&config.instance)),
+        identity: identity(),
+        timing: config.leader_election.timing(),
+        guard: guard.clone(),
+        standing: ready.standing.clone(),
+        metrics: LeaderMetrics::of_writeback(&registry)?,
+    };
+    tasks.spawn("signals", stop_on_signal(shutdown.clone()));
+    tasks.spawn("admin", serve_admin(listener, ready.clone(), registry.clone(), scope.routes(), shutdown.clone()));
+    tasks.spawn(
+        "handover",
+        handover::follow(client.clone(), config.clone(), ready.offered.clone(), watch_errors.clone(), shutdown.clone()),
+    );
+    tasks.spawn("lease", candidate.run_after(ready.offered.clone(), shutdown.clone()));
+    tasks.spawn("watch namespaces", scope_task.run(client.clone(), shutdown.clone()));
+    tasks.spawn("events", {
+        let (events, client, instance, shutdown) =
+            (events.clone(), client.clone(), config.instance.clone(), shutdown.clone());
+        async move { events.write(client, instance, || 0, shutdown).await }
+    });
+    tasks.spawn("follow configuration", {
+        let (settings, scope) = (settings.clone(), scope.clone());
+        follow_config(
+            args,
+            config,
+            ready.reloads.clone(),
+            move |new| reload::store(&settings, &scope, new),
+            shutdown.clone(),
+        )
+    });
+    let process = Process {
+        kinds: ServedKinds::new(client.clone()),
+        preconditions: vec![scope.seeded().clone(), guard.election().clone()],
+        settings: Arc::new(move || settings.load_full()),
+        leadership: Arc::new(guard),
+        publish_event: Arc::new(move |about, reason, is_warning, note| events.record(about, reason, is_warning, note)),
+        client,
+        scope,
+        registry,
+        watch_errors,
+    };
+    nsclass_writeback::start(process, tasks, shutdown).await
+}
+
+/// The parts that `/readyz` checks.
+struct Ready {
+    namespaces: Latch,
+    offered: Latch,
+    standing: Arc<Standing>,
+    reloads: ReloadMetrics,
+}
+
+impl Readiness for Ready {
+    fn parts(&self) -> Vec<(&'static str, Result<(), String>)> {
+        let unless = |latch: &Latch, why: &str| if latch.is_set() { Ok(()) } else { Err(why.to_owned()) };
+        vec![
+            ("namespaces", unless(&self.namespaces, "the first list of namespaces is not complete")),
+            ("controller", unless(&self.offered, "waiting until a controller with --role controller leads")),
+            ("lease", self.standing.ready()),
+        ]
+    }
+
+    fn notes(&self) -> Vec<String> {
+        self.reloads.notes()
+    }
+
+    fn facts(&self) -> Vec<String> {
+        vec![self.standing.note()]
+    }
+}

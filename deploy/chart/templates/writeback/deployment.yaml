@@ -1,0 +1,4 @@
+{{- include "nsclass.deprecated" . -}}
+{{- if eq (include "nsclass.writer" .) "writeback" -}}
+{{ include "nsclass.controllerDeployment" (list . "writeback" .Values.writeback.deployment) }}
+{{- end }}
