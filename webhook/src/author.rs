@@ -15,7 +15,7 @@ use nsclass_shared::{
     class::{
         finding::{Finding, Reason, Severity},
         path::FieldPath,
-        rights::{Missing, Needed, Object, account_review, missing},
+        rights::{Missing, Needed, Object, account_review, missing, unlisted_resource},
     },
     identity::Gvk,
     names::GROUP,
@@ -47,6 +47,7 @@ pub struct Authors {
 impl Authors {
     /// The client must be allowed to create `SubjectAccessReviews`.
     pub fn new(client: Client, resource_of: impl Fn(&Gvk) -> Option<String> + Send + Sync + 'static) -> Self {
+        let resource_of = move |gvk: &Gvk| unlisted_resource(gvk).or_else(|| resource_of(gvk));
         Self { reviews: Api::all(client), resource_of: Box::new(resource_of), deadline: DEADLINE }
     }
 

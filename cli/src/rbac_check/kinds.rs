@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 use kube::Client;
 use nsclass_manifests::kinds::{KindTable, Kinds};
-use nsclass_shared::{identity::Gvk, names::GROUP, runtime::ServedKinds};
+use nsclass_shared::{class::rights::unlisted_resource, identity::Gvk, names::GROUP, runtime::ServedKinds};
 
 use crate::input;
 
@@ -27,6 +27,9 @@ impl Resources {
     }
 
     pub(super) async fn find(&self, gvk: &Gvk) -> Result<Option<String>> {
+        if let Some(resource) = unlisted_resource(gvk) {
+            return Ok(Some(resource));
+        }
         Ok(match self {
             _ if gvk.group == GROUP && gvk.kind == "NamespaceClass" => Some("namespaceclasses".to_owned()),
             Self::Cluster(kinds) => kinds.resource_in_any_version(gvk).await?.map(|resource| resource.plural),

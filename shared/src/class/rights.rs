@@ -11,12 +11,14 @@ pub mod grant;
 mod missing;
 pub mod own;
 mod refer;
+mod tiers;
 
 use std::collections::BTreeMap;
 
 pub use account::{account_review, implied_groups};
 pub use change::{MAX_RIGHTS, State, all_of, needed, to_suspend};
 pub use missing::{Missing, missing};
+pub use tiers::unlisted_resource;
 
 use crate::class::finding::ItemRef;
 use crate::class::{CompiledClass, CompiledItem};
@@ -131,6 +133,7 @@ pub fn needed_by_controller(class: &CompiledClass<'_>) -> Vec<Needed> {
         for right in on_kind(item, &[Verb::Get, Verb::List, Verb::Watch]).chain(rights_of(item)).chain(watched) {
             let needed = needed.entry(right.clone()).or_insert_with(|| Needed::new(right));
             needed.items.push(item.item_ref().clone());
+            needed.items.dedup();
         }
     }
     let selecting = class.selector().map(|_| Needed::new(change::to_use(class.name())));
@@ -153,7 +156,10 @@ fn rights_of(item: &CompiledItem<'_>) -> Vec<Right> {
 
 /// The permissions for these verbs on all objects of an item's kind.
 fn on_kind(item: &CompiledItem<'_>, verbs: &[Verb]) -> impl Iterator<Item = Right> {
-    verbs.iter().map(|verb| Right { object: Object::of_kind(item.gvk()), verb: *verb })
+    verbs
+        .iter()
+        .map(|verb| Right { object: Object::of_kind(item.gvk()), verb: *verb })
+        .chain(tiers::rights(item, verbs))
 }
 
 /// The permissions for these verbs on the object that an item copies.

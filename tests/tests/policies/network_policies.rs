@@ -212,3 +212,17 @@ async fn c67_c79_a_missing_crd_takes_neither_access_nor_pods_from_a_namespace_th
     cp.apply_yaml(&CILIUM.definition().to_string()).await?;
     eventually("the new namespace has access and pods", async || has("new", 2, true).await).await
 }
+
+#[tokio::test]
+async fn c49_the_role_for_a_policy_of_calico_covers_its_tier() -> Result<()> {
+    let (stage, file) = (Stage::open("c49").await?, tempfile::NamedTempFile::new()?);
+    let spec = json!({ "resources": [CALICO.item(&json!({ "tier": "platform" }))] });
+    let class = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": "tiered" }, "spec": spec });
+    std::fs::write(&file, class.to_string())?;
+    let kubeconfig = stage.cp.kubeconfig("tiers", &nsclass_testkit::Identity::Admin)?;
+    let check = nsclass_testkit::Program::named("nsclass")
+        .args(["rbac-check", "-f"])
+        .arg(file.path())
+        .env("KUBECONFIG", kubeconfig);
+    nsclass_testkit::says(&check.exits_with(1).await?, &["tiers", "tier.networkpolicies", "platform.*"])
+}

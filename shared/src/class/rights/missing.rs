@@ -72,9 +72,9 @@ fn everything(user: &str) -> Finding {
 /// What is missing, and how to get it.
 fn explain(user: &str, object: &Object, resource: &str, verbs: &[Verb]) -> (String, String) {
     let verbs = verbs.iter().map(|verb| verb.as_str()).collect::<Vec<_>>().join(", ");
-    let (namespace, name) = match object {
-        Object::Kind { namespace, name, .. } => (namespace.as_deref(), name.as_deref()),
-        Object::Everything => (None, None),
+    let (group, namespace, name) = match object {
+        Object::Kind { gvk, namespace, name } => (gvk.group.as_str(), namespace.as_deref(), name.as_deref()),
+        Object::Everything => ("*", None, None),
     };
     let (what, names) = match name {
         None => (resource.to_owned(), String::new()),
@@ -84,7 +84,7 @@ fn explain(user: &str, object: &Object, resource: &str, verbs: &[Verb]) -> (Stri
         None => ("all namespaces".to_owned(), "a ClusterRole with this rule by a ClusterRoleBinding".to_owned()),
         Some(namespace) => (format!("namespace {namespace}"), format!("a Role with this rule in {namespace}")),
     };
-    let (plural, group) = resource.split_once('.').unwrap_or((resource, ""));
+    let plural = resource.strip_suffix(&format!(".{group}")).unwrap_or(resource);
     let message = format!("user {user:?} cannot {verbs} {what} in {place}, which this change requires");
     let remedy = format!(
         "ask a cluster admin to make the change, or to grant you {role} (apiGroups {group:?}, \

@@ -53,6 +53,30 @@ fn binding(kind: &str, role_ref: Value) -> Value {
 }
 
 #[test]
+fn a01_a_policy_of_calico_needs_rights_for_its_tier() {
+    for (name, spec, tier) in [
+        ("deny-{{ .Namespace.Name }}", json!({}), Some("default")),
+        ("security.deny", json!({ "tier": "security" }), Some("security")),
+        ("security.deny", json!({}), None),
+        ("deny", json!({ "tier": "{{ .Namespace.Labels.var.nsclass.io/tier }}" }), None),
+    ] {
+        let all = needed(
+            None,
+            Some(&class(&[manifest("projectcalico.org/v3", "NetworkPolicy", name, json!({ "spec": spec }))])),
+        );
+        let of_tier = all.iter().filter_map(|Needed { right, .. }| match &right.object {
+            Object::Kind { gvk, name, .. } => Some((right.verb, unlisted_resource(gvk)?, name.clone())),
+            Object::Everything => None,
+        });
+        let writes = WRITES.map(|verb| (verb, "tier.networkpolicies".to_owned(), tier.map(|tier| format!("{tier}.*"))));
+        assert_eq!(
+            Vec::from_iter(of_tier),
+            [&writes[..], &[(Verb::Get, "tiers".to_owned(), tier.map(str::to_owned))]].concat()
+        );
+    }
+}
+
+#[test]
 fn a01_each_kind_is_checked_once_and_rbac_requires_escalate_and_bind() {
     let items = [
         config_map("a", json!({})),
