@@ -2015,10 +2015,11 @@ spec:
                   of the class has its last revision: it is `Unknown` while an edit
                   is on its way, and `False` if something fails. `Reconciling` is
                   true while an edit is on its way, and `Stalled` if the class is
-                  not accepted or its rollout is halted. `NamespacesSelected` tells
-                  what `namespaceSelector` does. `RemovalsWaiting` tells how many
-                  namespaces wait for their objects to be removed, and how to stop
-                  the removal or speed it up.'
+                  not accepted or its rollout is halted. `CanariesHealthy` exists
+                  only while the rollout waits for an item with `nsclass.io/wait-for`.
+                  `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting`
+                  tells how many namespaces wait for their objects to be removed,
+                  and how to stop the removal or speed it up.'
                 items:
                   description: One aspect of the current state.
                   properties:
@@ -2485,6 +2486,7 @@ rules:
 - { apiGroups: [nsclass.io], resources: [namespaceclassbindings], verbs: [get, list, watch, create, update, delete, manage] }
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list, watch] }
 - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }
+- { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-default'], verbs: [get] }
 - { apiGroups: [admissionregistration.k8s.io], resources: [validatingwebhookconfigurations], verbs: [create] }
 - { apiGroups: [admissionregistration.k8s.io], resources: [validatingwebhookconfigurations], resourceNames: ['nsclass-default'], verbs: [get, list, watch, update] }
@@ -3541,7 +3543,7 @@ spec:
       variables.itself || variables.endsWithItsNamespace || (request.operation ==
       'UPDATE' && object == oldObject) || variables.changesOnlyStatus || authorizer.group('nsclass.io').resource('namespaceclassbindings').name(variables.ns).check('manage').allowed()
     messageExpression: 'variables.itself + '' is locked, because it comes from the
-      NamespaceClass "'' + oldObject.metadata.?labels[?''nsclass.io/class''].orValue('''')
+      NamespaceClass "'' + oldObject.metadata.annotations[?''nsclass.io/item-class''].orValue(oldObject.metadata.?labels[?''nsclass.io/class''].orValue(''''))
       + ''"; change the class instead. To change or delete the object itself, user
       "'' + request.userInfo.username + ''" needs the verb manage on '' + (variables.ns
       == '''' ? ''all NamespaceClassBindings'' : ''the NamespaceClassBinding "'' +
@@ -3564,6 +3566,41 @@ spec:
       == oldObject.metadata[?field]) && oldObject.metadata.?managedFields.orValue([]).all(entry,
       entry.?manager.orValue('') != 'nsclass-controller' || entry in object.metadata.?managedFields.orValue([]))
     name: changesOnlyStatus
+
+---
+# Source: nsclass/templates/controller/webhook-policy.yaml
+# RBAC cannot limit what a webhook configuration contains. Without this policy, the controller's token could register a webhook for Secrets.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: nsclass-default-own-webhook
+  labels:
+    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/managed-by: Helm
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - { apiGroups: [admissionregistration.k8s.io], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [validatingwebhookconfigurations] }
+  matchConditions:
+  - name: the-controller
+    expression: request.userInfo.username == 'system:serviceaccount:nsclass-system:nsclass-controller'
+  validations:
+  - expression: object.metadata.name == 'nsclass-default'
+    reason: Forbidden
+    message: the controller writes only the webhook configuration nsclass-default
+  - expression: >-
+      object.?webhooks.orValue([]).all(hook,
+      has(hook.clientConfig.service) && hook.clientConfig.service.name == 'nsclass-webhook' &&
+      hook.clientConfig.service.namespace == 'nsclass-system')
+    reason: Forbidden
+    message: the controller registers only the address of its own webhook
+  - expression: object.?webhooks.orValue([]).all(hook, hook.?rules.orValue([]).all(rule, rule.apiGroups == ['nsclass.io']))
+    reason: Forbidden
+    message: the controller registers webhooks only for the API group nsclass.io
 
 ---
 # Source: nsclass/templates/cluster/policies.yaml
@@ -3738,3 +3775,19 @@ spec:
   policyName: nsclass-lock
   validationActions:
   - Deny
+
+---
+# Source: nsclass/templates/controller/webhook-policy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: nsclass-default-own-webhook
+  labels:
+    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/name: nsclass
+    app.kubernetes.io/instance: nsclass
+    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/managed-by: Helm
+spec:
+  policyName: nsclass-default-own-webhook
+  validationActions: [Deny]

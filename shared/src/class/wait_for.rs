@@ -9,7 +9,7 @@ use crate::json::Json;
 use crate::names::{WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION};
 use crate::text::excerpt;
 
-const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(300);
 /// The limit of the API conventions.
 const LONGEST_TYPE: usize = 316;
 

@@ -76,7 +76,8 @@ spec:
     reason: Forbidden
     messageExpression: >-
       variables.itself + ' is locked, because it comes from the NamespaceClass "' +
-      oldObject.metadata.?labels[?'nsclass.io/class'].orValue('') + '"; change the class instead. To change or delete the object itself, user "' +
+      oldObject.metadata.annotations[?'nsclass.io/item-class'].orValue(oldObject.metadata.?labels[?'nsclass.io/class'].orValue('')) +
+      '"; change the class instead. To change or delete the object itself, user "' +
       request.userInfo.username + '" needs the verb manage on ' +
       (variables.ns == '' ? 'all NamespaceClassBindings' : 'the NamespaceClassBinding "' + variables.ns + '"') +
       ', which a cluster admin can grant (apiGroups nsclass.io, resources namespaceclassbindings, verbs manage)'

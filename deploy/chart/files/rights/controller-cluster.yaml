@@ -5,4 +5,5 @@
 - { apiGroups: [nsclass.io], resources: [namespaceclassbindings], verbs: [get, list, watch, create, update, delete, manage] }
 - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list, watch] }
 - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }
+- { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-{{ .Values.instance }}'], verbs: [get] }

@@ -3,5 +3,5 @@
 - { apiGroups: [nsclass.io], resources: [gitproviders/status, gittargets/status, watchrules/status, clusterwatchrules/status], verbs: [patch] }
 - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
 - { apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list] }
-- { apiGroups: [''], resources: [secrets], verbs: [get] }
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
+- { apiGroups: [''], resources: [secrets], verbs: [get] }

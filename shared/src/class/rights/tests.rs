@@ -70,7 +70,7 @@ fn a01_a_policy_of_calico_needs_rights_for_its_tier() {
         });
         let writes = WRITES.map(|verb| (verb, "tier.networkpolicies".to_owned(), tier.map(|tier| format!("{tier}.*"))));
         assert_eq!(
-            Vec::from_iter(of_tier),
+            of_tier.collect::<Vec<_>>(),
             [&writes[..], &[(Verb::Get, "tiers".to_owned(), tier.map(str::to_owned))]].concat()
         );
     }

@@ -45,7 +45,7 @@ impl Situation {
                 of_kind().filter(|item| item.constant(&["metadata", "name"]).is_none_or(|it| Some(it) == failed.name));
             let keys: BTreeSet<String> = items.flat_map(|item| item.lacking_keys(variables)).collect();
             let lacks = (!keys.is_empty()).then(|| format!("(the namespace lacks {})", first_few(keys, ", ")));
-            Vec::from_iter([Some(failed.kind.kind.clone()), name.cloned(), lacks].into_iter().flatten()).join(" ")
+            [Some(failed.kind.kind.clone()), name.cloned(), lacks].into_iter().flatten().collect::<Vec<_>>().join(" ")
         };
         self.failed_items =
             self.rendering().iter().flat_map(|it| it.waiting.iter().chain(&it.left_out)).map(words).collect();
