@@ -115,6 +115,15 @@ impl Authors {
         Ok(faults(&questions, &answers))
     }
 
+    /// Whether the user may act as any user with any groups, and so gains nothing by naming another author (folders.md F58).
+    pub(crate) async fn may_impersonate_all(&self, user: &UserInfo) -> Result<bool, Failure> {
+        let ask = |resource: &str| {
+            let (resource, verb) = (Some(resource.to_owned()), Some("impersonate".to_owned()));
+            self.is_allowed(review_of(user, ResourceAttributes { resource, verb, ..ResourceAttributes::default() }))
+        };
+        Ok(self.in_time(futures::future::try_join(ask("users"), ask("groups"))).await? == (true, true))
+    }
+
     async fn ask_verb(
         &self,
         index: usize,
@@ -151,15 +160,7 @@ impl Authors {
             verb: Some(needed.right.verb.as_str().to_owned()),
             ..ResourceAttributes::default()
         };
-        let UserInfo { username, uid, groups, extra } = author.clone();
-        let spec = SubjectAccessReviewSpec {
-            user: username,
-            uid,
-            groups,
-            extra,
-            resource_attributes: Some(attributes),
-            ..SubjectAccessReviewSpec::default()
-        };
+        let spec = review_of(author, attributes);
         Ok((!self.is_allowed(spec).await?).then_some(Missing { needed, resource: spelled }))
     }
 
@@ -171,6 +172,18 @@ impl Authors {
             .status
             .ok_or_else(|| Failure::ApiServer("SubjectAccessReview: the response has no status".to_owned()))?;
         Ok(status.allowed)
+    }
+}
+
+fn review_of(user: &UserInfo, attributes: ResourceAttributes) -> SubjectAccessReviewSpec {
+    let UserInfo { username: user, uid, groups, extra } = user.clone();
+    SubjectAccessReviewSpec {
+        user,
+        uid,
+        groups,
+        extra,
+        resource_attributes: Some(attributes),
+        non_resource_attributes: None,
     }
 }
 

@@ -51,3 +51,17 @@ async fn f58_a_rule_must_name_its_real_author_and_groups() -> Result<()> {
     Ask::delete(&path).done(&stage.admin).await?;
     Ok(())
 }
+
+#[tokio::test]
+async fn f58_whoever_may_impersonate_all_users_and_groups_can_restore_a_rule() -> Result<()> {
+    let stage = Stage::open("f58-restore").await?;
+    let tool = stage.editor("tool").await?;
+    tool.may(&["create"], "nsclass.io", "watchrules", &[]).await?;
+    let namespace = stage.namespace_with("pay", json!({})).await?;
+    let rules = format!("/apis/nsclass.io/v1alpha1/namespaces/{namespace}/watchrules");
+    let restore = Ask::post(&rules, rule(&stage.name("own"), "author", &["team"]));
+    tool.may(&["impersonate"], "", "users", &[]).await?;
+    restore.denied(&tool.client, POLICY, &["spec.author.user"]).await?;
+    tool.may(&["impersonate"], "", "groups", &[]).await?;
+    restore.done(&tool.client).await.map(drop)
+}

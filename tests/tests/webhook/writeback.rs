@@ -102,5 +102,14 @@ async fn f58_the_author_of_a_rule_must_be_allowed_to_read_its_objects() -> Resul
         ],
     )?;
     ensure!(rules.get(&name).await?.spec.author.user == user, "the rule was changed");
+
+    // A backup tool brings the rule back, but cannot give its author more to read.
+    let restored: Api<WatchRule> = Api::namespaced(stage.cp.admin(), &namespace);
+    restored.delete(&name, &kube::api::DeleteParams::default()).await?;
+    let mut stranger = written.clone();
+    stranger.spec.author.user = stage.name("stranger");
+    says(&denied(restored.create(&PostParams::default(), &stranger).await)?.message, &["may not get"])?;
+    says(&denied(rules.create(&PostParams::default(), &stranger).await)?.message, &["writes the rule"])?;
+    restored.create(&PostParams::default(), &written).await?;
     Ok(())
 }

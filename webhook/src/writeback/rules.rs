@@ -76,7 +76,10 @@ impl<S: RuleSpec> Rules<S> {
         let user = request.user_info.ok_or_else(|| Failure::Malformed("request.userInfo: missing".to_owned()))?;
         let user: UserInfo = serde_json::from_str(user.get())
             .map_err(|error| Failure::Malformed(format!("request.userInfo: {error}")))?;
-        faults.extend(check_author(spec.author(), &user));
+        if let Some(fault) = check_author(spec.author(), &user) {
+            let is_restore = request.old_object.is_none() && self.authors.may_impersonate_all(&user).await?;
+            faults.extend((!is_restore).then_some(fault));
+        }
         // Check permissions only if the selection is valid, which also limits the number of requests.
         if is_named_well {
             let kinds = kinds::selected(spec.rules(), &*self.served);
