@@ -39,6 +39,7 @@ impl Origin {
             || metadata["labels"][MANAGED_LABEL] == "true"
             || metadata["labels"][MANAGED_BY_LABEL] == "Helm"
             || metadata["annotations"]["meta.helm.sh/release-name"].is_string()
+            || metadata["annotations"]["helm.sh/hook"].is_string()
             || object["type"] == "helm.sh/release.v1";
         let managers = items("managedFields").filter(|entry| entry["subresource"] != "status");
         Self {

@@ -10,9 +10,9 @@ use super::{
     shape::{Shape, Step, is_replicas},
 };
 
-/// The field managers of Flux and Argo CD.
-const APPLIERS: [&str; 4] =
-    ["kustomize-controller", "helm-controller", "argocd-controller", "argocd-application-controller"];
+/// The field managers of Flux, Argo CD and Helm.
+const APPLIERS: [&str; 5] =
+    ["kustomize-controller", "helm-controller", "argocd-controller", "argocd-application-controller", "helm"];
 /// The field managers of the controllers of Kubernetes, autoscalers, Argo Rollouts and Reloader.
 const CONTROLLERS: [&str; 5] =
     ["kube-controller-manager", "horizontal-pod-autoscaler", "keda", "rollouts-controller", "Reloader"];

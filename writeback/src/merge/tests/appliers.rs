@@ -120,8 +120,8 @@ fn f37_scaling_to_zero_is_a_persons_change_unless_an_autoscaler_targets_the_obje
 }
 
 #[test]
-fn f37_argo_rollouts_and_reloader_are_not_people() {
-    for (name, expected) in [("rollouts-controller", "1"), ("Reloader", "1"), ("kubectl", "2")] {
+fn f37_helm_argo_rollouts_and_reloader_are_not_people() {
+    for (name, expected) in [("helm", "1"), ("rollouts-controller", "1"), ("Reloader", "1"), ("kubectl", "2")] {
         let mut world = World::agreed_on(&[map("m", &json!({"a": "1"}))]);
         world.put(&owned(map("m", &json!({"a": "2"})), &[manager(name, 1, &json!({"f:data": {"f:a": {}}}))]));
         assert_eq!((&world.git["m"]["data"]["a"], &*world.conflicts()), (&json!(expected), ""), "{name}");
@@ -135,5 +135,17 @@ fn f50_an_object_that_deletes_itself_keeps_its_document() {
         let mut world = World::agreed_on(std::slice::from_ref(&job));
         world.delete(&job);
         assert_eq!((world.git.contains_key("web"), &*world.conflicts()), (stays, ""));
+    }
+}
+
+#[test]
+fn f37_a_hook_of_helm_gets_no_document() {
+    for (name, key, is_written) in [("helm", "a", false), ("terraform", "helm.sh/hook", false), ("kubectl", "a", true)]
+    {
+        let mut hook = map("m", &json!({"password": "canary-value"}));
+        hook["metadata"]["annotations"][key] = json!("pre-install");
+        let mut world = World::new(&[]);
+        world.put(&owned(hook, &[manager(name, 1, &json!({"f:data": {"f:password": {}}}))]));
+        assert_eq!(world.git.contains_key("m"), is_written, "{name}");
     }
 }
