@@ -9,7 +9,7 @@ use super::{
     hidden::{substituted_keys, variable_texts},
     key::{ABSENT, Key, UNKNOWN},
     record::{Field, Record},
-    shape::{Children, Shape, Step, display, interleave, is_blank, is_collection, is_replicas},
+    shape::{Children, Shape, Step, display, interleave, is_blank, is_collection, is_label, is_replicas},
     unseen::{OfApplier, Unseen, new_texts, only_adds_keys, texts},
     writers::{Writer, Writers},
 };
@@ -144,11 +144,12 @@ impl Merge<'_> {
                 Some(own) => only_adds_keys(own, wanted),
                 None => matches!(self.path.last(), Some(Step::Key(_))) && !self.writers.has_sent(&self.path),
             };
-        let is_certain = before.git == now.git && before.live != now.live && before.live != UNKNOWN;
+        let has_changed_alone = before.git == now.git && before.live != now.live && before.live != UNKNOWN;
+        let is_added_label = sides.git.is_none() && is_label(&self.path);
         (!is_behind && !was_stated && !is_default).then(|| Unseen {
             path: self.path.clone(),
-            texts: new_texts(sides.git, wanted),
-            is_certain,
+            texts: if is_added_label { Vec::new() } else { new_texts(sides.git, wanted) },
+            is_certain: has_changed_alone && !is_replicas(&self.path),
         })
     }
 

@@ -34,6 +34,11 @@ pub(super) fn is_replicas(path: &[Step]) -> bool {
     matches!(path, [Step::Key(spec), Step::Key(replicas)] if spec == "spec" && replicas == "replicas")
 }
 
+/// Whether this is a label of the object, or of a template in it.
+pub(super) fn is_label(path: &[Step]) -> bool {
+    matches!(path, [.., Step::Key(metadata), Step::Key(labels), _] if metadata == "metadata" && labels == "labels")
+}
+
 /// Whether a value is absent, `null`, `[]` or `{}`.
 pub(super) fn is_blank(value: Option<&Value>) -> bool {
     value.is_none_or(|it| {

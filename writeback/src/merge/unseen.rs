@@ -21,10 +21,10 @@ pub(super) struct OfApplier {
 /// A field to which an applier has given another value than the document has.
 pub(super) struct Unseen {
     pub(super) path: Vec<Step>,
-    /// The texts in it that the document lacks.
+    /// The texts in it that the document lacks. An added label has none, because its value is no secret.
     pub(super) texts: Vec<String>,
     /// Whether the two were seen to agree, and the document has not changed since. Otherwise the value can be that of a commit which
-    /// was never fetched.
+    /// was never fetched. That is always assumed of the replicas.
     pub(super) is_certain: bool,
 }
 

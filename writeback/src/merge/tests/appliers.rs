@@ -149,3 +149,45 @@ fn f37_a_hook_of_helm_gets_no_document() {
         assert_eq!(world.git.contains_key("m"), is_written, "{name}");
     }
 }
+
+#[test]
+fn f63_an_added_label_is_not_written_and_hides_its_value_nowhere_else() {
+    for (keys, stated, expected) in
+        [("labels", None, "production"), ("labels", Some("changeme"), "test"), ("annotations", None, "test")]
+    {
+        let mut document = map("m", &json!({"mode": "test"}));
+        if let Some(value) = stated {
+            document["metadata"][keys]["env"] = json!(value);
+        }
+        let mut world = World::new(std::slice::from_ref(&document));
+        for (mode, by) in [("test", FLUX), ("production", "kubectl")] {
+            let mut live = map("m", &json!({"mode": mode}));
+            live["metadata"][keys]["env"] = json!("production");
+            let added = manager(FLUX, 1, &json!({"f:metadata": {format!("f:{keys}"): {"f:env": {}}}}));
+            world.put(&owned(live, &[added, manager(by, 1, &json!({"f:data": {"f:mode": {}}}))]));
+        }
+        document["data"]["mode"] = json!(expected);
+        assert_eq!((&world.git["m"], world.conflicts().is_empty()), (&document, expected != "test"), "{keys}");
+    }
+}
+
+#[test]
+fn f63_only_the_replicas_are_free_again_when_applier_and_document_agree() {
+    for (field, applied, expected) in
+        [("replicas", [2, 3, 2], 4), ("replicas", [2, 3, 3], 2), ("minReadySeconds", [2, 3, 2], 2)]
+    {
+        let deployment = |value: u8| object("Deployment", &json!({field: value}));
+        let fields = json!({"f:spec": {format!("f:{field}"): {}}});
+        let mut world = World::new(&[deployment(2)]);
+        for (second, value) in (1..).zip(applied) {
+            world.put(&owned(deployment(value), &[manager(FLUX, second, &fields)]));
+            world.restart();
+        }
+        world.put(&owned(deployment(4), &[manager("kubectl", 9, &fields)]));
+        assert_eq!(
+            (&world.git["web"], world.conflicts().is_empty()),
+            (&deployment(expected), expected == 4),
+            "{field}"
+        );
+    }
+}
