@@ -40,6 +40,8 @@ pub(crate) struct Prepared {
     pub(crate) refused: Vec<(LiveId, RefusedObject)>,
     /// Notes for users, for example about fields that are kept or files that nothing deploys.
     pub(crate) notes: Vec<String>,
+    /// Warnings about edits that an applier has undone.
+    pub(crate) undone: Vec<String>,
 }
 
 /// Plans a batch for a valid folder. The engine validates and renders the result before it returns (F21, F33).

@@ -41,6 +41,8 @@ pub(crate) struct Decided {
     pub(crate) differs: bool,
     /// Changes of people that are not written, and need no remedy.
     pub(crate) notes: Vec<String>,
+    /// Changes of people that are neither live nor in Git, because an applier has undone them.
+    pub(crate) undone: Vec<String>,
     /// The state of an object that an applier has healed, in case its edit is refused. Nothing stays open then.
     healed: HashMap<LiveId, Record>,
     before: Agreed,
@@ -119,7 +121,7 @@ impl Decider<'_> {
                 What::Put(object) => step = self.put(id, object, &mut document, foreign, is_listed).or(step),
                 // An object that is deleted and created again was replaced, and keeps its document.
                 What::Delete if document.is_some() && self.inputs.present.exists(id) => {
-                    self.note(id, &["its existence".into()], "it exists again");
+                    note(&mut self.out.notes, id, &["its existence".into()], "it exists again");
                 }
                 _ if at + 1 < changes.len() && document.is_some() => {}
                 What::Delete if !self.delete(id, document.as_ref(), is_listed) => {}
@@ -200,7 +202,7 @@ impl Decider<'_> {
         }
         // The applier's reset ends this conflict before anybody sees it.
         if let (Some(Conflict::Hidden(paths)), true) = (&outcome.conflict, is_healed) {
-            self.note(id, paths, "that place is hidden");
+            note(&mut self.out.undone, id, paths, "that place is hidden, and an applier has undone it");
         }
         if outcome.overwrites {
             self.out.overwritten.insert(id.clone());
@@ -208,9 +210,14 @@ impl Decider<'_> {
         if let (Some(record), Some(new), true) = (&mut outcome.record, &outcome.write, is_secret(id)) {
             record.document = document_hash(key, new);
         }
-        self.note(id, &outcome.undone, "an applier has undone it");
-        self.note(id, &outcome.variables, "the document has a variable there; change the value of the variable");
-        self.note(id, &outcome.nulls, "this null can only be added or removed by hand");
+        note(&mut self.out.undone, id, &outcome.undone, "an applier has undone it");
+        note(
+            &mut self.out.notes,
+            id,
+            &outcome.variables,
+            "the document has a variable there; change the value of the variable",
+        );
+        note(&mut self.out.notes, id, &outcome.nulls, "this null can only be added or removed by hand");
         self.out.differs |= outcome.differs;
         let record = outcome.record.map(|record| self.placed(id, record, before.as_ref()));
         self.out.after.set(id, record);
@@ -275,14 +282,6 @@ impl Decider<'_> {
         Record { includer: off.map_or(includers.last().copied().unwrap_or_default(), |off| off.includer), ..record }
     }
 
-    fn note(&mut self, id: &LiveId, paths: &[String], why: &str) {
-        if !paths.is_empty() && self.out.notes.len() < MAX_NOTES {
-            self.out
-                .notes
-                .push(format!("{id}: the change of {:.300} is not written, because {why}", first_few(paths, ", ")));
-        }
-    }
-
     /// Whether the document of a deleted object is removed (F50).
     fn delete(&mut self, id: &LiveId, document: Option<&Value>, is_listed: bool) -> bool {
         let Inputs { key, folder, present, options, prune, watched, .. } = self.inputs;
@@ -299,7 +298,12 @@ impl Decider<'_> {
         // Without a record, the document is newer than the object, unless a list has found that it is an old orphan.
         let Some(record) = record else { return is_listed };
         if record.is_switched_off(&includers(key, folder, id)) {
-            self.note(id, &["its existence".into()], "a commit has taken its file out of the kustomization");
+            note(
+                &mut self.out.notes,
+                id,
+                &["its existence".into()],
+                "a commit has taken its file out of the kustomization",
+            );
             return false;
         }
         let namespace = id.namespace.as_ref().and_then(|name| present.namespaces.get(name));
@@ -317,5 +321,11 @@ impl Decider<'_> {
         }
         self.out.differs = true;
         false
+    }
+}
+
+fn note(all: &mut Vec<String>, id: &LiveId, paths: &[String], why: &str) {
+    if !paths.is_empty() && all.len() < MAX_NOTES {
+        all.push(format!("{id}: the change of {:.300} is not written, because {why}", first_few(paths, ", ")));
     }
 }

@@ -227,6 +227,9 @@ impl Worker {
             tracing::info!(target = %key, commit, author = %batch.author, objects = prepared.written.len(), "pushed");
             entry.last_push = Some((commit.to_owned(), Timestamp::now()));
         }
+        for message in prepared.undone {
+            reports.notice(key, Notice { is_warning: true, reason: "EditUndone", message });
+        }
         for note in prepared.notes {
             reports.notice(key, Notice { is_warning: false, reason: "Note", message: note });
         }

@@ -67,6 +67,7 @@ pub(super) async fn plan_batch(
     blocking(move || {
         let mut prepared = prepare(&folder, &*kinds, &options, policy, &decided, &secrets);
         prepared.notes.extend(decided.notes.iter().cloned());
+        prepared.undone.clone_from(&decided.undone);
         let refused: HashSet<_> = prepared.refused.iter().map(|(id, _)| id).collect();
         let agreed = decided.agreed(&key, prepared.folder.as_ref().unwrap_or(&folder), &refused);
         let replaced = prepared.written.iter().filter(|one| decided.overwritten.contains(&one.id));

@@ -46,7 +46,7 @@ fn f61_what_a_later_change_has_undone_is_dropped() {
     assert_eq!(world.git["m"]["data"], json!({"a": "1", "b": "2"}));
     assert_eq!(
         world.notes,
-        ["configmaps pay/m: the change of data.a is not written, because an applier has undone it"]
+        ["warning: configmaps pay/m: the change of data.a is not written, because an applier has undone it"]
     );
     world.run_before(&change(&version("1", "2", 5), false), &[change(&version("1", "2", 9), true)]);
     assert!(world.notes.last().is_some_and(|note| note.ends_with("because it exists again")), "{:?}", world.notes);

@@ -168,7 +168,7 @@ impl World {
             prepare(&folder, &self.kinds, &folder::Options::default(), Policy::default(), &decided, &AllSealed::new());
         let after = prepared.folder.as_deref().unwrap_or(&folder);
         self.agreed = decided.agreed(&key, after, &prepared.refused.iter().map(|(id, _)| id).collect());
-        self.notes.extend(decided.notes);
+        self.notes.extend(decided.undone.iter().map(|it| format!("warning: {it}")).chain(decided.notes));
         self.refused = prepared.refused.iter().map(|(id, refused)| format!("{id}: {}", refused.message)).collect();
         let documents = after.tree().files().flat_map(|file| after.values(&file.path).unwrap());
         self.git = documents.map(|(_, document)| (id(&document).name.to_string(), document)).collect();
