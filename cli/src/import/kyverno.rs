@@ -15,6 +15,7 @@ mod list;
 mod namespaces;
 mod policy;
 mod rules;
+mod template;
 mod term;
 mod variables;
 
@@ -40,7 +41,7 @@ use crate::input;
 use crate::output::{Output, Style};
 use crate::render::scope;
 use classes::Imported;
-use items::{Items, List};
+use items::{Items, List, identity, permits};
 use policy::title;
 use rules::Rule;
 
@@ -142,24 +143,20 @@ fn check(items: &Items, kinds: &KindTable, guarded: &GuardedKeys) -> Result<(), 
     }
     let spec = json!({ "resources": classes::written(items, false) });
     let class = ReadClass::of_value("imported", spec).map_err(|error| error.to_string())?;
-    let findings = class.validate(&Policy::default(), &|gvk: &Gvk| scope(kinds, gvk), guarded);
+    let policy = Policy::new(&[], &[], &permits(items)).map_err(|error| error.to_string())?;
+    let findings = class.validate(&policy, &|gvk: &Gvk| scope(kinds, gvk), guarded);
     let error = findings.into_iter().find(Finding::is_error);
     error.map_or(Ok(()), |Finding { message, remedy, .. }| Err(format!("{message}; {remedy}")))
 }
 
 /// Refuses a rule for which the class has no room, or that can give a namespace an object of an earlier rule.
 fn fits(items: &Items, earlier: &[Imported]) -> Result<(), String> {
-    let identity = |item: &Value| {
-        let [version, kind, name] = [&item["apiVersion"], &item["kind"], &item["metadata"]["name"]]
-            .map(|text| text.as_str().unwrap_or_default().to_owned());
-        [version.split_once('/').map_or("", |(group, _)| group).to_owned(), kind, name]
-    };
     for (namespaces, item) in items {
         let overlaps = |(others, other): &(_, Value)| {
             identity(other) == identity(item) && !namespaces.and(others).is_ok_and(|both| both.is_never())
         };
         if let Some(other) = earlier.iter().find(|rule| rule.items.iter().any(overlaps)) {
-            let [_, kind, name] = identity(item);
+            let [_, kind, _, name] = identity(item);
             return Err(format!("it generates {kind} {name}, as {} does; combine the two items by hand", other.title));
         }
     }
@@ -172,6 +169,10 @@ fn fits(items: &Items, earlier: &[Imported]) -> Result<(), String> {
 impl Imports {
     fn rules(&self) -> usize {
         self.imported.len() + self.refused.len()
+    }
+
+    fn permits(&self) -> Vec<String> {
+        permits(self.imported.iter().flat_map(|rule| &rule.items))
     }
 
     /// The classes, below comments with the rules that are not in them.
@@ -193,6 +194,9 @@ impl Imports {
             "- Let the controller do it: set the value rbac.namespaceSelectors: true, and run".to_owned(),
             "  nsclass rbac-check -f FILE | kubectl apply -f -".to_owned(),
         ];
+        if !self.permits().is_empty() {
+            lines.insert(1, format!("- Add to the value policy.permit: {}", json!(self.permits())));
+        }
         if !self.synchronized.is_empty() {
             lines.push("- Stop Kyverno from changing and deleting these objects:".to_owned());
         }

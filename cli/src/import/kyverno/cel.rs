@@ -23,6 +23,11 @@ pub(super) fn read(text: &str, names: &Names) -> Option<Term> {
     evaluate(&parsed, names, MAX_DEPTH)?.bounded()
 }
 
+/// Why a rule with such an expression is not imported.
+pub(super) fn unknown(what: &str) -> String {
+    format!("a class cannot evaluate {what}; use only literals and the metadata of the namespace")
+}
+
 fn evaluate(expression: &IdedExpr, names: &Names, depth: u16) -> Option<Term> {
     let depth = depth.checked_sub(1)?;
     let inner = |expression| evaluate(expression, names, depth);

@@ -48,6 +48,10 @@ impl Imported {
                 self.synchronize && selectors(&self.items).any(has_labels),
                 "until you remove onDelete: Orphan, a namespace that the class no longer selects keeps these objects",
             ),
+            (
+                items().any(|item| item["metadata"]["namespace"].is_string()),
+                "an object that exists in another namespace is taken over only if you annotate it with nsclass.io/adopt-for=NAMESPACE",
+            ),
             (copies, "new copies lack the labels and annotations of their source; add those that you need to the item"),
             (copies && !self.synchronize, "a copy follows its source, although the rule does not synchronize"),
             (has_default, "a default replaces only a missing label or annotation, and in Kyverno also an empty one"),

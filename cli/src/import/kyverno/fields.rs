@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// The fields of each map, by the name of the field that holds it. A known field without a row is read whole, or has no effect on
 /// which objects a namespace gets.
-const KNOWN: [(&str, &str); 17] = [
+const KNOWN: [(&str, &str); 18] = [
     (
         "ClusterPolicy",
         "rules applyRules admission background failurePolicy validationFailureAction validationFailureActionOverrides \
@@ -15,15 +15,16 @@ const KNOWN: [(&str, &str); 17] = [
     ("rule", "name match exclude preconditions context generate skipBackgroundRequests reportProperties"),
     ("match exclude", "any all resources roles clusterRoles subjects"),
     ("resources", "kinds name names namespaces annotations selector operations"),
-    ("selector objectSelector", "matchLabels matchExpressions"),
+    ("selector objectSelector namespaceSelector", "matchLabels matchExpressions"),
     ("preconditions", "any all key operator value message"),
     ("context", "name variable configMap apiCall imageRegistry globalReference"),
     ("variable", "value jmesPath default"),
     (
         "generate",
         "apiVersion kind name namespace data clone cloneList foreach synchronize generateExisting \
-         orphanDownstreamOnPolicyDelete expression",
+         orphanDownstreamOnPolicyDelete expression template",
     ),
+    ("template", "value interpolate"),
     ("foreach", "apiVersion kind name namespace data clone cloneList list context preconditions"),
     ("clone", "namespace name"),
     ("cloneList", "namespace kinds selector"),
@@ -35,7 +36,7 @@ const KNOWN: [(&str, &str); 17] = [
         "evaluation",
         "admission synchronize generateExisting orphanDownstreamOnPolicyDelete skipBackgroundRequests useServerSideApply",
     ),
-    ("matchConstraints", "resourceRules objectSelector matchPolicy"),
+    ("matchConstraints", "resourceRules objectSelector namespaceSelector matchPolicy"),
     ("resourceRules", "apiGroups apiVersions operations resources scope"),
 ];
 
@@ -54,7 +55,7 @@ pub(super) fn check(value: &Value, holder: &str, path: &str) -> Result<(), Strin
             let remedy = if field == "namespaceSelector" {
                 "match the labels of the namespace itself"
             } else {
-                "remove it if it has no effect"
+                "keep the rule in Kyverno, or write its items by hand"
             };
             return Err(format!("the import does not understand {path}.{field}; {remedy}"));
         }

@@ -1,11 +1,14 @@
 //! The items of a class that create what a rule generates.
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
 use nsclass_shared::class::template::Variable;
 use nsclass_shared::names::{FOR_EACH_ANNOTATION, FROM_ANNOTATION};
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::Selector;
+use nsclass_shared::validity::is_dns_label;
 use serde_json::{Value, json};
 
 use super::condition::Condition;
@@ -20,7 +23,7 @@ pub(super) type List<'l> = &'l dyn Fn(&str, &str, &Selector) -> Result<Vec<Strin
 /// Items, each with the namespaces that get it.
 pub(super) type Items = Vec<(Condition, Value)>;
 
-pub(super) const OWN_NAMESPACE: &str = "{{ .Namespace.Name }}";
+const OWN_NAMESPACE: &str = "{{ .Namespace.Name }}";
 
 /// The versions in which built-in kinds are looked for.
 const VERSIONS: [&str; 11] = [
@@ -89,27 +92,60 @@ fn objects(
     let stated = Some(generate.api_version.as_str()).filter(|it| !it.is_empty()).or(data["apiVersion"].as_str());
     let version = stated.or_else(|| VERSIONS.into_iter().find(|version| find(version).is_some()));
     let is_cluster_scoped = version.and_then(find).is_some_and(|kind| kind.scope == Scope::Cluster);
-    if !is_cluster_scoped && context.in_text(namespace)? != OWN_NAMESPACE {
-        return Err(elsewhere(if namespace.is_empty() { "default" } else { namespace }));
-    }
+    let target = if is_cluster_scoped { String::new() } else { context.in_text(namespace)? };
+    let place = |item| placed(item, &target, kinds);
     if *clone_list != CloneList::default() {
-        return copies(clone_list, list);
+        return copies(clone_list, list)?.into_iter().map(place).collect();
     }
     let version = version.ok_or("it has no generate.apiVersion; add it to the policy, and import it again")?;
     let name = context.in_text(&generate.name)?;
     if *clone != Source::default() {
-        return Ok(vec![copy(kind, &name, &context.in_text(&clone.namespace)?, &context.in_text(&clone.name)?)?]);
+        return Ok(vec![place(copy(
+            kind,
+            &name,
+            &context.in_text(&clone.namespace)?,
+            &context.in_text(&clone.name)?,
+        )?)?]);
     }
     let mut item = without_namespace(context.in_value(&data)?)?;
     // Kyverno ignores the name and the namespace in the data, too.
     item["metadata"]["name"] = json!(name);
     item["apiVersion"] = json!(version);
     item["kind"] = json!(kind);
-    Ok(vec![item])
+    Ok(vec![place(item)?])
 }
 
-pub(super) fn elsewhere(place: &str) -> String {
-    format!("it generates objects in namespace {place}, but a class only in the namespace that has it")
+/// The item for an object that Kyverno generates in the namespace `target`.
+pub(super) fn placed(mut item: Value, target: &str, kinds: &KindTable) -> Result<Value, String> {
+    let [group, kind, ..] = identity(&item);
+    if target == OWN_NAMESPACE || kinds.find(group, kind).is_some_and(|kind| kind.scope == Scope::Cluster) {
+        Ok(item)
+    } else if is_dns_label(target) {
+        item["metadata"]["namespace"] = json!(target);
+        Ok(item)
+    } else if target.is_empty() {
+        Err(format!("it names no namespace for its {kind}; write the item by hand"))
+    } else {
+        Err(format!(
+            "it generates objects in namespace {target}, but a class only in a constant one, or in the one that has it"
+        ))
+    }
+}
+
+/// The group, kind, target and name of an item.
+pub(super) fn identity(item: &Value) -> [&str; 4] {
+    let [version, kind, target, name] = ["/apiVersion", "/kind", "/metadata/namespace", "/metadata/name"]
+        .map(|path| item.pointer(path).and_then(Value::as_str).unwrap_or_default());
+    [version.split_once('/').unwrap_or_default().0, kind, target, name]
+}
+
+/// The entries of `policy.permit` that the items for other namespaces need.
+pub(super) fn permits<'i>(items: impl IntoIterator<Item = &'i (Condition, Value)>) -> Vec<String> {
+    let permit = |[group, kind, target, _]: [&str; 4]| {
+        (!target.is_empty()).then(|| format!("{group}/*/{kind} in {target}").trim_start_matches('/').to_owned())
+    };
+    let all: BTreeSet<_> = items.into_iter().filter_map(|(_, item)| permit(identity(item))).collect();
+    all.into_iter().collect()
 }
 
 /// An object as an item, to which annotations can be added.

@@ -156,7 +156,7 @@ spec:
   generate:
   - expression: >-
       generator.Apply("other", [{"apiVersion": dyn("v1"), "kind": dyn("ConfigMap"), "metadata": dyn({"name": "a"})}])
-refuses: only in the namespace that has it
+refuses: .Namespace.Name
 ---
 spec:
   matchConditions: [{ name: user, expression: "request.userInfo.username == 'a'" }]
@@ -180,3 +180,35 @@ refuses: a class has no variable for
 ---
 spec: { variables: [{ name: nested, expression: "[1].all(a, [1].all(b, true))" }] }
 refuses: the variable nested
+---
+spec:
+  matchConstraints:
+    resourceRules: [{ apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [namespaces] }]
+    namespaceSelector: { matchExpressions: [{ key: env, operator: In, values: [prod, dev] }] }
+    objectSelector: { matchExpressions: [{ key: env, operator: NotIn, values: [dev] }] }
+  variables: [{ name: ns, expression: object.metadata.name }]
+  generate:
+  - template:
+      interpolate: cel
+      value: |
+        apiVersion: v1
+        kind: ConfigMap
+        metadata:
+          name: a-(( object.metadata.labels.env ))
+          namespace: (( variables.ns ))
+        ---
+        { apiVersion: v1, kind: ConfigMap, metadata: { name: b, namespace: (( variables.ns )) } }
+gives: t-prod/a-prod t-prod/b
+---
+spec:
+  generate:
+  - template: { value: "{ apiVersion: v1, kind: ConfigMap, metadata: { name: a, namespace: (( object.metadata.name )) } }" }
+refuses: it generates objects in namespace (( object.metadata.name ))
+---
+spec:
+  generate:
+  - template: { value: "{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }" }
+refuses: it names no namespace for its ConfigMap
+---
+spec: { generate: [{ chart: a }] }
+refuses: spec.generate[0].chart; keep the rule in Kyverno

@@ -73,7 +73,7 @@ impl<'p> Rule<'p> {
             return Err("admission is turned off, so new namespaces do not trigger it".to_owned());
         }
         let (namespaces, mut items) =
-            self.index.map_or_else(|| generating::convert(spec), |index| convert(spec, index, kinds, list))?;
+            self.index.map_or_else(|| generating::convert(spec, kinds), |index| convert(spec, index, kinds, list))?;
         if namespaces.is_never() {
             return Err(
                 "no new namespace matches it; a class cannot wait for an operation such as UPDATE or DELETE".to_owned()

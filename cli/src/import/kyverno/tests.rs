@@ -14,7 +14,11 @@ fn imported(policies: &[Value], guarded: &[&str]) -> Imports {
     let (kinds, mut items) = (KindTable::builtin(), 0);
     for class in documents(&import.yaml("team")) {
         let spec = ReadClass::of_value(class["metadata"]["name"].as_str().unwrap(), class["spec"].clone()).unwrap();
-        let findings = spec.validate(&Policy::default(), &|gvk: &Gvk| scope(&kinds, gvk), &guarded);
+        let findings = spec.validate(
+            &Policy::new(&[], &[], &import.permits()).unwrap(),
+            &|gvk: &Gvk| scope(&kinds, gvk),
+            &guarded,
+        );
         assert!(!findings.iter().any(Finding::is_error), "{findings:?}\n{class}");
         items += spec.compiled.items().len();
     }
@@ -179,7 +183,7 @@ fn c90_every_shape_of_rule_is_imported_or_explained() {
         metadata:
           name: standard
         spec: {}
-    # Not imported: ClusterPolicy billing, rule open-account: it generates objects in namespace finance, but a class only in the namespace that has it; also, a class cannot evaluate the precondition {{ accounts }} LessThan; compare the name or a guarded label with strings.
+    # Not imported: ClusterPolicy billing, rule open-account: a class cannot evaluate the precondition {{ accounts }} LessThan; compare the name or a guarded label with strings.
     ---
     apiVersion: nsclass.io/v1alpha1
     kind: NamespaceClass
@@ -411,7 +415,7 @@ fn c90_what_a_class_cannot_do_is_explained() {
         refused(&pods, &none),
         refused(
             &json!({ "preconditions": [{ "key": "{{ x }}", "operator": "Equals", "value": 1 }] }),
-            &json!({ "namespace": "ops" }),
+            &json!({ "namespace": "{{request.name}}-ops" }),
         ),
         refused(&none, &json!({ "foreach": [{ "list": "x" }] })),
         refused(&none, &json!({ "apiVersion": "", "kind": "Sampler" })),
@@ -424,7 +428,7 @@ fn c90_what_a_class_cannot_do_is_explained() {
     ];
     insta::assert_snapshot!(whys.join("\n"), @r"
     namespaces do not trigger it, and a class creates objects only for namespaces
-    it generates objects in namespace ops, but a class only in the namespace that has it; also, a class cannot evaluate the precondition {{ x }} Equals; compare the name or a guarded label with strings
+    it generates objects in namespace {{ .Namespace.Name }}-ops, but a class only in a constant one, or in the one that has it; also, a class cannot evaluate the precondition {{ x }} Equals; compare the name or a guarded label with strings
     a class has no variable for {{x}}; use a label or an annotation of the namespace
     it has no generate.apiVersion; add it to the policy, and import it again
     the key {{request.name}} has a variable, but in a class only values can have variables
@@ -514,4 +518,22 @@ fn c90_a_stored_generating_policy_is_imported_unless_a_default_is_no_text() {
     };
     assert_eq!(import(r#""1""#).refused, []);
     assert!(import("1").imported.is_empty());
+}
+
+#[test]
+fn c90_a_constant_target_gives_an_item_for_another_namespace_and_its_permit() {
+    let project = |kind: [&str; 2]| json!({ "apiVersion": kind[0], "kind": kind[1], "name": "{{request.name}}", "namespace": "argocd" });
+    let kinds = [["argoproj.io/v1alpha1", "AppProject"], ["v1", "ConfigMap"], ["v1", "ResourceQuota"]];
+    let import = imported(&kinds.map(|kind| policy(&json!({}), &project(kind))), &[]);
+    assert_eq!((import.imported.len(), import.refused.len()), (2, 1), "a guardrail cannot go elsewhere");
+    assert_eq!(
+        import.imported[0].items[0].1["metadata"],
+        json!({ "name": "{{ .Namespace.Name }}", "namespace": "argocd" })
+    );
+    assert!(
+        import
+            .summary("a")
+            .contains(r#"policy.permit: ["*/ConfigMap in argocd","argoproj.io/*/AppProject in argocd"]"#)
+    );
+    assert!(import.imported[0].differences().any(|it| it.contains("adopt-for")));
 }
