@@ -76,19 +76,42 @@ pub(crate) fn kinds(path: Option<&Path>) -> Result<KindTable> {
 
 /// The objects in these files and directories. Lists are replaced by their items.
 pub(crate) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Vec<Document>> {
-    let mut files = Vec::new();
+    read_or_skip(paths, recursion, None)
+}
+
+/// A file of a directory that is not YAML.
+pub(crate) struct Skipped {
+    pub(crate) file: String,
+    pub(crate) text: String,
+}
+
+/// As [`read`]. With `skipped`, a file that is not YAML is an error only if it was named itself.
+pub(crate) fn read_or_skip(
+    paths: &[PathBuf],
+    recursion: Recursion,
+    mut skipped: Option<&mut Vec<Skipped>>,
+) -> Result<Vec<Document>> {
+    let (mut named, mut files) = (Vec::new(), Vec::new());
     for path in paths {
         match path.to_str().filter(|_| !path.exists()) {
-            Some(list) => list.split(',').try_for_each(|path| add_files(Path::new(path), recursion, &mut files))?,
-            None => add_files(path, recursion, &mut files)?,
+            Some(list) => named.extend(list.split(',').map(Path::new)),
+            None => named.push(path.as_path()),
         }
     }
+    named.iter().try_for_each(|path| add_files(path, recursion, &mut files))?;
     let mut all = Vec::new();
     for (done, file) in files.iter().enumerate() {
         if done % FILES_BETWEEN_PROGRESS == FILES_BETWEEN_PROGRESS - 1 {
             progress(&format!("reading file {} of {}", done + 1, files.len()));
         }
-        all.extend(parse(&shown(file), &text(file)?)?);
+        let text = text(file)?;
+        match (parse(&shown(file), &text), &mut skipped) {
+            (Err(error), Some(skipped)) if !named.contains(&file.as_path()) => {
+                print_warning(&format!("skipped, because it is not YAML: {error:#}"));
+                skipped.push(Skipped { file: shown(file), text });
+            }
+            (documents, _) => all.extend(documents?),
+        }
     }
     if files.len() >= FILES_BETWEEN_PROGRESS {
         progress("");

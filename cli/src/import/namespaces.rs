@@ -85,8 +85,9 @@ pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
     );
     let is_secret = |word: &String| words::means(word, ["", "Secret", "secrets"]);
     ensure!(!kinds.iter().any(is_secret), "--kind: Secrets are never read; a class can copy one with nsclass.io/from");
-    let documents = input::read(&command.files, command.recursion)?;
-    let files = Files::new(&documents)?;
+    let mut skipped = Vec::new();
+    let documents = input::read_or_skip(&command.files, command.recursion, Some(&mut skipped))?;
+    let files = Files::new(&documents);
     let is_live = command.cluster || command.files.is_empty();
     let mut source =
         if is_live { crate::cluster::block_on(read::cluster(kinds, name))? } else { read::files(&files, kinds)? };
@@ -103,7 +104,18 @@ pub(crate) fn run(command: &Namespaces, out: &mut Output) -> Result<ExitCode> {
     for manifest in files.manifests.iter().filter(|manifest| adopted.contains(&manifest.identity)) {
         files.ensure_plain(manifest)?;
     }
+    let names: HashSet<_> = import.places.iter().map(|place| &place.name).collect();
+    for manifest in files.manifests.iter().filter(|it| it.document.is_namespace() && names.contains(&it.identity.name))
+    {
+        files.ensure_unchanged(manifest.document)?;
+    }
     let mut report = report::Report::of(&platform, &import, name);
+    if let Some(input::Skipped { file, .. }) = skipped.iter().find(|it| files::may_change_others(it)) {
+        let doubt =
+            format!("{file} is not YAML, and may change your manifests. If it does not, import without its directory.");
+        ensure!(!command.write, "{doubt} Nothing was written");
+        report.gives_up_no_file(&doubt);
+    }
     if command.write && !import.items.is_empty() {
         report.written = Some(write::write(&files, &platform.places, &mut patches)?);
         // The output is committed, and a patch must never be.

@@ -9,7 +9,7 @@ use anyhow::{Result, bail, ensure};
 use nsclass_shared::identity::{Gvk, ObjectIdentity};
 use serde_json::Value;
 
-use crate::input::Document;
+use crate::input::{Document, Skipped};
 
 /// The keys of a kustomization that leave its objects as they are written, but for their namespace.
 const HARMLESS: [&str; 7] =
@@ -44,17 +44,15 @@ pub(super) struct Manifest<'d> {
 }
 
 impl<'d> Files<'d> {
-    pub(super) fn new(documents: &'d [Document]) -> Result<Self> {
+    pub(super) fn new(documents: &'d [Document]) -> Self {
         let (kustomizations, others): (Vec<_>, Vec<_>) = documents.iter().partition(|it| is_kustomization(it));
         let mut users: HashMap<_, Vec<_>> = HashMap::new();
         for kustomization in &kustomizations {
-            let mut keys = kustomization.value.as_object().into_iter().flatten().map(|(key, _)| key);
-            if let Some(key) = keys.find(|key| !HARMLESS.contains(&key.as_str())) {
-                let remedy = "import from the cluster without -f, or import the output of kustomize build";
-                bail!("{}: with {key}, the files do not say what the objects are; {remedy}", kustomization.place(key));
-            }
-            for name in kustomization.value["resources"].as_array().into_iter().flatten().filter_map(Value::as_str) {
-                users.entry(resolved(&directory(kustomization).join(name))).or_default().push(*kustomization);
+            // Any text can be a path, such as that of a base or of a patch.
+            let listing = changes(kustomization).chain(["resources"]).flat_map(|key| texts(&kustomization.value[key]));
+            let own = directory(kustomization);
+            for path in listing.map(|name| resolved(&own.join(name))).collect::<HashSet<_>>() {
+                users.entry(path).or_default().push(*kustomization);
             }
         }
         let directories: HashSet<_> = kustomizations.iter().map(|it| directory(it)).collect();
@@ -67,12 +65,31 @@ impl<'d> Files<'d> {
             Manifest { identity, document, is_applied }
         };
         let applications = others.iter().copied().flat_map(applications).collect();
-        Ok(Self { manifests: others.into_iter().map(manifest).collect(), users, applications })
+        Self { manifests: others.into_iter().map(manifest).collect(), users, applications }
     }
 
     /// Every document with its file.
     pub(super) fn listed(&self) -> Vec<(ObjectIdentity, Option<String>)> {
         self.manifests.iter().map(|it| (it.identity.clone(), Some(it.document.file().to_owned()))).collect()
+    }
+
+    /// Fails if a kustomization that changes its objects reaches this document.
+    pub(super) fn ensure_unchanged(&self, document: &Document) -> Result<()> {
+        let (mut open, mut seen) = (vec![resolved(Path::new(document.file()))], HashSet::new());
+        while let Some(path) = open.pop() {
+            for user in self.users.get(&path).into_iter().flatten().filter(|user| seen.insert(user.file())) {
+                if let Some(key) = changes(user).next() {
+                    let remedy = "exclude its namespace with -l, or import from the cluster without -f";
+                    bail!(
+                        "{}: with {key}, {} does not say what its objects are; {remedy}",
+                        user.place(key),
+                        document.file()
+                    );
+                }
+                open.push(directory(user));
+            }
+        }
+        Ok(())
     }
 
     /// Fails unless the manifest yields its object as it is written, and in no other namespace.
@@ -81,6 +98,7 @@ impl<'d> Files<'d> {
             let remedy = "Nothing was written. Exclude the namespace with -l, or import from the cluster without -f";
             format!("{}: {} {why}. {remedy}", document.place(""), identity.readable())
         };
+        self.ensure_unchanged(document)?;
         let is_exported = document.value["metadata"]["uid"].is_string();
         ensure!(is_exported || is_literal(&document.value), refusal("has variables or encrypted values"));
         let home = if document.is_namespace() { Some(identity.name.as_str()) } else { identity.namespace.as_deref() };
@@ -108,6 +126,28 @@ impl<'d> Files<'d> {
         }
         Ok(())
     }
+}
+
+/// The keys with which a kustomization can change its objects.
+fn changes(kustomization: &Document) -> impl Iterator<Item = &str> {
+    let keys = kustomization.value.as_object().into_iter().flatten().map(|(key, _)| key.as_str());
+    keys.filter(|key| !HARMLESS.contains(key))
+}
+
+fn texts(value: &Value) -> Vec<&str> {
+    match value {
+        Value::Array(items) => items.iter().flat_map(texts).collect(),
+        Value::Object(fields) => fields.values().flat_map(texts).collect(),
+        other => other.as_str().into_iter().collect(),
+    }
+}
+
+/// Whether a file that is not YAML can become a kustomization or an application, and so change any manifest.
+pub(super) fn may_change_others(Skipped { file, text }: &Skipped) -> bool {
+    let name = Path::new(file).file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    let kinds = ["Application", "Kustomization"];
+    ["kustomization", ".argocd-source"].iter().any(|start| name.starts_with(start))
+        || text.lines().any(|line| line.contains("kind") && kinds.iter().any(|kind| line.contains(kind)))
 }
 
 /// Whether a manifest has nothing that Flux replaces or decrypts.

@@ -150,6 +150,12 @@ impl Report {
         }
     }
 
+    /// Takes back the advice to remove manifests.
+    pub(super) fn gives_up_no_file(&mut self, why: &str) {
+        self.removable_files.clear();
+        self.notes.push(format!("Remove no manifest yet: {why}"));
+    }
+
     /// Names the namespaces whose keys `--write` could not put anywhere.
     pub(super) fn lacks_manifests(&mut self, names: &[String]) {
         let note = format!(

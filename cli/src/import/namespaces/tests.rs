@@ -57,7 +57,7 @@ fn import(objects: &[Value]) -> Imported {
     let text = objects.iter().fold(String::new(), |text, object| text + &object.to_string());
     let documents = input::parse("all.json", &text).unwrap();
     let kinds = Vec::from_iter(objects.iter().any(|it| it["kind"] == "Service").then(|| "service".to_owned()));
-    let source = read::files(&Files::new(&documents).unwrap(), &kinds).unwrap();
+    let source = read::files(&Files::new(&documents), &kinds).unwrap();
     let mut platform = Platform::new(source, &Selector::default(), "team").unwrap();
     platform.choose(&[Applier::Flux]);
     let import = proof::import(&platform, "team").unwrap();
@@ -239,7 +239,7 @@ fn c93_a_file_that_its_kustomization_does_not_list_is_not_imported() {
         ("a/off.yaml", binding("a", "off", "admin", &[])),
     ];
     let documents = files.iter().flat_map(|(file, value)| input::parse(file, &value.to_string()).unwrap());
-    let source = read::files(&Files::new(&documents.collect::<Vec<_>>()).unwrap(), &[]).unwrap();
+    let source = read::files(&Files::new(&documents.collect::<Vec<_>>()), &[]).unwrap();
     assert_eq!(source.objects.iter().map(|(object, _)| &*object.name).collect::<Vec<_>>(), ["on"]);
 }
 
@@ -264,7 +264,8 @@ fn c93_files_that_do_not_say_what_the_objects_are_give_no_class() {
     let read = |kustomization: &str| {
         let mut documents = input::parse("a/kustomization.yaml", kustomization).unwrap();
         documents.extend(input::parse("a/quota.yaml", &quota("other", &json!("1")).to_string()).unwrap());
-        read::files(&Files::new(&documents)?, &[])
+        let files = Files::new(&documents);
+        files.ensure_plain(&files.manifests[0]).and_then(|()| read::files(&files, &[]))
     };
     let supplied = read("namespace: a\nresources: [quota.yaml]\n").unwrap();
     assert_eq!(supplied.objects[0].0.namespace.as_deref(), Some("a"));
@@ -291,7 +292,7 @@ fn c93_keys_go_into_the_manifests_that_exist_or_nowhere() {
         let metadata = json!({ "name": name, "labels": { "nsclass.io/name": "team" }, "annotations": { "var.nsclass.io/n": "1" } });
         (name.to_owned(), json!({ "metadata": metadata }))
     };
-    let files = Files::new(&documents).unwrap();
+    let files = Files::new(&documents);
     let refused = write::write(&files, &[], &mut ["a", "d"].map(keys).into()).unwrap_err().to_string();
     assert!(refused.contains("3.yaml:1") && std::fs::read_to_string(path("1.yaml")).unwrap() == text, "{refused}");
 
@@ -310,7 +311,7 @@ fn c93_keys_go_into_the_manifests_that_exist_or_nowhere() {
 
     let refusal = |files, name| write::write(files, &[], &mut [keys(name)].into()).unwrap_err().to_string();
     assert!(refusal(&files, "e").contains("no manifest of these namespaces"));
-    assert!(refusal(&Files::new(&again).unwrap(), "e").contains("namespace a has the class team"));
+    assert!(refusal(&Files::new(&again), "e").contains("namespace a has the class team"));
 }
 
 #[test]
@@ -330,6 +331,15 @@ fn c93_a_manifest_that_can_yield_another_namespace_is_neither_edited_nor_given_u
         (vec![("a/kustomization.yaml", base), ("b/kustomization.yaml", base)], "1", Some("is used by a/")),
         (vec![("a/kustomization.yaml", "resources: [../dev/all.yaml]")], "1", Some("and a/kustomization.yaml")),
         (vec![("prod/Kustomization", &renamed)], "1", Some("through prod/Kustomization")),
+        (vec![("web/kustomization.yaml", "resources: [pod.yaml]\nimages: [{ name: dev }]")], "1", None),
+        (vec![("a/kustomization.yaml", "bases: [../dev]")], "1", Some("with bases")),
+        (vec![("a/kustomization.yaml", "components: [../dev]")], "1", Some("with components")),
+        (vec![("a/kustomization.yaml", "patches: [{ path: ../dev/all.yaml }]")], "1", Some("with patches")),
+        (
+            vec![("a/kustomization.yaml", base), ("kustomization.yaml", "resources: [a]\nnamePrefix: b")],
+            "1",
+            Some("with namePrefix"),
+        ),
         (vec![("flux.yaml", flux)], "1", Some("namespace prod, through flux.yaml")),
         (
             vec![("flux.yaml", "kind: Kustomization\nspec: { path: ./dev, patches: [{}] }")],
@@ -362,7 +372,7 @@ fn c93_a_manifest_that_can_yield_another_namespace_is_neither_edited_nor_given_u
         let all = format!("{}{}", namespace("dev", &json!({ "cpu": cpu })), quota("dev", &json!(cpu)));
         let texts = [dev, ("dev/all.yaml", &all)].into_iter().chain(overlays);
         let documents: Vec<_> = texts.flat_map(|(file, text)| input::parse(file, text).unwrap()).collect();
-        let files = Files::new(&documents).unwrap();
+        let files = Files::new(&documents);
         for manifest in &files.manifests[..2] {
             let refusal = files.ensure_plain(manifest).err().map(|error| error.to_string());
             assert_eq!(refusal.is_some(), expected.is_some(), "{refusal:?}");
@@ -381,7 +391,7 @@ fn c93_a_second_run_refuses_to_leave_a_key_of_the_first() {
     let write = |key: &str| {
         let documents = input::read(std::slice::from_ref(&file), input::Recursion::default())?;
         let patch = json!({ "metadata": { "name": "a", "annotations": { key: "ann" } } });
-        write::write(&Files::new(&documents)?, &places, &mut [("a".to_owned(), patch)].into())
+        write::write(&Files::new(&documents), &places, &mut [("a".to_owned(), patch)].into())
     };
     write("var.nsclass.io/users").unwrap();
     let first = std::fs::read_to_string(&file).unwrap();
