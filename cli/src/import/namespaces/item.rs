@@ -108,7 +108,8 @@ impl<'p> Item<'p> {
         paths.sort_by_key(can_vary);
         let (mut keys, ports) = (Vec::new(), Step::Key("ports".to_owned()));
         for path in &paths {
-            let peer = peers::peer_of(kind, path);
+            let peer =
+                peers::peer_of(kind, path).filter(|_| !members.iter().any(|it| peers::is_negated(it.object, path)));
             let rule = match peer.as_ref().and_then(|peer| peer.find(&manifest)) {
                 Some(peer) if peer[FOR_EACH_ANNOTATION].is_null() => {
                     // With at most half of the namespaces, only those with a label get the item.

@@ -28,6 +28,16 @@ pub(super) fn peer_of(kind: &GroupKind, path: &FieldPath) -> Option<FieldPath> {
     is_peer.then(|| path.steps()[..5].iter().fold(FieldPath::default(), |peer, step| peer.then(step.clone())))
 }
 
+/// Whether this field of a peer says whom it does not admit. Two such peers admit what the other one shuts out.
+pub(super) fn is_negated(policy: &Value, path: &FieldPath) -> bool {
+    let mut above = FieldPath::default();
+    path.steps().iter().any(|step| {
+        above = above.clone().then(step.clone());
+        let operator = above.find(policy).and_then(|it| it["operator"].as_str());
+        matches!(step, Step::Key(key) if key == "except") || matches!(operator, Some("NotIn" | "DoesNotExist"))
+    })
+}
+
 /// Whether a subject or a peer is the same for all namespaces, and outside of them.
 pub(super) fn is_outsider(element: &Value) -> bool {
     let is_own_pods = element.as_object().is_some_and(|peer| peer.keys().eq(["podSelector"]));

@@ -544,3 +544,23 @@ proptest! {
         prop_assert!(!subjects.collect::<String>().contains("default"));
     }
 }
+
+#[test]
+fn c93_a_negated_selector_never_becomes_a_list_of_peers() {
+    let selector = |expression: Value| json!({ "namespaceSelector": { "matchExpressions": [expression] } });
+    for (peer, is_list) in [
+        (selector(json!({ "key": "zone", "operator": "In", "values": ["z#"] })), true),
+        (selector(json!({ "key": "zone", "operator": "NotIn", "values": ["z#"] })), false),
+        (selector(json!({ "key": "z#", "operator": "DoesNotExist" })), false),
+        (json!({ "ipBlock": { "cidr": "127.0.0.0/8", "except": ["127.0.#.0/24"] } }), false),
+    ] {
+        let team = |index: u8| {
+            let (name, peer) = (format!("n{index}"), peer.to_string().replace('#', &(index % 3).to_string()));
+            let mut policy = policy(&name, "allow", "x");
+            policy["spec"]["ingress"] = json!([{ "from": [peer.parse::<Value>().unwrap()] }]);
+            [namespace(&name, &json!({})), policy]
+        };
+        let class = import(&(0..6).flat_map(team).collect::<Vec<_>>()).class.to_string();
+        assert!(class.contains("NetworkPolicy") && class.contains("for-each") == is_list, "{class}");
+    }
+}
