@@ -8,6 +8,7 @@ pub(crate) mod events;
 pub(crate) mod homes;
 pub(crate) mod licence_gate;
 pub mod queue;
+pub(crate) mod ranges;
 pub mod removals;
 pub mod retry_state;
 pub(crate) mod revisions;

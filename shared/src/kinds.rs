@@ -32,6 +32,11 @@ impl Scope {
 pub trait Kinds<K = Gvk> {
     /// The scope of this kind.
     fn scope(&self, kind: &K) -> Scope;
+
+    /// Whether the API server is known to refuse this range of addresses in the network policy of this kind and name.
+    fn refuses_range(&self, _kind: &K, _name: &str, _range: &str) -> bool {
+        false
+    }
 }
 
 impl<K, F: Fn(&K) -> Scope> Kinds<K> for F {

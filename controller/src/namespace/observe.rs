@@ -7,7 +7,7 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::{
     plan::{Situation, damage},
     scope::Verdict,
-    wanted::{Basis, Subject, Wanted},
+    wanted::{Basis, Lookups, Subject, Wanted},
 };
 use thiserror::Error;
 
@@ -18,6 +18,7 @@ use crate::{
         bindings::Damaged,
         context::{Context, WatchedNamespace},
         drift::PossibleDrift,
+        ranges::Refusing,
     },
 };
 
@@ -79,7 +80,10 @@ pub(super) async fn observe(
     let wanted = classes.with_history(&settings, |history| Wanted::of(&catalog, history, &settings, subject)).await?;
     let class = (wanted.class(), wanted.reads_annotations());
     let found = classes.look_up(class, wanted.has_deleted_class(), name, &context.kinds).await?;
-    let mut situation = wanted.situation(&found.lookups(), now());
+    let mut situation = {
+        let kinds = Refusing(found.lookups().kinds, context.retry_state.ranges(name));
+        wanted.situation(&Lookups { kinds: &kinds, ..found.lookups() }, now())
+    };
 
     situation.unrecorded = context.drift.unrecorded.of(name, inventory);
     let observed = &mut situation.observed;

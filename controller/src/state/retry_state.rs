@@ -13,6 +13,8 @@ use nsclass_shared::{
 };
 use tokio::time::Instant;
 
+use super::ranges::Ranges;
+
 /// The longest pause between two attempts, without jitter. With jitter it is at most a minute, so that a fix by a user
 /// takes effect soon.
 pub const LONGEST_PAUSE: Duration = Duration::from_secs(48);
@@ -36,6 +38,8 @@ struct Entry {
     waits_for: BTreeSet<String>,
     /// The `ClusterRole`s that its role bindings have named.
     roles: Vec<String>,
+    /// What the API server has refused in its network policies.
+    ranges: Ranges,
     /// Why it fails, as far as the log says.
     logged: String,
 }
@@ -96,6 +100,18 @@ impl RetryState {
         if let Some(entry) = self.entries().get_mut(namespace).filter(|it| it.roles.iter().all(|known| known != role)) {
             entry.roles.push(role.to_owned());
         }
+    }
+
+    /// Records ranges that the API server has refused. Returns whether one is new.
+    pub(crate) fn note_ranges(&self, namespace: &str, mut ranges: Ranges) -> bool {
+        let mut entries = self.entries();
+        let entry = entries.get_mut(namespace).filter(|entry| !ranges.is_subset(&entry.ranges));
+        entry.map(|entry| entry.ranges.append(&mut ranges)).is_some()
+    }
+
+    /// The ranges that the API server has refused.
+    pub(crate) fn ranges(&self, namespace: &str) -> Ranges {
+        self.entries().get(namespace).map(|entry| entry.ranges.clone()).unwrap_or_default()
     }
 
     /// The namespaces with this role.
@@ -162,6 +178,7 @@ impl Entry {
             next_check,
             waits_for: BTreeSet::new(),
             roles: Vec::new(),
+            ranges: Ranges::new(),
             search: false,
             logged: String::new(),
         }

@@ -1,6 +1,7 @@
 //! Renders a class for a namespace: each item becomes an object, independently of the others (class.md C10–C19).
 
 mod access;
+mod cilium;
 mod copies;
 mod emptied;
 mod lists;
@@ -149,7 +150,7 @@ impl CompiledClass<'_> {
                 findings.extend(trust::check(item, scope, is_elsewhere, guarded));
                 findings.extend(placement::check(item, scope));
             }
-            let mut attempt = Attempt { item, scope, now, last, findings, is_sound, refusal };
+            let mut attempt = Attempt { kinds, item, scope, now, last, findings, is_sound, refusal };
             let mut elements = vec![None];
             if !item.list().is_empty() {
                 match room.get_or_insert_with(|| lists::Room::beside(&items)).take(item, &now) {
@@ -210,6 +211,7 @@ impl CompiledClass<'_> {
 /// One item for one namespace.
 struct Attempt<'a> {
     item: &'a CompiledItem<'a>,
+    kinds: &'a dyn Kinds,
     scope: Scope,
     now: Variables<'a>,
     last: Option<Variables<'a>>,
@@ -224,10 +226,10 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     /// The object of the item, or of one element of its list. If that fails, it is withheld in `all`.
     fn make(&self, element: Option<&str>, all: &mut Rendered) -> Option<RenderedObject> {
-        let Self { item, scope, is_sound, .. } = *self;
+        let Self { item, kinds, scope, is_sound, .. } = *self;
         let (now, last, mut findings) =
             (self.now.at(element), self.last.map(|last| last.at(element)), self.findings.clone());
-        let made = if is_sound { object::make(item, scope, &now, None) } else { object::Made::default() };
+        let made = if is_sound { object::make(item, kinds, scope, &now, None) } else { object::Made::default() };
         if let Some(object) = made.object.filter(|_| findings.is_empty()) {
             if let Some(refusal) = self.refusal.clone() {
                 // A role binding that is there already must still lose the subjects that this one lacks.
@@ -242,7 +244,7 @@ impl Attempt<'_> {
         // An existing object that gives access is updated to this one, so its recorded values must not be a tenant's.
         // After a switch of classes, there are none yet.
         let last_of_item = last.or(follows.then_some(now)).filter(|_| is_sound && (!follows || findings.is_empty()));
-        let earlier = last_of_item.map(|last| object::make(item, scope, &last, follows.then_some(&now)));
+        let earlier = last_of_item.map(|last| object::make(item, kinds, scope, &last, follows.then_some(&now)));
         let object::Made { object: before, is_emptied, .. } = earlier.unwrap_or_default();
         let withdrawn = trust::is_withdrawn(item, &now, last.as_ref()) || (is_grant && (made.is_emptied || is_emptied));
         findings.extend(made.errors.into_iter().chain(self.refusal.clone()));

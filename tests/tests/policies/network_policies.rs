@@ -226,3 +226,44 @@ async fn c49_the_role_for_a_policy_of_calico_covers_its_tier() -> Result<()> {
         .env("KUBECONFIG", kubeconfig);
     nsclass_testkit::says(&check.exits_with(1).await?, &["tiers", "tier.networkpolicies", "platform.*"])
 }
+
+#[tokio::test]
+async fn c27_a_listed_peer_is_left_out_only_if_this_api_server_refuses_its_range() -> Result<()> {
+    let [first, second, sloppy] = ["127.0.1.0/24", "127.0.2.0/24", "127.0.3.5/24"];
+    for is_strict in [false, true] {
+        let gate = format!("--feature-gates=StrictIPCIDRValidation={is_strict}");
+        let cp = ControlPlane::start(nsclass_testkit::Options::default().api_server_flag(gate)).await?;
+        let _operator = Operator::start(&cp, OperatorOptions { config: CONFIG.into(), ..Default::default() }).await?;
+        let (world, admin) = (World::new(&cp, "c27"), cp.admin());
+        let policy = |name: &str, peer: Value| {
+            let spec = json!({ "podSelector": {}, "ingress": [{ "from": [peer] }] });
+            json!({ "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": name }, "spec": spec })
+        };
+        let listed = json!({ "nsclass.io/for-each": "var.nsclass.io/ranges", "ipBlock": { "cidr": "{{ .Item }}" } });
+        let except = ["{{ .Namespace.Annotations.var.nsclass.io/ranges | each }}"];
+        let others = json!({ "ipBlock": { "cidr": "127.0.0.0/8", "except": except } });
+        world.class("std", json!({ "resources": [policy("listed", listed), policy("others", others)] })).await?;
+        world.namespace("pay").of_class("std").annotation("var.nsclass.io/ranges", first).create().await?;
+        world.ready("pay", "std").await?;
+
+        let name = world.name("pay");
+        let keys = json!({ "metadata": { "annotations": { "var.nsclass.io/ranges": format!("{second},{sloppy}") } } });
+        Ask::merge(format!("/api/v1/namespaces/{name}"), keys).done(&admin).await?;
+        let has = async |path: String, part: &str, expected: [bool; 3]| {
+            let live = Ask::get(path).done(&admin).await?[part].to_string();
+            ensure!([first, second, sloppy].map(|range| live.contains(range)) == expected, "{live}");
+            Ok(())
+        };
+        let policies = format!("/apis/networking.k8s.io/v1/namespaces/{name}/networkpolicies");
+        eventually("the other peers follow the key, and no exception is left out", async || {
+            has(format!("{policies}/listed"), "spec", [false, true, !is_strict]).await?;
+            has(format!("{policies}/others"), "spec", [is_strict, !is_strict, !is_strict]).await?;
+            let binding =
+                Ask::get(format!("/apis/nsclass.io/v1alpha1/namespaceclassbindings/{name}")).done(&admin).await?;
+            ensure!(binding["status"].to_string().contains("the API server refuses") == is_strict, "{binding}");
+            Ok(())
+        })
+        .await?;
+    }
+    Ok(())
+}

@@ -30,7 +30,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::calico;
-use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context};
+use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context, state::ranges};
 
 /// Reads the object and compares it with its manifest.
 pub(super) async fn inspect(
@@ -100,7 +100,12 @@ pub(super) async fn write(
     if let Ok(request) = &mut request {
         request.headers_mut().remove(http::header::ACCEPT);
     }
-    let stored = requests::send::<Value>(&context.client, request).await?;
+    let stored = requests::send::<Value>(&context.client, request).await.inspect_err(|error| {
+        let namespace = object.identity.namespace.as_deref().unwrap_or_default();
+        if context.retry_state.note_ranges(namespace, ranges::refused(&object.identity, error)) {
+            context.namespace_queue.add(namespace);
+        }
+    })?;
     let seen = Seen::deserialize(&stored).map_err(kube::Error::SerdeError)?;
     if let Some(refusal) = changed_by_admission(object, manifest, &stored, &seen) {
         return Ok(Outcome::Refused(refusal));

@@ -61,6 +61,20 @@ pub(super) fn bad_peer(element: &Value) -> Option<String> {
         .or_else(|| inner.find_map(bad_peer))
 }
 
+/// Names a range in a rule or a peer that this API server has refused.
+pub(super) fn refused_range(element: &Value, is_refused: &dyn Fn(&str) -> bool) -> Option<String> {
+    match element {
+        Value::String(text) => is_refused(text).then(|| {
+            format!(
+                "the API server refuses {}: a range begins at the address of its network, as in 192.0.2.0/24",
+                excerpt(text)
+            )
+        }),
+        Value::Array(items) => items.iter().find_map(|it| refused_range(it, is_refused)),
+        _ => element.as_object()?.values().find_map(|it| refused_range(it, is_refused)),
+    }
+}
+
 pub(super) fn bad_label(text: &str) -> Option<String> {
     (!is_label_value(text)).then(|| format!("{} is not a label value", excerpt(text)))
 }

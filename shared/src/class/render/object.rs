@@ -3,7 +3,8 @@
 use serde_json::Value;
 
 use super::RenderedObject;
-use super::access::{bad_label, bad_peer};
+use super::access::{bad_label, bad_peer, refused_range};
+use super::cilium;
 use super::emptied::EmptyRules;
 use crate::class::budget::{self, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, Reason};
@@ -13,7 +14,7 @@ use crate::class::template::{EvaluateError, Template};
 use crate::class::variables::Variables;
 use crate::class::{CompiledItem, Leaf, Repeat, bad_name, list, placement, repeat, schema, too_large, trust};
 use crate::identity::ObjectIdentity;
-use crate::kinds::Scope;
+use crate::kinds::{Kinds, Scope};
 use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
 use crate::text::excerpt;
 use crate::validity::is_dns_subdomain;
@@ -36,13 +37,14 @@ pub(super) struct Made {
 /// or an annotation that cannot be rendered is left out.
 pub(super) fn make(
     item: &CompiledItem<'_>,
+    kinds: &dyn Kinds,
     scope: Scope,
     variables: &Variables<'_>,
     today: Option<&Variables<'_>>,
 ) -> Made {
     let mut manifest = item.manifest().to_value();
     let empty_rules = EmptyRules::of(item, &manifest);
-    let mut filler = Filler { item, left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
+    let mut filler = Filler { item, kinds, left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
     let is_fixed = |leaf: &&Leaf| item.repeats().iter().all(|repeat| leaf.path.below(&repeat.path).is_none());
     for leaf in item.leaves().iter().filter(is_fixed) {
         let errors = filler.fill(&mut manifest, 0, [leaf].into_iter(), variables);
@@ -76,6 +78,7 @@ pub(super) fn make(
 
 struct Filler<'a> {
     item: &'a CompiledItem<'a>,
+    kinds: &'a dyn Kinds,
     /// The bytes that values can still take; nothing once they were too many. Sizes are checked before values are built,
     /// because a long annotation that is used a thousand times could fill the memory.
     left: Option<usize>,
@@ -126,6 +129,9 @@ impl Filler<'_> {
         let error = |message: String, remedy: &str| item.item_ref().error(Reason::RenderFailed, path, message, remedy);
         let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
         let allowing = self.empty_rules.allowing(manifest, path);
+        let of_cilium = cilium::Allowing::at(item.gvk(), above);
+        let allows = allowing.is_some() || of_cilium.is_some();
+        let name = manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
         let leaves: Vec<&Leaf> = item.leaves().iter().filter(|leaf| leaf.path.below(path).is_some()).collect();
         let default = leaves.iter().find_map(|leaf| leaf.template.default_list()).unwrap_or_default();
         let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
@@ -147,19 +153,19 @@ impl Filler<'_> {
                 let message = format!("with this list, the object has more than {MAX_OBJECT_BYTES} bytes");
                 return self.made.errors.push(error(message, "shorten the list"));
             }
-            if findings.is_empty() && is_in("subjects") {
-                findings.extend(bad_subject(&copy).map(|why| error(why, "correct the list on the namespace")));
-            }
-            if findings.is_empty() && allowing.is_some() && item.gvk().group != RBAC_GROUP {
-                findings.extend(
-                    copy.as_str()
-                        .map_or_else(|| bad_peer(&copy), bad_label)
-                        .map(|why| error(why, "correct the list on the namespace")),
-                );
-            }
+            let is_refused = |range: &str| self.kinds.refuses_range(item.gvk(), &name, range);
+            let mistake = match allowing {
+                _ if !findings.is_empty() => None,
+                _ if is_in("subjects") => bad_subject(&copy),
+                Some(_) if item.gvk().group != RBAC_GROUP => copy
+                    .as_str()
+                    .map_or_else(|| bad_peer(&copy).or_else(|| refused_range(&copy, &is_refused)), bad_label),
+                _ => of_cilium.and_then(|_| refused_range(&copy, &is_refused)),
+            };
+            findings.extend(mistake.map(|why| error(why, "correct the list on the namespace")));
             if findings.is_empty() {
                 copies.push(copy);
-            } else if is_in("subjects") || is_in("rules") || allowing.is_some() {
+            } else if is_in("subjects") || is_in("rules") || allows {
                 // The object gives less without it, and the rest must still follow its key.
                 self.made.left_out.append(&mut findings);
             } else {
@@ -168,9 +174,10 @@ impl Filler<'_> {
         }
         siblings.splice(*index..=*index, copies);
         if siblings.is_empty() && !is_in("subjects") {
-            match allowing {
-                Some(part) => self.empty_rules.take(manifest, part),
-                None => self.refuse_empty(repeat),
+            match (allowing, of_cilium) {
+                (Some(part), _) => self.empty_rules.take(manifest, part),
+                (_, Some(list)) => _ = list.close(manifest),
+                _ => self.refuse_empty(repeat),
             }
         }
     }

@@ -66,6 +66,30 @@ fn c27_only_the_named_lists_of_a_custom_kind_can_be_empty() {
     }
 }
 
+#[test]
+fn c27_a_rule_of_cilium_admits_nobody_without_its_last_peer_and_still_denies() {
+    let cilium = ["cilium.io/v2", "CiliumNetworkPolicy"];
+    let peer = json!({ "nsclass.io/for-each": "var.nsclass.io/list", "matchLabels": { "a": "{{ .Item }}" } });
+    let rule = json!({ "nsclass.io/for-each": "var.nsclass.io/list", "toCIDR": ["{{ .Item }}"] });
+    let ports = json!([{ "ports": [{ "port": "80" }] }]);
+    let spec = json!({ "ingress": [{ "fromEndpoints": [peer], "toPorts": ports }], "egress": [rule] });
+    let closed = json!({ "ingress": [{ "fromEndpoints": [] }], "egress": [{}] });
+    assert_eq!(render(cilium, json!({ "spec": spec }), "").unwrap()["spec"], closed);
+    assert_eq!(render(cilium, json!({ "specs": [spec] }), "").unwrap()["specs"][0], closed);
+    assert_eq!(render(cilium, json!({ "spec": spec }), "b").unwrap()["spec"]["ingress"][0]["toPorts"], ports);
+    // These lists restrict.
+    for spec in [
+        json!({ "ingressDeny": [{ "fromEndpoints": [peer] }] }),
+        json!({ "egressDeny": [rule] }),
+        json!({ "ingress": [{ "fromRequires": [peer] }] }),
+        json!({ "egress": [{ "toPorts": [peer] }] }),
+        json!({ "egress": [{ "toCIDRSet": [{ "cidr": "127.0.0.0/8", "except": [EACH] }] }] }),
+    ] {
+        let said = render(cilium, json!({ "spec": spec }), "").unwrap_err();
+        assert!(said.contains("its old elements are still in effect"), "{said}");
+    }
+}
+
 proptest! {
     #[test]
     fn c27_a_role_allows_exactly_the_names_in_its_list(names in prop::collection::btree_set("[a-c]{1,2}", 0..4)) {

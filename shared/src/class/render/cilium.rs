@@ -1,0 +1,49 @@
+//! The lists in the rules of a `CiliumNetworkPolicy` that allow traffic (class.md C27).
+//!
+//! Cilium denies by default only in a direction that has a rule, and a rule with ports alone admits everybody. So a rule that loses
+//! its last peer stays, without its ports.
+
+use serde_json::{Value, json};
+
+use crate::class::path::Step;
+use crate::identity::Gvk;
+
+/// What follows `from` or `to` in the name of a list of peers.
+const PEERS: [&str; 8] = ["Endpoints", "CIDR", "CIDRSet", "Entities", "FQDNs", "Services", "Nodes", "Groups"];
+
+/// A list that allows less with fewer elements.
+#[derive(Clone, Copy)]
+pub(super) enum Allowing<'p> {
+    Rules(&'p [Step]),
+    Peers { rule: &'p [Step], field: &'p str },
+}
+
+impl<'p> Allowing<'p> {
+    /// The list at this path, if it is one.
+    pub(super) fn at(kind: &Gvk, list: &'p [Step]) -> Option<Self> {
+        let is_rules = |path: &[Step]| matches!(path, [_, Step::Key(key)] | [_, Step::Index(_), Step::Key(key)] if key == "ingress" || key == "egress");
+        let is_peers =
+            |field: &str| field.strip_prefix("from").or(field.strip_prefix("to")).is_some_and(|it| PEERS.contains(&it));
+        match list {
+            _ if (&*kind.group, &*kind.kind) != ("cilium.io", "CiliumNetworkPolicy") => None,
+            [rules @ .., Step::Index(_), Step::Key(field)] if is_rules(rules) && is_peers(field) => {
+                Some(Self::Peers { rule: &list[..=rules.len()], field })
+            }
+            _ => is_rules(list).then_some(Self::Rules(list)),
+        }
+    }
+
+    /// Makes the emptied list admit nobody.
+    pub(super) fn close(self, manifest: &mut Value) -> Option<()> {
+        match self {
+            Self::Rules(list) => *Step::find_mut(list, manifest)? = json!([{}]),
+            // A requirement also narrows the other rules.
+            Self::Peers { rule, field } => {
+                Step::find_mut(rule, manifest)?
+                    .as_object_mut()?
+                    .retain(|key, _| key == field || key.ends_with("Requires"));
+            }
+        }
+        Some(())
+    }
+}
