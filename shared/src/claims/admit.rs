@@ -31,7 +31,8 @@ pub(super) fn admit(
         )));
     } else if home.taken.contains(&name) {
         return Err(NameTaken.because(format!(
-            "namespace {name} exists without the label {HOME_LABEL}={}; choose another name",
+            "namespace {name} exists without the label {HOME_LABEL}={}; choose another name, or if Argo CD has created it, \
+             remove CreateNamespace=true, put the claim into an earlier sync wave, and have the namespace deleted",
             home.name
         )));
     }

@@ -150,7 +150,7 @@ impl CompiledClass<'_> {
                 findings.extend(trust::check(item, scope, is_elsewhere, guarded));
                 findings.extend(placement::check(item, scope));
             }
-            let mut attempt = Attempt { kinds, item, scope, now, last, findings, is_sound, refusal };
+            let mut attempt = Attempt { item, kinds, scope, now, last, findings, is_sound, refusal };
             let mut elements = vec![None];
             if !item.list().is_empty() {
                 match room.get_or_insert_with(|| lists::Room::beside(&items)).take(item, &now) {

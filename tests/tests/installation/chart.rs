@@ -4,6 +4,7 @@ mod argo;
 mod audit;
 mod check;
 mod extras;
+mod gitops;
 mod installed;
 mod instances;
 mod metrics;

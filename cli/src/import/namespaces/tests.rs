@@ -560,7 +560,7 @@ fn c93_a_negated_selector_never_becomes_a_list_of_peers() {
             policy["spec"]["ingress"] = json!([{ "from": [peer.parse::<Value>().unwrap()] }]);
             [namespace(&name, &json!({})), policy]
         };
-        let class = import(&(0..6).flat_map(team).collect::<Vec<_>>()).class.to_string();
+        let class = import(&(0..6).flat_map(team).collect::<Vec<_>>()).class;
         assert!(class.contains("NetworkPolicy") && class.contains("for-each") == is_list, "{class}");
     }
 }

@@ -1,6 +1,7 @@
 //! `cargo interop`: tests the operator together with Gitea and Flux, and compares its import with Kyverno.
 
 mod canary;
+mod example;
 mod kyverno;
 mod move_in;
 mod repository;

@@ -1,0 +1,22 @@
+# Neither of these waits for the other. Namespaces are not pruned, so a wrong commit deletes no workload.
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: { name: classes, namespace: argocd }
+spec:
+  project: default
+  source: { repoURL: "https://git.example.com/platform.git", targetRevision: main, path: clusters/south/classes }
+  destination: { name: in-cluster }
+  syncPolicy:
+    automated: { prune: true, selfHeal: true }
+    syncOptions: [ServerSideApply=true]
+---
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: { name: namespaces, namespace: argocd }
+spec:
+  project: default
+  source: { repoURL: "https://git.example.com/platform.git", targetRevision: main, path: clusters/south/namespaces }
+  destination: { name: in-cluster }
+  syncPolicy:
+    automated: { prune: false, selfHeal: true }
+    syncOptions: [ServerSideApply=true]
