@@ -9,6 +9,7 @@
 
 mod folder;
 mod guide;
+mod import;
 mod licence;
 mod render;
 mod smoke;

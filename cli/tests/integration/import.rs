@@ -1,0 +1,35 @@
+//! `nsclass import namespaces` on a directory, as a user runs it.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+#[test]
+fn c93_a_template_is_skipped_and_takes_the_proof_away_only_if_it_can_change_manifests() {
+    for (kind, is_proved) in [("Deployment", true), ("Application", false)] {
+        let directory = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: String| fs::write(directory.path().join(name), text).unwrap();
+        for team in ["a", "b", "c"] {
+            let namespace = format!("apiVersion: v1\nkind: Namespace\nmetadata:\n  name: {team}\n");
+            let metadata = json!({ "name": "compute", "namespace": team });
+            let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": { "hard": { "pods": "1" } } });
+            write(&format!("{team}.yaml"), namespace);
+            write(&format!("{team}-quota.json"), quota.to_string());
+        }
+        write("template.yaml", format!("{{{{- if .Values.on }}}}\nkind: {kind}\n{{{{- end }}}}\n"));
+        let import = |more: &[&str]| {
+            let mut command = Command::new(env!("CARGO_BIN_EXE_nsclass"));
+            command.current_dir(&directory).args(["import", "namespaces", "-o", "json", "-f", "."]);
+            command.args(more).output().unwrap()
+        };
+        let output = import(&[]);
+        let (printed, said) =
+            (serde_json::from_slice::<Value>(&output.stdout).unwrap(), String::from_utf8(output.stderr).unwrap());
+        assert!(output.status.success() && said.contains("not YAML: ./template.yaml"), "{said}");
+        assert_eq!(printed["report"]["removableFiles"].as_array().unwrap().len(), if is_proved { 3 } else { 0 });
+        assert_eq!(import(&["-f", "template.yaml"]).status.code(), Some(2), "a file that is named must be YAML");
+        assert_eq!(import(&["--write"]).status.success(), is_proved);
+        assert_eq!(fs::read_to_string(directory.path().join("a.yaml")).unwrap().contains("nsclass.io/name"), is_proved);
+    }
+}
