@@ -15,8 +15,8 @@ use tokio::process::Command;
 
 use super::{ROOT, pages};
 
-/// Commands that build the image or load it into a node. They are skipped.
-const FOR_NODES: [&str; 3] = ["docker ", "kind ", "cargo "];
+/// Commands that build the image or need a node for it or for pods. They are skipped.
+const FOR_NODES: [&str; 4] = ["docker ", "kind ", "cargo ", "velero "];
 /// Kinds of configuration files, which cannot be applied.
 const FILE_KINDS: [&str; 2] = ["AdmissionConfiguration", "Config"];
 
@@ -113,7 +113,7 @@ impl Reader {
         }
         let commands = blocks(text, "sh").concat().replace("NAMESPACE", "payments").replace("REGISTRY", "localhost");
         let commands = commands.replace("cargo run --bin nsclass --", "nsclass");
-        let runs_here = |line: &&str| !FOR_NODES.iter().any(|program| line.starts_with(program));
+        let runs_here = |line: &&str| !FOR_NODES.iter().any(|program| line.trim_start().starts_with(program));
         let commands = commands.lines().filter(runs_here).collect::<Vec<_>>().join("\n");
         ensure!(!commands.is_empty(), "{page} has no commands");
         self.run(&commands).await.map(drop).with_context(|| page.to_owned())

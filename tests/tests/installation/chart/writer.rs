@@ -102,7 +102,9 @@ impl Stage {
     }
 
     async fn put(&self, name: &str, level: &str) -> Result<()> {
-        let map = Patch::Apply(json!({ "apiVersion": "v1", "kind": "ConfigMap", "data": { "level": level } }));
+        let map = Patch::Apply(
+            json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": name }, "data": { "level": level } }),
+        );
         Api::<ConfigMap>::namespaced(self.cp.admin(), "pay").patch(name, &PatchParams::apply("kubectl"), &map).await?;
         Ok(())
     }

@@ -63,10 +63,11 @@ async fn the_page_about_write_back_works_as_printed() -> Result<()> {
     assert_eq!(rule["spec"]["rules"], entry, "released guides print this entry, so it must stay tested");
 
     let rules: Api<WatchRule> = Api::namespaced(stage.cp.admin(), "pay");
-    let rule: WatchRule = serde_json::from_value(rule.clone())?;
+    let mut rule: WatchRule = serde_json::from_value(rule.clone())?;
+    rule.spec.author.user = "stranger".to_owned();
     let dry = kube::api::PostParams { dry_run: true, ..Default::default() };
-    // The admin is not the author, so this shows that the webhook is called.
-    until_rule_denies("the rule is written by user", async || rules.create(&dry, &rule).await).await?;
+    // This author may read nothing, so this shows that the webhook is called.
+    until_rule_denies("may not get", async || rules.create(&dry, &rule).await).await?;
 
     for mut object in printed {
         if object["kind"] == "GitProvider" {
