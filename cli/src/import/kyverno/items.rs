@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope};
-use nsclass_shared::class::template::Variable;
+use nsclass_shared::class::rank::Rank;
+use nsclass_shared::class::template::{OPEN, Variable};
 use nsclass_shared::names::{FOR_EACH_ANNOTATION, FROM_ANNOTATION};
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::Selector;
@@ -117,19 +118,23 @@ fn objects(
 
 /// The item for an object that Kyverno generates in the namespace `target`.
 pub(super) fn placed(mut item: Value, target: &str, kinds: &KindTable) -> Result<Value, String> {
-    let [group, kind, ..] = identity(&item);
+    let [group, kind, _, name] = identity(&item);
     if target == OWN_NAMESPACE || kinds.find(group, kind).is_some_and(|kind| kind.scope == Scope::Cluster) {
-        Ok(item)
-    } else if is_dns_label(target) {
-        item["metadata"]["namespace"] = json!(target);
-        Ok(item)
-    } else if target.is_empty() {
-        Err(format!("it names no namespace for its {kind}; write the item by hand"))
-    } else {
-        Err(format!(
-            "it generates objects in namespace {target}, but a class only in a constant one, or in the one that has it"
-        ))
+        return Ok(item);
     }
+    let why = if target.is_empty() {
+        return Err(format!("it names no namespace for its {kind}; write the item by hand"));
+    } else if !is_dns_label(target) {
+        "a class only in a constant one, or in the one that has it"
+    } else if Rank::of(group, kind) == Rank::Restriction {
+        "a class puts a guardrail only into the namespace that has it"
+    } else if !name.contains(OPEN) {
+        "a class needs a name there that differs for each namespace"
+    } else {
+        item["metadata"]["namespace"] = json!(target);
+        return Ok(item);
+    };
+    Err(format!("it generates objects in namespace {target}, but {why}"))
 }
 
 /// The group, kind, target and name of an item.

@@ -156,7 +156,7 @@ spec:
   generate:
   - expression: >-
       generator.Apply("other", [{"apiVersion": dyn("v1"), "kind": dyn("ConfigMap"), "metadata": dyn({"name": "a"})}])
-refuses: .Namespace.Name
+refuses: a name there that differs
 ---
 spec:
   matchConditions: [{ name: user, expression: "request.userInfo.username == 'a'" }]
