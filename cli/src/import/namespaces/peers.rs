@@ -34,7 +34,7 @@ pub(super) fn is_negated(policy: &Value, path: &FieldPath) -> bool {
     path.steps().iter().any(|step| {
         above = above.clone().then(step.clone());
         let operator = above.find(policy).and_then(|it| it["operator"].as_str());
-        matches!(step, Step::Key(key) if key == "except") || matches!(operator, Some("NotIn" | "DoesNotExist"))
+        matches!(operator, Some("NotIn" | "DoesNotExist"))
     })
 }
 

@@ -336,7 +336,7 @@ fn c93_a_manifest_that_can_yield_another_namespace_is_neither_edited_nor_given_u
         (vec![("a/kustomization.yaml", "components: [../dev]")], "1", Some("with components")),
         (vec![("a/kustomization.yaml", "patches: [{ path: ../dev/all.yaml }]")], "1", Some("with patches")),
         (
-            vec![("a/kustomization.yaml", base), ("kustomization.yaml", "resources: [a]\nnamePrefix: b")],
+            vec![("a/kustomization.yaml", base), ("b/kustomization.yaml", "resources: [../a]\nnamePrefix: b")],
             "1",
             Some("with namePrefix"),
         ),
@@ -552,7 +552,6 @@ fn c93_a_negated_selector_never_becomes_a_list_of_peers() {
         (selector(json!({ "key": "zone", "operator": "In", "values": ["z#"] })), true),
         (selector(json!({ "key": "zone", "operator": "NotIn", "values": ["z#"] })), false),
         (selector(json!({ "key": "z#", "operator": "DoesNotExist" })), false),
-        (json!({ "ipBlock": { "cidr": "127.0.0.0/8", "except": ["127.0.#.0/24"] } }), false),
     ] {
         let team = |index: u8| {
             let (name, peer) = (format!("n{index}"), peer.to_string().replace('#', &(index % 3).to_string()));
@@ -561,6 +560,10 @@ fn c93_a_negated_selector_never_becomes_a_list_of_peers() {
             [namespace(&name, &json!({})), policy]
         };
         let class = import(&(0..6).flat_map(team).collect::<Vec<_>>()).class;
-        assert!(class.contains("NetworkPolicy") && class.contains("for-each") == is_list, "{class}");
+        assert!(
+            class.contains("for-each") == is_list
+                && (peer.to_string().contains("DoesNotExist") || class.contains("zone")),
+            "{class}"
+        );
     }
 }
