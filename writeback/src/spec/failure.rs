@@ -25,13 +25,13 @@ vocabulary! {
         TimedOut,
         /// The repository is larger than writeback.repositoryMegabytes allows.
         TooLarge,
-        /// The controller's disk is full.
+        /// The disk is full.
         DiskFull,
-        /// The controller's local copy of the repository is damaged.
+        /// The local copy of the repository is damaged.
         CopyBroken,
         /// The server rejected the push, for example because of a hook, a protected branch or a quota.
         PushRefused,
-        /// The program git, or ssh for SSH addresses, is not installed in the controller's image.
+        /// The program git, or ssh for SSH addresses, is not installed in the image.
         ProgramMissing,
         /// Git failed for another reason.
         GitFailed,
@@ -137,15 +137,13 @@ impl Failure {
             Self::TooLarge => {
                 "the repository is larger than writeback.repositoryMegabytes allows; use a smaller repository, or increase the limit"
             }
-            Self::DiskFull => "the controller's disk is full; increase the size of the volume for writeback.directory",
-            Self::CopyBroken => {
-                "the controller's local copy of the repository is damaged; the operator fetches it again"
-            }
+            Self::DiskFull => "the disk is full; increase the size of the volume for writeback.directory",
+            Self::CopyBroken => "the local copy of the repository is damaged; the operator fetches it again",
             Self::PushRefused => "the server rejected the push; allow this user to push to the branch",
             Self::ProgramMissing => {
-                "the program git, or ssh for SSH addresses, is not installed in the controller's image; use an image that has it"
+                "the program git, or ssh for SSH addresses, is not installed in the image; use an image that has it"
             }
-            Self::GitFailed => "git failed; see the controller's log for the reason",
+            Self::GitFailed => "git failed; see the log of write-back for the reason",
         }
     }
 
