@@ -66,7 +66,7 @@ pub(super) fn refused_range(element: &Value, is_refused: &dyn Fn(&str) -> bool) 
     match element {
         Value::String(text) => is_refused(text).then(|| {
             format!(
-                "the API server refuses {}: a range begins at the address of its network, as in 192.0.2.0/24",
+                "the API server refuses {}; it wants the address of a network and its length, as in 192.0.2.0/24",
                 excerpt(text)
             )
         }),

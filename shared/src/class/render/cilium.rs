@@ -15,12 +15,20 @@ const PEERS: [&str; 8] = ["Endpoints", "CIDR", "CIDRSet", "Entities", "FQDNs", "
 #[derive(Clone, Copy)]
 pub(super) enum Allowing<'p> {
     Rules(&'p [Step]),
-    Peers { rule: &'p [Step], field: &'p str },
+    Peers {
+        rule: &'p [Step],
+        field: &'p str,
+    },
+    /// The values of an expression with `In` in a peer.
+    Values {
+        expressions: &'p [Step],
+        index: usize,
+    },
 }
 
 impl<'p> Allowing<'p> {
     /// The list at this path, if it is one.
-    pub(super) fn at(kind: &Gvk, list: &'p [Step]) -> Option<Self> {
+    pub(super) fn at(kind: &Gvk, list: &'p [Step], manifest: &mut Value) -> Option<Self> {
         let is_rules = |path: &[Step]| matches!(path, [_, Step::Key(key)] | [_, Step::Index(_), Step::Key(key)] if key == "ingress" || key == "egress");
         let is_peers =
             |field: &str| field.strip_prefix("from").or(field.strip_prefix("to")).is_some_and(|it| PEERS.contains(&it));
@@ -28,6 +36,12 @@ impl<'p> Allowing<'p> {
             _ if (&*kind.group, &*kind.kind) != ("cilium.io", "CiliumNetworkPolicy") => None,
             [rules @ .., Step::Index(_), Step::Key(field)] if is_rules(rules) && is_peers(field) => {
                 Some(Self::Peers { rule: &list[..=rules.len()], field })
+            }
+            [peers @ .., Step::Index(_), Step::Key(field), Step::Index(index), _] if field == "matchExpressions" => {
+                let expressions = &list[..peers.len() + 2];
+                let is_peer = matches!(Self::at(kind, peers, manifest)?, Self::Peers { .. });
+                let is_in = Step::find_mut(expressions, manifest)?.get(index)?["operator"] == "In";
+                (is_peer && is_in).then_some(Self::Values { expressions, index: *index })
             }
             _ => is_rules(list).then_some(Self::Rules(list)),
         }
@@ -37,6 +51,13 @@ impl<'p> Allowing<'p> {
     pub(super) fn close(self, manifest: &mut Value) -> Option<()> {
         match self {
             Self::Rules(list) => *Step::find_mut(list, manifest)? = json!([{}]),
+            // `In` needs a value. No pod both has and lacks the label.
+            Self::Values { expressions, index } => {
+                let all = Step::find_mut(expressions, manifest)?.as_array_mut()?;
+                let key = all[index]["key"].clone();
+                all[index] = json!({ "key": key, "operator": "Exists" });
+                all.push(json!({ "key": key, "operator": "DoesNotExist" }));
+            }
             // A requirement also narrows the other rules.
             Self::Peers { rule, field } => {
                 Step::find_mut(rule, manifest)?

@@ -9,6 +9,7 @@ use super::emptied::EmptyRules;
 use crate::class::budget::{self, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::{FieldPath, Step};
+use crate::class::rank::Rank;
 use crate::class::rights::RBAC_GROUP;
 use crate::class::template::{EvaluateError, Template};
 use crate::class::variables::Variables;
@@ -129,7 +130,7 @@ impl Filler<'_> {
         let error = |message: String, remedy: &str| item.item_ref().error(Reason::RenderFailed, path, message, remedy);
         let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
         let allowing = self.empty_rules.allowing(manifest, path);
-        let of_cilium = cilium::Allowing::at(item.gvk(), above);
+        let of_cilium = cilium::Allowing::at(item.gvk(), above, manifest);
         let allows = allowing.is_some() || of_cilium.is_some();
         let name = manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
         let leaves: Vec<&Leaf> = item.leaves().iter().filter(|leaf| leaf.path.below(path).is_some()).collect();
@@ -193,7 +194,8 @@ impl Filler<'_> {
         let old = if item.gvk().group == RBAC_GROUP { "" } else { "; its old elements are still in effect" };
         let message =
             format!("the list would be empty, which can mean everything, because {key} gives no element{old}");
-        let remedy = if schema::is_built_in(&item.gvk().group) {
+        let is_guardrail = Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Restriction;
+        let remedy = if schema::is_built_in(&item.gvk().group) || is_guardrail {
             "set it on the namespace, or add a fixed element".to_owned()
         } else {
             format!("set it on the namespace, or annotate the item with {ALLOW_EMPTY_ANNOTATION}: {list}")

@@ -77,8 +77,13 @@ fn c27_a_rule_of_cilium_admits_nobody_without_its_last_peer_and_still_denies() {
     assert_eq!(render(cilium, json!({ "spec": spec }), "").unwrap()["spec"], closed);
     assert_eq!(render(cilium, json!({ "specs": [spec] }), "").unwrap()["specs"][0], closed);
     assert_eq!(render(cilium, json!({ "spec": spec }), "b").unwrap()["spec"]["ingress"][0]["toPorts"], ports);
+    let selecting = |all: Value| json!({ "ingress": [{ "fromEndpoints": [{ "matchExpressions": all }] }] });
+    let with = |operator: &str| selecting(json!([{ "key": "a", "operator": operator, "values": [EACH] }]));
+    let nobody = selecting(json!([{ "key": "a", "operator": "Exists" }, { "key": "a", "operator": "DoesNotExist" }]));
+    assert_eq!(render(cilium, json!({ "spec": with("In") }), "").unwrap()["spec"], nobody);
     // These lists restrict.
     for spec in [
+        with("NotIn"),
         json!({ "ingressDeny": [{ "fromEndpoints": [peer] }] }),
         json!({ "egressDeny": [rule] }),
         json!({ "ingress": [{ "fromRequires": [peer] }] }),
