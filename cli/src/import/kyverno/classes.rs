@@ -46,7 +46,8 @@ impl Imported {
         let all = [
             (
                 self.synchronize && selectors(&self.items).any(has_labels),
-                "until you remove onDelete: Orphan, a namespace that the class no longer selects keeps these objects",
+                "until you remove onDelete: Orphan, a namespace that the class no longer selects keeps these objects; \
+                 one that only stops matching the nsclass.io/when of an item loses its object",
             ),
             (
                 items().any(|item| item["metadata"]["namespace"].is_string()),

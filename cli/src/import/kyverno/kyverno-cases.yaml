@@ -197,8 +197,8 @@ spec:
           name: a-(( object.metadata.labels.env ))
           namespace: (( variables.ns ))
         ---
-        { apiVersion: v1, kind: ConfigMap, metadata: { name: b, namespace: (( variables.ns )) } }
-gives: t-prod/a-prod t-prod/b
+        { apiVersion: v1, kind: ConfigMap, metadata: { name: off, namespace: (( variables.ns )) } }
+gives: t-prod/a-prod t-prod/off
 ---
 spec:
   generate:

@@ -1,11 +1,13 @@
 //! Reads the YAML template of a `GeneratingPolicy`. With `interpolate: cel`, its values can have expressions in `(( ))`.
 
+use std::fmt::Display;
+
+use nsclass_manifests::yaml::{self, Reader};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::cel::{self, Names};
 use super::term::Term;
-use crate::input;
 
 const OPEN: &str = "((";
 
@@ -24,11 +26,14 @@ impl Template {
             Some(other) => Err(format!("the import does not understand interpolate: {other}")),
         };
         text("")?;
-        let documents = input::parse("the template", &self.value).map_err(|error| error.to_string())?;
-        let object = |document: &input::Document| {
-            Term::of(&document.value, &text)?.manifest().ok_or_else(|| cel::unknown("a value of the template"))
-        };
-        documents.iter().map(object).collect()
+        let unreadable = |why: &dyn Display| format!("the template is not YAML: {why}");
+        let file = yaml::parse(self.value.as_bytes()).map_err(|error| unreadable(&error))?;
+        let objects = file.documents.iter().filter(|document| !document.is_empty()).map(|document| {
+            // Kyverno has the YAML library of kustomize, for which `off` is a string.
+            let value = document.to_value(Reader::Kustomize).map_err(|error| unreadable(&error))?;
+            Term::of(&value, &text)?.manifest().ok_or_else(|| cel::unknown("a value of the template"))
+        });
+        objects.collect()
     }
 }
 
