@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use nsclass_manifests::kinds::KindTable;
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::deprecated::config_warnings;
@@ -105,8 +105,12 @@ pub(crate) fn read_or_skip(
             progress(&format!("reading file {} of {}", done + 1, files.len()));
         }
         let text = text(file)?;
-        match (parse(&shown(file), &text), &mut skipped) {
-            (Err(error), Some(skipped)) if !named.contains(&file.as_path()) => {
+        let skipped = skipped.as_mut().filter(|_| !named.contains(&file.as_path()));
+        let is_template = skipped.is_some() && text.contains("{{") && is_in_chart(file);
+        let parsed =
+            if is_template { Err(anyhow!("{}: a template of Helm", shown(file))) } else { parse(&shown(file), &text) };
+        match (parsed, skipped) {
+            (Err(error), Some(skipped)) => {
                 print_warning(&format!("skipped, because it is not YAML: {error:#}"));
                 skipped.push(Skipped { file: shown(file), text });
             }
@@ -120,6 +124,11 @@ pub(crate) fn read_or_skip(
         print_warning(&format!("{}: this document has no kind, so it is not an object", document.place("")));
     }
     Ok(all)
+}
+
+fn is_in_chart(file: &Path) -> bool {
+    file.ancestors()
+        .any(|directory| directory.ends_with("templates") && directory.with_file_name("Chart.yaml").exists())
 }
 
 /// The names of files in messages.

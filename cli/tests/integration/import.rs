@@ -18,9 +18,15 @@ fn c93_a_template_is_skipped_and_takes_the_proof_away_only_if_it_can_change_mani
             write(&format!("{team}-quota.json"), quota.to_string());
         }
         write("template.yaml", format!("{{{{- if .Values.on }}}}\nkind: {kind}\n{{{{- end }}}}\n"));
+        fs::create_dir_all(directory.path().join("chart/templates")).unwrap();
+        write("chart/Chart.yaml", "name: web".to_owned());
+        write(
+            "chart/templates/a.yaml",
+            "{ apiVersion: v1, kind: Namespace, metadata: { name: '{{ .Values.a }}' } }".to_owned(),
+        );
         let import = |more: &[&str]| {
             let mut command = Command::new(env!("CARGO_BIN_EXE_nsclass"));
-            command.current_dir(&directory).args(["import", "namespaces", "-o", "json", "-f", "."]);
+            command.current_dir(&directory).args(["import", "namespaces", "-o", "json", "-R", "-f", "."]);
             command.args(more).output().unwrap()
         };
         let output = import(&[]);
