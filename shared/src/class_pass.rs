@@ -238,7 +238,12 @@ impl<'a> ClassPass<'a> {
         if let Some(progress) = state.progress.as_mut().filter(|_| health.as_ref().is_some_and(Health::is_pending)) {
             progress.ready_since = None;
         }
-        let counted = health.as_ref().map(|health| health.counted(&usage.namespaces, last.revision));
+        let mut counted = health.as_ref().map(|health| health.counted(&usage.namespaces, last.revision));
+        if last.waiting_for_health().is_some() && state.progress.as_ref().is_some_and(|progress| progress.step == 0) {
+            // Nothing shows that a former canary has recovered, so it keeps the halt like one that is gone.
+            let counts = |it: &NamespaceSummary| it.is_canary || !halted_by.contains(&it.namespace);
+            counted.get_or_insert_with(|| usage.namespaces.clone()).retain(counts);
+        }
         let facts = StepFacts { halted_by: &halted_by, waits_for_health: health.is_some() };
         let namespaces = counted.as_ref().unwrap_or(&usage.namespaces);
         let rollout = state.next_after(facts, name, last.rollout.as_ref(), last.revision, namespaces, now);

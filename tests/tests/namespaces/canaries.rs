@@ -103,6 +103,13 @@ async fn c78_an_unhealthy_canary_halts_the_rollout_until_it_recovers_and_no_othe
     );
     ensure!(world.asked(mark, "other").await?.is_empty(), "{}", world.asked(mark, "other").await?);
 
+    let label = async |stage: &str| {
+        let patch = Patch::Merge(json!({ "metadata": { "labels": { "var.nsclass.io/stage": stage } } }));
+        world.namespaces().patch(&world.name("canary"), &PatchParams::default(), &patch).await
+    };
+    label("other").await?;
+    rolled_out(&world, "RolloutHalted", "no namespace is a canary").await?;
+    label("canary").await?;
     report(&world, "True", "").await?;
     let status = rolled_out(&world, "RolledOut", "").await?;
     ensure!(get_condition(&status.conditions, "CanariesHealthy").is_none(), "{status:?}");
