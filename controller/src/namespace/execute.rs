@@ -3,6 +3,7 @@
 mod calico;
 mod content;
 mod record;
+mod secrets;
 
 use http::header::{ACCEPT, HeaderValue};
 use k8s_openapi::api::core::v1::Namespace;
@@ -28,15 +29,16 @@ use crate::{api::api_errors, api::requests, namespace::workers::Worker, state::c
 
 /// Executes one step for the namespace `name`, and logs and counts it.
 pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
-    counted(context, name, step, send(context, name, step).await)
+    concluded(context, name, step, send(context, name, step).await)
 }
 
 /// The same in a reconcile, which gives up its permit while the answer is overdue.
 pub(super) async fn execute_by(worker: &mut Worker, context: &Context, name: &str, step: &Step) -> Outcome {
-    counted(context, name, step, worker.send(step, send(context, name, step)).await)
+    concluded(context, name, step, worker.send(step, send(context, name, step)).await)
 }
 
-fn counted(context: &Context, name: &str, step: &Step, outcome: Outcome) -> Outcome {
+fn concluded(context: &Context, name: &str, step: &Step, mut outcome: Outcome) -> Outcome {
+    secrets::conceal(step, &mut outcome);
     tracing::debug!(namespace = name, step = step.word(), outcome = outcome.word(), "step");
     context.metrics.requests.with_label_values(&[step.word(), outcome.word()]).inc();
     outcome
