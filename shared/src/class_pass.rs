@@ -73,7 +73,7 @@ pub struct ClassOutcome {
     pub holds_until: Option<Timestamp>,
     /// Whether namespaces wait for the class label. No event tells the class if one of them stops matching.
     pub awaits_labels: bool,
-    /// Whether the health of the canaries counts now. No event tells the class if that changes.
+    /// Whether the health of the canaries counts now, or can end a halt. No event tells the class if that changes.
     pub awaits_health: bool,
 }
 
@@ -196,7 +196,7 @@ impl<'a> ClassPass<'a> {
         let awaits_labels = !unlabelled.is_empty();
         let namespaces = [usage.namespaces.clone(), unlabelled].concat();
         let mut status = status_with_remark(before.as_ref(), &state, &namespaces, remark.as_deref(), now);
-        let awaits_health = health.is_some();
+        let awaits_health = health.is_some() || (last.waiting_for_health().is_some() && !halted_by.is_empty());
         status.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
         status.conditions.extend(health.and_then(|health| health.condition));
         status.halted_by = Some(halted_by).filter(|names| !names.is_empty());
