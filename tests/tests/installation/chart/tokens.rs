@@ -46,6 +46,8 @@ const ROWS: &[Row] = &[
             "patch namespaceclasses.nsclass.io",
             "update namespaceclassbindings.nsclass.io",
             "patch namespaces",
+            "create,delete controllerrevisions.apps home",
+            "create configmaps home",
         ],
         may_not: &[
             "get,list secrets pay",
@@ -63,6 +65,17 @@ const ROWS: &[Row] = &[
             "create validatingwebhookconfigurations.admissionregistration.k8s.io",
         ],
         may_not: &["update,patch,delete validatingadmissionpolicybindings.admissionregistration.k8s.io"],
+    },
+    Row {
+        title: "with `writeback.enabled`",
+        account: "controller",
+        is_optional: false,
+        may: &[
+            "create secrets home",
+            "get secrets home nsclass-agreed-default",
+            "patch leases.coordination.k8s.io home nsclass-writeback-default",
+        ],
+        may_not: &["list secrets home"],
     },
     optional("with write-back inside it", &["get secrets pay git", "list horizontalpodautoscalers.autoscaling"]),
     optional("with `gate.mode` other than `None`", &["list secrets home"]),
