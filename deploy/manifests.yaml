@@ -3450,6 +3450,9 @@ spec:
   matchConditions:
   - expression: request.operation != 'UPDATE' || object.?spec != oldObject.?spec
     name: the-rule-changes
+  - expression: request.operation != 'CREATE' || !authorizer.group('').resource('users').check('impersonate').allowed()
+      || !authorizer.group('').resource('groups').check('impersonate').allowed()
+    name: it-is-no-restore
   matchConstraints:
     resourceRules:
     - apiGroups:
