@@ -15,7 +15,7 @@ use kube::api::{DynamicObject, ListParams};
 use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
-use nsclass_shared::names::controller_lease;
+use nsclass_shared::names::{controller_lease, writeback_lease};
 use nsclass_testkit::{OPERATOR_NAMESPACE, eventually_within};
 
 use crate::examples::{CLASSES, Examples, NAMESPACES, PROBES};
@@ -99,11 +99,12 @@ fn namespaces(client: &Client) -> Result<Vec<Thing>> {
     Ok(things(client, &resource, Examples::prefixed().names_in(NAMESPACES)?))
 }
 
-/// The controllers' Lease, and their namespace if the demo created it.
+/// The controllers' Leases, and their namespace if the demo created it.
 fn place(client: &Client, before: &Preflight) -> Vec<Thing> {
     let resource = ApiResource::erase::<Lease>(&());
     let api = Api::namespaced_with(client.clone(), OPERATOR_NAMESPACE, &resource);
-    let mut things = vec![Thing { api, kind: "lease".to_owned(), name: controller_lease("default") }];
+    let lease = |name| Thing { api: api.clone(), kind: "lease".to_owned(), name };
+    let mut things = vec![lease(controller_lease("default")), lease(writeback_lease("default"))];
     if !before.has_operator_namespace {
         let resource = ApiResource::erase::<k8s_openapi::api::core::v1::Namespace>(&());
         things.push(Thing::new(client, &resource, OPERATOR_NAMESPACE.to_owned()));
