@@ -199,7 +199,7 @@ async fn c116_check_finds_an_instance_with_claims_that_is_not_confined() -> Resu
     let (cp, _) = shared().await?;
     for (instance, words) in [
         ("default", "the admission policies are installed"),
-        ("loose", "denies: nsclass-loose-claims, nsclass-loose-confined\n"),
+        ("loose", "denies: nsclass-loose-claims, nsclass-loose-confined, nsclass-loose-own-webhook\n"),
     ] {
         let labels = json!({ "app.kubernetes.io/name": "nsclass" });
         let map = json!({
