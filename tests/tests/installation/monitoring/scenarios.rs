@@ -24,7 +24,7 @@ enum Wrong {
 use Wrong::{Gone, Is};
 
 /// Values for a day.
-const ALWAYS: [(&str, &str, &str); 26] = [
+const ALWAYS: [(&str, &str, &str); 28] = [
     ("nsclass_definitions_missing", "pod=\"controller-a\"", "0x1500"),
     // A watch ends with an error now and then.
     ("nsclass_watch_errors_total", "pod=\"controller-a\",kind=\"drift\"", "0x10 2x10 4x1480"),
@@ -33,6 +33,8 @@ const ALWAYS: [(&str, &str, &str); 26] = [
     ("nsclass_rollouts_halted", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_leader", "pod=\"controller-a\"", "1x1500"),
     ("nsclass_leader", "pod=\"controller-b\"", "0x1500"),
+    ("nsclass_writeback_leader", "pod=\"controller-a\"", "0x1500"),
+    ("nsclass_writeback_leader", "pod=\"writeback-a\"", "1x1500"),
     ("nsclass_ca_bundle_in_step", "pod=\"controller-a\"", "1x1500"),
     // A standby shows zeros.
     ("nsclass_ca_bundle_in_step", "pod=\"controller-b\"", "0x1500"),
@@ -239,10 +241,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     Scenario {
         alert: "NsclassWritebackDown",
         about: "the pod of write-back is gone for twenty minutes",
-        wrong: &[
-            Is("nsclass_writeback_leader", "pod=\"controller-a\"", "0x1500"),
-            Is("nsclass_writeback_leader", "pod=\"writeback-a\"", "1x9 stale _x19 1x1470"),
-        ],
+        wrong: &[Is("nsclass_writeback_leader", "pod=\"writeback-a\"", "1x9 stale _x19 1x1470")],
         at: &[("12m", false), ("17m", true), ("40m", false)],
     },
     Scenario {
