@@ -59,7 +59,7 @@ async fn f58_whoever_may_impersonate_all_users_and_groups_can_restore_a_rule() -
     tool.may(&["create"], "nsclass.io", "watchrules", &[]).await?;
     let namespace = stage.namespace_with("pay", json!({})).await?;
     let rules = format!("/apis/nsclass.io/v1alpha1/namespaces/{namespace}/watchrules");
-    let restore = Ask::post(&rules, rule(&stage.name("own"), "author", &["team"]));
+    let restore = Ask::post(&rules, rule(&stage.name("own"), "author", &["system:masters"]));
     tool.may(&["impersonate"], "", "users", &[]).await?;
     restore.denied(&tool.client, POLICY, &["spec.author.user"]).await?;
     tool.may(&["impersonate"], "", "groups", &[]).await?;
