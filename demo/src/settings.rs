@@ -7,8 +7,8 @@ use serde_json::json;
 
 /// The label that takes a namespace out of the scope.
 pub const UNMANAGED: &str = "example.com/unmanaged";
-/// How long a standby waits for a leader that was killed. Half of the default, to keep the demo short.
-pub const LEASE_SECONDS: u64 = 8;
+/// How long a standby waits for a leader that was killed. With less, a leader on a busy machine loses its lease.
+pub const LEASE_SECONDS: u64 = 15;
 
 /// The file's text. The leader checks the certificate that each of `replicas` serves, and clones repositories into `repositories`.
 /// Without replicas, the cluster is not our own, and claims stay off.
@@ -19,7 +19,7 @@ pub fn config(replicas: &[SocketAddr], repositories: &Path) -> String {
             "leaseDurationSeconds": LEASE_SECONDS,
             "renewDeadlineSeconds": LEASE_SECONDS - 1,
             "retryPeriodSeconds": 1,
-            "requestTimeoutSeconds": 3,
+            "requestTimeoutSeconds": 10,
         },
         "claims": { "enabled": !replicas.is_empty() },
         "policy": { "permit": ["argoproj.io/*/AppProject in argocd"] },

@@ -13,8 +13,7 @@ pub async fn play(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
     demo.screen.step(
         "The leader is killed",
         &format!(
-            "The standby waits until the lease has expired: leaderElection.leaseDurationSeconds is {LEASE_SECONDS} here, and 15 unless \
-             configured."
+            "The standby waits until the lease has expired: leaderElection.leaseDurationSeconds is {LEASE_SECONDS}."
         ),
     );
     let pair = stage.pair.get().context("no controllers")?;
