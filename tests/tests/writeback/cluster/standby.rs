@@ -35,9 +35,11 @@ async fn f52_the_api_server_leaves_a_standby_for_the_leader() -> Result<()> {
     until_counted(&leader, "nsclass_leader").await?;
     let standby = Operator::start(&cp, options).await?;
 
-    service.send_to(&[audit_address(&standby)?]);
+    let both = async || Ok([audit_address(&standby)?, audit_address(&leader)?]);
+    let addresses = eventually("both listen for audit events", both).await?;
+    service.send_to(&addresses[..1]);
     until_counted(&standby, &format!("{BATCHES}{{result=\"refused\"}}")).await?;
-    service.send_to(&[audit_address(&standby)?, audit_address(&leader)?]);
+    service.send_to(&addresses);
     let accepted = format!("{BATCHES}{{result=\"taken\"}}");
     until_counted(&leader, &accepted).await?;
     let (_, metrics) = standby.get("/metrics").await?;
