@@ -57,8 +57,6 @@ pub struct Leader {
     pub label_refused: Option<String>,
     /// What the last revision stores about its rollout, if the pass [needs it](ClassPass::needs_checkpoint).
     pub checkpoint: Option<Checkpoint>,
-    /// What is wrong with the [awaited](ClassPass::awaited) objects.
-    pub unhealthy: Vec<Unhealthy>,
 }
 
 /// What to write, in this order.
@@ -73,8 +71,6 @@ pub struct ClassOutcome {
     pub holds_until: Option<Timestamp>,
     /// Whether namespaces wait for the class label. No event tells the class if one of them stops matching.
     pub awaits_labels: bool,
-    /// Whether the health of the canaries counts now, or can end a halt. No event tells the class if that changes.
-    pub awaits_health: bool,
 }
 
 /// The revisions of a class that must be stored (class.md C71).
@@ -108,6 +104,10 @@ pub struct ClassPass<'a> {
     name: String,
     last: ParsedClass,
     usage: Usage,
+    /// The status that the class has.
+    stored: Option<ClassStatus>,
+    /// What is wrong with the awaited objects.
+    unhealthy: Vec<Unhealthy>,
 }
 
 impl<'a> ClassPass<'a> {
@@ -118,7 +118,8 @@ impl<'a> ClassPass<'a> {
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
         let last = caches.catalog.composed(class, &caches.settings.guarded);
-        Self { caches, class, name: class.name_any(), usage: Usage::of(caches, class, &last, bindings), last }
+        let (usage, stored) = (Usage::of(caches, class, &last, bindings), ClassStatus::of(class));
+        Self { caches, class, name: class.name_any(), last, usage, stored, unhealthy: Vec::new() }
     }
 
     /// The class with those that it includes. [`Self::outcome`] needs the kinds of its items.
@@ -141,7 +142,7 @@ impl<'a> ClassPass<'a> {
 
     /// Whether the class has rollouts and no state of them, because it is new or restored.
     pub fn needs_checkpoint(&self) -> bool {
-        self.last.rollout.is_some() && ClassStatus::of(self.class).is_none_or(|status| status.revision.is_none())
+        self.last.rollout.is_some() && self.stored.as_ref().is_none_or(|status| status.revision.is_none())
     }
 
     /// The objects to read before [`Self::outcome`]. There are some only during the step of the canaries.
@@ -151,10 +152,22 @@ impl<'a> ClassPass<'a> {
         if is_due { &self.usage.awaited } else { &[] }
     }
 
+    /// Records what is wrong with the [awaited](Self::awaited) objects.
+    pub fn set_unhealthy(&mut self, unhealthy: Vec<Unhealthy>) {
+        self.unhealthy = unhealthy;
+    }
+
+    /// Whether the health of the canaries counts after this outcome, or can end a halt. No event tells the class if that changes.
+    pub fn awaits_health(&self, outcome: &ClassOutcome) -> bool {
+        self.last.waiting_for_health().is_some()
+            && outcome.status.as_ref().or(self.stored.as_ref()).is_some_and(|status| {
+                status.halted_by.is_some() || self.class_in_canary_step(&RolloutState::of(status)).is_some()
+            })
+    }
+
     /// Judges the class, takes the next step of its rollout, and sums up its namespaces.
     pub fn outcome(&self, kinds: &dyn Kinds, leader: &Leader, now: Timestamp) -> ClassOutcome {
-        let Self { caches, class, name, last, usage } = self;
-        let before = ClassStatus::of(class);
+        let Self { caches, class, name, last, usage, stored: before, .. } = self;
         let state = before.as_ref().map(RolloutState::of).unwrap_or_default();
         let accepted = last.accepted(caches.settings, kinds);
         let (is_accepted, suspended) = (accepted.status == Some(true), caches.catalog.suspended_part(name).is_some());
@@ -196,7 +209,6 @@ impl<'a> ClassPass<'a> {
         let awaits_labels = !unlabelled.is_empty();
         let namespaces = [usage.namespaces.clone(), unlabelled].concat();
         let mut status = status_with_remark(before.as_ref(), &state, &namespaces, remark.as_deref(), now);
-        let awaits_health = health.is_some() || (last.waiting_for_health().is_some() && !halted_by.is_empty());
         status.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
         status.conditions.extend(health.and_then(|health| health.condition));
         status.halted_by = Some(halted_by).filter(|names| !names.is_empty());
@@ -204,7 +216,7 @@ impl<'a> ClassPass<'a> {
         let is_stored = before.as_ref() == Some(&status)
             && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
         let status = (!is_stored && (is_frozen || !self.is_step_of_other_instance(leader))).then_some(status);
-        ClassOutcome { revisions, status, holds_until, awaits_labels, awaits_health }
+        ClassOutcome { revisions, status, holds_until, awaits_labels }
     }
 
     fn is_frozen(&self, accepted: &Assessment) -> bool {
@@ -214,7 +226,8 @@ impl<'a> ClassPass<'a> {
 
     /// The rollout as the status or the checkpoint has it, and the namespaces that have halted that of the last revision.
     fn stored_rollout(&self, leader: &Leader) -> (RolloutState, Vec<String>) {
-        let (status, Self { name, last, usage, .. }) = (ClassStatus::of(self.class).unwrap_or_default(), self);
+        let (Self { name, last, usage, stored, .. }, empty) = (self, ClassStatus::default());
+        let status = stored.as_ref().unwrap_or(&empty);
         if let (Some(checkpoint), Some(rollout), None) = (&leader.checkpoint, &last.rollout, status.revision) {
             return (
                 RolloutState::restored(checkpoint, name, rollout, last.revision, &usage.namespaces),
@@ -222,8 +235,8 @@ impl<'a> ClassPass<'a> {
             );
         }
         (
-            RolloutState::of(&status),
-            status.halted_by.filter(|_| status.revision == Some(last.revision)).unwrap_or_default(),
+            RolloutState::of(status),
+            status.halted_by.clone().filter(|_| status.revision == Some(last.revision)).unwrap_or_default(),
         )
     }
 
@@ -233,7 +246,7 @@ impl<'a> ClassPass<'a> {
         let health = self.class_in_canary_step(&state).map(|class| {
             let behind = self.canaries().filter_map(|canary| Unhealthy::unless_applied(canary, class, last.revision));
             let stored = before.and_then(|status| get_condition(&status.conditions, conditions::CANARIES_HEALTHY));
-            Health::of(behind.chain(leader.unhealthy.clone()).collect(), stored, now)
+            Health::of(behind.chain(self.unhealthy.clone()).collect(), stored, now)
         });
         if let Some(progress) = state.progress.as_mut().filter(|_| health.as_ref().is_some_and(Health::is_pending)) {
             progress.ready_since = None;

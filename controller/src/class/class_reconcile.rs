@@ -138,7 +138,7 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
     // A revision must be stored with the specs that it is the hash of, also if a class changes meanwhile.
     let basis = Basis::of_class(&context.classes, class.clone());
     let caches = Caches { catalog: &basis.over(&context.classes), scope: &scope, settings: &settings };
-    let pass = ClassPass::begin(caches, &class, |visit| context.bindings.visit(visit));
+    let mut pass = ClassPass::begin(caches, &class, |visit| context.bindings.visit(visit));
     let change = pass.finalizer(deleting && classes::definition_is_going(&context.client).await?);
     match change {
         FinalizerChange::Protect => {
@@ -167,7 +167,8 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         leader.checkpoint = context.classes.revisions.checkpoint(namespace, name, pass.last().revision).await?;
     }
     let awaited = pass.awaited(&kinds, &leader);
-    leader.unhealthy = super::canaries::unhealthy(context, awaited).await;
+    let unhealthy = super::canaries::unhealthy(context, awaited).await;
+    pass.set_unhealthy(unhealthy);
     let outcome = pass.outcome(&kinds, &leader, now());
     write(context, written, &class, &pass, outcome).await?;
     written.record_count(name);
@@ -233,7 +234,7 @@ async fn write(
         let left = Duration::try_from(until.duration_since(now())).unwrap_or_default();
         context.class_queue.add_at(&name, Instant::now() + left);
     }
-    if outcome.awaits_labels || outcome.awaits_health {
+    if outcome.awaits_labels || pass.awaits_health(&outcome) {
         context.class_queue.add_at(&name, Instant::now() + STATUS_EVERY);
     }
     let Some(status) = outcome.status else { return Ok(()) };
