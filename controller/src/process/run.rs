@@ -133,17 +133,16 @@ async fn start(
     tracing::info!(address = %listener.local_addr()?, workers, "starting");
 
     tasks.spawn("signals", stop_on_signal(shutdown.clone()));
+    let (identity, leads) = (identity(), Latch::default());
+    // This can fail, so it comes before the process can lead or be ready.
+    match role {
+        _ if !context.settings().config.writeback.enabled => {}
+        Role::All => writeback::start_inside(&context, identity.clone(), leads.clone(), tasks, shutdown).await?,
+        _ => writeback::leave_to_writer(&context, identity.clone(), leads.clone(), tasks, shutdown)?,
+    }
     let (readiness, registry) = (Arc::new(Ready(context.clone())), context.metrics.registry.clone());
     tasks.spawn("admin", serve_admin(listener, readiness, registry, managed.routes(), shutdown.clone()));
-    let (identity, leads) = (identity(), Latch::default());
-    let candidate = Candidate {
-        lease,
-        identity: identity.clone(),
-        timing,
-        guard,
-        standing,
-        metrics: context.metrics.leader.clone(),
-    };
+    let candidate = Candidate { lease, identity, timing, guard, standing, metrics: context.metrics.leader.clone() };
     tasks.spawn("lease", candidate.run(shutdown.clone()));
     tasks.spawn("follow the scope", {
         let context = context.clone();
@@ -162,15 +161,11 @@ async fn start(
     tasks.spawn("certificates", certs::run(certificates(&context), shutdown.clone()));
     tasks.spawn("events", write_events(context.clone(), shutdown.clone()));
     tasks.spawn("count", count(context.clone(), shutdown.clone()));
-    tasks.spawn("start leading", start_leading(context.clone(), timelines, leads.clone(), shutdown.clone()));
+    tasks.spawn("start leading", start_leading(context.clone(), timelines, leads, shutdown.clone()));
     tasks.spawn("classes", class_reconcile::work(context.clone(), shutdown.clone()));
     tasks.spawn("namespaces", reconcile::work(context.clone(), workers, shutdown.clone()));
     tasks.spawn("deferred bindings", deferred_bindings::write(context.clone(), shutdown.clone()));
-    match role {
-        _ if !context.settings().config.writeback.enabled => Ok(()),
-        Role::All => writeback::start_inside(&context, identity, leads, tasks, shutdown).await,
-        _ => writeback::leave_to_writer(&context, identity, leads, tasks, shutdown),
-    }
+    Ok(())
 }
 
 /// Starts the watches of classes, bindings and CRDs. Returns the timelines of the first two.
