@@ -52,6 +52,11 @@ pub(crate) enum StoreError {
     TimedOut,
     #[error("the Secret {0} has no key; delete it to get a new one")]
     NoKey(String),
+    #[error(
+        "the target has values to hide, but the Secret {secret} is not the key of its state; restore that Secret as in docs/backup.md, \
+         or delete the operator's ControllerRevisions with the label {AGREED_STATE_LABEL}={uid} to forget which values these are"
+    )]
+    OtherKey { secret: String, uid: String },
     #[error("the system provides no random numbers")]
     NoRandom,
 }
@@ -100,6 +105,7 @@ impl Store {
     }
 
     /// Reads the state of a target. If there is none, it has only the hidden places of an earlier target with its name.
+    /// A state under another key is ignored, unless it has hidden places.
     pub(crate) async fn load(&self, owner: &Owner) -> Result<Stored, StoreError> {
         let name_hash = short_hash(&json!(owner.name));
         let mut all = self.list(AGREED_STATE_LABEL, &owner.target_uid).await?;
@@ -117,6 +123,12 @@ impl Store {
         let key = self.key.get_or_try_init(|| self.read_key()).await?.derive(&salt);
         let (records, target_uid, inherited) = (Records::default(), owner.target_uid.clone(), Vec::new());
         let mut stored = Stored { key, salt, name_hash, inherited, records, target_uid, numbers, is_uncertain: false };
+        if let Some(last) = all.last().filter(|last| last.labels().contains_key(HIDDEN_LABEL))
+            && last.data.as_ref().is_some_and(|data| data.0["key"] != stored.key_id())
+        {
+            let uid = last.labels().get(AGREED_STATE_LABEL).cloned().unwrap_or_default();
+            return Err(StoreError::OtherKey { secret: agreed_state_key(&self.instance), uid });
+        }
         for one in &all {
             let data = one.data.as_ref().map(|data| &data.0).filter(|data| data["key"] == stored.key_id());
             let part = data.and_then(|data| data["records"].as_str());

@@ -1,14 +1,16 @@
 //! What is written after outages, refusals and restarts, and what never is (folders.md F50, F61, F62).
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
-use k8s_openapi::api::core::v1::{ConfigMap, Event};
+use k8s_openapi::api::core::v1::{ConfigMap, Event, Secret};
 use k8s_openapi::api::rbac::v1::Role;
-use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
+use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use nsclass_shared::api::{GitTarget, WatchRule};
+use nsclass_shared::names::{AGREED_STATE_LABEL, agreed_state_key};
 use nsclass_shared::text::url_segment;
-use nsclass_testkit::eventually;
 use nsclass_testkit::git_server::Fault;
+use nsclass_testkit::{OPERATOR_NAMESPACE, eventually};
 use serde_json::json;
 
 use crate::writeback::cluster::stage::{SETTINGS, Stage};
@@ -208,6 +210,51 @@ async fn f62_the_value_of_a_variable_stays_out_of_git_when_its_object_is_created
         Ok(())
     })
     .await
+}
+
+#[tokio::test]
+async fn f62_a_target_with_hidden_places_writes_nothing_without_its_key() -> Result<()> {
+    let stage = Stage::open("f62-key").await?;
+    push(&stage, FILE, &SETTINGS.replace("level: info #", "level: ${LEVEL} #"))?;
+    apply(&stage, "canary").await?;
+    let operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.ready().await?;
+    stage.put("pay", "two", "first").await?;
+    stage.file_says(FILE, "first").await?;
+    operator.program().kill()?;
+
+    let secrets: Api<Secret> = Api::namespaced(stage.cp.admin(), OPERATOR_NAMESPACE);
+    let (name, delete) = (agreed_state_key(&stage.name("one")), DeleteParams::default());
+    let mut key = secrets.get(&name).await?;
+    let stopped = async || stage.until("GitTarget", "pay", "apps", "Ready", "False", "StateUnavailable").await;
+    secrets.delete(&name, &delete).await?;
+    stage.put("pay", "two", "second").await?;
+    stage.put("pay", "three", "new").await?;
+    let (before, operator) = (stage.origin.tip()?, stage.operator().await?);
+    ensure!(stopped().await?.to_string().contains(&name));
+    operator.program().kill()?;
+    ensure!(stage.origin.tip()? == before);
+
+    // With the key, nothing is lost.
+    secrets.delete(&name, &delete).await?;
+    key.metadata.resource_version = None;
+    secrets.create(&PostParams::default(), &key).await?;
+    let operator = stage.operator().await?;
+    ensure!(stage.file_says(FILE, "second").await?.contains("${LEVEL}"));
+    stage.ready().await?;
+    operator.program().kill()?;
+
+    // The other remedy needs no restart.
+    secrets.delete(&name, &delete).await?;
+    let _operator = stage.operator().await?;
+    let status = stopped().await?.to_string();
+    let label = status.split(' ').find(|word| word.starts_with(AGREED_STATE_LABEL)).context("no label is named")?;
+    let revisions: Api<ControllerRevision> = Api::namespaced(stage.cp.admin(), OPERATOR_NAMESPACE);
+    revisions.delete_collection(&delete, &ListParams::default().labels(label)).await?;
+    stage.ready().await?;
+    ensure!(!stage.origin.git(["log", "-p"])?.contains("canary"));
+    Ok(())
 }
 
 #[tokio::test]

@@ -54,9 +54,7 @@ impl Worker {
             return verdict::failed(error);
         }
         if let Some(error) = &entry.store_error {
-            let message = format!(
-                "nothing is pushed, because the API server does not let the operator read or save the state: {error}"
-            );
+            let message = format!("nothing is pushed, because the operator cannot read or save the state: {error}");
             return state(Some(false), WritebackReason::StateUnavailable, message);
         }
         if entry.writable().is_none() {
