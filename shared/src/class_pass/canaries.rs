@@ -1,6 +1,6 @@
 //! The health of the canaries: whether their objects have the conditions that `nsclass.io/wait-for` names (class.md C78).
 //!
-//! It only changes what the rollout is told about the canaries. The condition `CanariesHealthy` of the class stores since when it waits.
+//! It only changes how the rollout counts the canaries. The condition `CanariesHealthy` of the class stores since when it waits.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

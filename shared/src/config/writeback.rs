@@ -17,7 +17,7 @@ const MOST_RECIPIENTS: u64 = 16;
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct WritebackConfig {
     /// Whether write-back is enabled. It needs further RBAC permissions and the program `git` in the
-    /// controller's image, for SSH addresses also `ssh`.
+    /// image that runs it, for SSH addresses also `ssh`.
     pub enabled: bool,
     /// Whether a `GitProvider` can name a repository in the operator's own file system, as `file:///PATH`, or a server
     /// at a loopback, link-local or metadata address. With this setting, users who can write a `GitProvider` can make

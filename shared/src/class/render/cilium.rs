@@ -1,6 +1,6 @@
 //! The lists in the rules of a `CiliumNetworkPolicy` that allow traffic (class.md C27).
 //!
-//! Cilium denies by default only in a direction that has a rule, and a rule with ports alone admits everybody. So a rule that loses
+//! Cilium denies by default only in a direction that has a rule, and a rule with ports alone allows every peer. So a rule that loses
 //! its last peer stays, without its ports.
 
 use serde_json::{Value, json};
@@ -47,7 +47,7 @@ impl<'p> Allowing<'p> {
         }
     }
 
-    /// Makes the emptied list admit nobody.
+    /// Makes the emptied list allow no traffic.
     pub(super) fn close(self, manifest: &mut Value) -> Option<()> {
         match self {
             Self::Rules(list) => *Step::find_mut(list, manifest)? = json!([{}]),

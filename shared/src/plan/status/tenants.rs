@@ -1,4 +1,4 @@
-//! What tenants are told about their namespace (class.md C38).
+//! The event that shows tenants why their namespace is not ready (class.md C38).
 //!
 //! It never has the message of a failure, which can quote a Secret or name another namespace.
 
