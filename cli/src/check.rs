@@ -58,6 +58,14 @@ pub(crate) struct Subject<'a> {
     pub(crate) timeout: Duration,
 }
 
+/// What decides which policies and roles the chart has installed.
+#[derive(Clone, Copy)]
+struct Chart {
+    /// Whether it is as new as this tool. An older one does not fail for what only a newer one has.
+    is_current: bool,
+    has_writer: bool,
+}
+
 pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
         let client = connection::client(connection::find().await?.config.clone())?;
@@ -81,16 +89,19 @@ pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
 /// Stops only at a failure that the remaining checks depend on.
 async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()> {
     let installation = subject.installation;
-    report.add(Ok(subject.definitions_are_current().await?))?;
+    let definitions = subject.definitions_are_current().await?;
+    let is_current = matches!(definitions, Outcome::Passed(_));
+    report.add(Ok(definitions))?;
     let found = installation.configuration(&subject.client).await;
     let config = found.map(|found| found.map_or_else(|| installation.defaults(), |(config, _)| config));
     // The check of the controller's rights reports it if role bindings cannot be read.
     let writer = subject.account_of("writeback").await.ok().flatten();
-    report.add(subject.policies_deny(config.as_ref().ok(), writer.is_some()).await)?;
+    let chart = Chart { is_current, has_writer: writer.is_some() };
+    report.add(subject.policies_deny(config.as_ref().ok(), chart).await)?;
     report.add(subject.user_can_write_classes().await)?;
     report.add(subject.controller_leads().await)?;
     let config = config.context("cannot read the operator's configuration")?;
-    report.add(subject.controller_has_rights(&config, writer.is_some()).await)?;
+    report.add(subject.controller_has_rights(&config, chart).await)?;
     if let Some(account) = &writer {
         report.add(subject.writer_has_rights(account).await)?;
         report.add(subject.writer_leads().await)?;

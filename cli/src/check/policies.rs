@@ -6,9 +6,9 @@ use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use nsclass_shared::config::{CertificateSource, Config};
 
-use super::Subject;
 use super::failure::Failure;
 use super::report::Outcome;
+use super::{Chart, Subject};
 
 /// The policies that every installation needs.
 const REQUIRED: [&str; 6] = [
@@ -24,7 +24,7 @@ const REQUIRED: [&str; 6] = [
 const FOR_CLAIMS: [&str; 2] = ["claims", "confined"];
 
 impl Subject<'_> {
-    pub(super) async fn policies_deny(&self, config: Option<&Config>, has_writer: bool) -> Result<Outcome> {
+    pub(super) async fn policies_deny(&self, config: Option<&Config>, chart: Chart) -> Result<Outcome> {
         let all = ListParams::default();
         let policies = Api::<ValidatingAdmissionPolicy>::all(self.client.clone()).list_metadata(&all).await;
         let policies = policies.context("cannot list ValidatingAdmissionPolicies")?;
@@ -42,8 +42,9 @@ impl Subject<'_> {
             missing.extend(FOR_CLAIMS.map(|name| format!("nsclass-{}-{name}", config.instance)));
             remedy = "run helm upgrade with policies.enabled and claims.enabled";
         }
-        let registers = config.is_some_and(|config| config.certificates.source == CertificateSource::BuiltIn);
-        let of_accounts = [registers.then_some("own-webhook"), has_writer.then_some("writeback")];
+        let registers =
+            chart.is_current && config.is_some_and(|config| config.certificates.source == CertificateSource::BuiltIn);
+        let of_accounts = [registers.then_some("own-webhook"), chart.has_writer.then_some("writeback")];
         missing
             .extend(of_accounts.iter().flatten().map(|name| format!("nsclass-{}-{name}", self.installation.instance)));
         missing.retain(|name| !denies(name));

@@ -9,9 +9,9 @@ use nsclass_shared::class::rights::own::{Grant, Place, WritebackGrant};
 use nsclass_shared::config::{CertificateSource, Config};
 use nsclass_shared::licence::GateMode;
 
-use super::Subject;
 use super::failure::Failure;
 use super::report::Outcome;
+use super::{Chart, Subject};
 use crate::rbac_check::{classes_without_rights, holder::account_may};
 
 /// What `helm install` does in the whole cluster, as `VERB RESOURCE.GROUP`.
@@ -128,13 +128,17 @@ impl Subject<'_> {
         Ok(Outcome::Passed("the writer has its own permissions".to_owned()))
     }
 
-    pub(super) async fn controller_has_rights(&self, config: &Config, has_writer: bool) -> Result<Outcome> {
+    pub(super) async fn controller_has_rights(&self, config: &Config, chart: Chart) -> Result<Outcome> {
         let (instance, home) = (&config.instance, &config.operator_namespace);
         let account =
             self.account_of("controller").await?.unwrap_or_else(|| [home.clone(), "nsclass-controller".to_owned()]);
         let (own, shown) = (config.own_objects(&format!("nsclass-{instance}")), account.join("/"));
-        let granted = grants(config, has_writer).map(|grant| (grant.place(), grant.rules(&own)));
-        let key = has_writer.then(|| (Place::Home, WritebackGrant::Key.rules(instance)));
+        let granted = grants(config, chart.has_writer).map(|grant| {
+            let mut rules = grant.rules(&own);
+            rules.retain(|rule| chart.is_current || !is_new(grant, rule));
+            (grant.place(), rules)
+        });
+        let key = chart.has_writer.then(|| (Place::Home, WritebackGrant::Key.rules(instance)));
         self.ensure_granted("controller", &account, granted.chain(key)).await?;
         let classes = classes_without_rights(&self.client, &account).await?;
         if classes.is_empty() {
@@ -162,6 +166,12 @@ fn grants(config: &Config, has_writer: bool) -> impl Iterator<Item = Grant> {
         Grant::ControllerWriteback => config.writeback.enabled && !has_writer,
         _ => false,
     })
+}
+
+/// Whether a controller before version 0.4 lacks this rule.
+fn is_new(grant: Grant, rule: &PolicyRule) -> bool {
+    grant == Grant::ControllerCluster
+        && rule.resources.iter().flatten().any(|it| it == "clusterroles" || it == "events")
 }
 
 /// Each permission of a rule with one group, as `VERB RESOURCE.GROUP`.

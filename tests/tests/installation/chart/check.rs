@@ -2,8 +2,9 @@
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicyBinding;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
-use kube::api::DeleteParams;
+use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_testkit::{ControlPlane, Identity, Program, World, says};
 use serde_json::json;
 
@@ -33,16 +34,30 @@ pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
     let said = check(cp, &Identity::Admin, &[], 0).await?;
     ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 8, "{said}");
 
+    // An older chart has neither this field nor this policy.
+    let (bindings, crds) =
+        (Api::<ValidatingAdmissionPolicyBinding>::all(cp.admin()), Api::<CustomResourceDefinition>::all(cp.admin()));
+    let (name, params) = ("namespaceclasses.nsclass.io", PatchParams::default());
+    let current = json!({ "spec": { "versions": crds.get(name).await?.spec.versions } });
+    let older: serde_json::Value = current.to_string().replace("\"haltedBy\":", "\"other\":").parse()?;
+    crds.patch(name, &params, &Patch::Merge(older)).await?;
+    bindings.delete("nsclass-default-own-webhook", &DeleteParams::default()).await?;
+    says(&check(cp, &Identity::Admin, &[], 0).await?, &["is older than this tool"])?;
+    crds.patch(name, &params, &Patch::Merge(current)).await?;
+
     // One failure does not hide the next.
     let item = json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": { "name": "limits" } });
     world.class("limits", json!({ "resources": [item] })).await?;
-    Api::<ValidatingAdmissionPolicyBinding>::all(cp.admin())
-        .delete("nsclass-git-secrets", &DeleteParams::default())
-        .await?;
+    bindings.delete("nsclass-git-secrets", &DeleteParams::default()).await?;
     let said = check(cp, &Identity::Admin, &[], 1).await?;
     says(
         &said,
-        &["denies: nsclass-git-secrets\n", &world.name("limits"), "nsclass rbac-check", "certificate is trusted"],
+        &[
+            "denies: nsclass-git-secrets, nsclass-default-own-webhook\n",
+            &world.name("limits"),
+            "nsclass rbac-check",
+            "certificate is trusted",
+        ],
     )
 }
 
