@@ -18,6 +18,7 @@ use crate::connection::connect;
 use crate::managers::by_hand;
 use crate::output::Output;
 use crate::pages::{self, ignore_not_found};
+use crate::rollout::including;
 use crate::words;
 
 #[derive(Debug, ClapArgs)]
@@ -51,6 +52,9 @@ pub(crate) fn run(command: &AllowRemovals, out: &mut Output) -> Result<ExitCode>
     let until = Timestamp::now().round(Unit::Second)?.checked_add(SignedDuration::try_from(command.span.0)?)?;
     let what = block_on(async {
         let client = connect().await?;
+        if let Some(class) = &command.class {
+            including::warn(&client, class, out).await;
+        }
         annotate(client, command, until).await
     })?;
     out.data(&json!({ "class": command.class, "namespace": command.namespace, "until": until }))?;

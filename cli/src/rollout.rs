@@ -1,5 +1,6 @@
 //! `nsclass rollout`: shows, pauses and takes back edits of a class, like `kubectl rollout` (class.md C74).
 
+pub(crate) mod including;
 mod progress;
 mod status;
 mod undo;
@@ -163,6 +164,7 @@ fn object(name: &str, spec: &Value) -> Value {
 
 async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> Result<ExitCode> {
     let class = class(client, name).await?;
+    including::warn(client, name, out).await;
     ensure!(
         class.data["spec"].get("rollout").is_some(),
         "NamespaceClass {name} has no spec.rollout, so its edits have no steps"

@@ -190,5 +190,9 @@ async fn c75_the_status_of_a_class_counts_the_namespaces_of_those_that_include_i
     let (code, said) = status().await?;
     let map = objects(&world, "other", "v1", "ConfigMap", "configmaps").get("a").await?;
     ensure!(code == 0 && map.data["data"]["v"] == "2", "{said}");
+    for command in [["rollout", "pause", &name], ["allow-removals", "--for=0s", &name]] {
+        let (_, said) = nsclass(world.cp, &Identity::Admin, &command).await?;
+        says(&said, &[&format!("run it for each: {}", world.name("std"))])?;
+    }
     Ok(())
 }

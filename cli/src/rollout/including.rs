@@ -1,0 +1,79 @@
+//! Finds the classes that include a class. Each has its own rollout, and its own pace of removals.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use kube::api::DynamicObject;
+use kube::{Client, ResourceExt};
+use nsclass_shared::text::{first_few, url_segment};
+use nsclass_shared::wanted::{Catalog, ParsedClass};
+
+use super::{class, classes};
+use crate::output::{Output, Style};
+use crate::pages;
+
+/// Names the classes that a command about this one does not reach. The command does not depend on that, so errors are ignored.
+pub(crate) async fn warn(client: &Client, name: &str, out: &Output) {
+    let Ok(known) = Known::list(client, name, out).await else { return };
+    let others: Vec<String> = known.including(name).map(str::to_owned).collect();
+    if !others.is_empty() {
+        let text = format!(
+            "this does not apply to the classes that include {name}; run it for each: {}",
+            first_few(others, ", ")
+        );
+        out.complain(Style::Warning, "warning", &text);
+    }
+}
+
+/// The class, those that include it, and all that these include.
+pub(super) struct Known(BTreeMap<String, Arc<DynamicObject>>);
+
+impl Known {
+    pub(super) async fn list(client: &Client, name: &str, out: &Output) -> Result<Self> {
+        let (own, api) = (class(client, name).await?, classes(client));
+        let all = match pages::all(async |page| api.list(&page).await).await {
+            Err(error) if matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code == 403) => {
+                out.complain(
+                    Style::Warning,
+                    "warning",
+                    "you may not list classes, so those that include this one are not counted",
+                );
+                vec![own]
+            }
+            all => all?,
+        };
+        let mut known = Self(all.into_iter().map(|class| (class.name_any(), Arc::new(class))).collect());
+        let related: Vec<String> =
+            known.including(name).chain([name]).flat_map(|class| known.included_in(class)).collect();
+        known.0.retain(|class, _| related.contains(class));
+        Ok(known)
+    }
+
+    pub(super) async fn read_again(&mut self, client: &Client) -> Result<()> {
+        for name in std::mem::take(&mut self.0).into_keys() {
+            let found =
+                classes(client).get_opt(&url_segment(&name)).await.with_context(|| format!("NamespaceClass {name}"))?;
+            self.0.extend(found.map(|class| (name, Arc::new(class))));
+        }
+        Ok(())
+    }
+
+    pub(super) fn including<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        self.0.keys().map(String::as_str).filter(move |other| *other != name && self.included_in(other).contains(name))
+    }
+}
+
+impl Catalog for Known {
+    fn get(&self, name: &str) -> Option<Arc<DynamicObject>> {
+        self.0.get(name).cloned()
+    }
+
+    fn all(&self) -> Vec<Arc<DynamicObject>> {
+        self.0.values().cloned().collect()
+    }
+
+    fn parsed(&self, class: &DynamicObject) -> ParsedClass {
+        ParsedClass::of(&class.name_any(), class.metadata.generation.unwrap_or_default(), &class.data["spec"])
+    }
+}
