@@ -82,6 +82,31 @@ async fn f61_after_an_outage_only_the_present_is_written() -> Result<()> {
 }
 
 #[tokio::test]
+async fn f61_an_edit_that_an_applier_undoes_before_its_commit_gets_a_warning() -> Result<()> {
+    let stage = Stage::open("f61-undone").await?;
+    let _operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.ready().await?;
+    stage.server.fault(Fault::Broken);
+    stage.put("pay", "one", "passing").await?;
+    stage.until("GitTarget", "pay", "apps", "Ready", "False", "").await?;
+    push(&stage, FILE, &SETTINGS.replace("level: info #", "level: trace #"))?;
+    apply(&stage, "trace").await?;
+    stage.server.fault(Fault::None);
+    eventually("a warning names the field", async || {
+        let events = stage.of::<Event>("pay").list(&ListParams::default()).await?.items;
+        let undone = events.iter().find(|it| it.reason.as_deref() == Some("EditUndone"));
+        let undone = undone.with_context(|| format!("{events:?}"))?;
+        let names_field = undone.message.as_ref().is_some_and(|it| it.contains("data.level"));
+        ensure!(undone.type_.as_deref() == Some("Warning") && names_field, "{undone:?}");
+        Ok(())
+    })
+    .await?;
+    ensure!(!stage.origin.git(["log", "-p"])?.contains("passing"));
+    Ok(())
+}
+
+#[tokio::test]
 async fn f61_a_refused_push_is_still_owed_after_a_commit_and_a_restart() -> Result<()> {
     use std::os::unix::fs::PermissionsExt;
     let stage = Stage::open("f61-refused").await?;
