@@ -39,7 +39,9 @@ pub(super) async fn run(
     loop {
         let own = Standing::of(&known, name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
         let others = known.including(name).filter_map(|other| Standing::of(&known, other));
-        let others: Vec<Standing> = others.filter(|other| other.namespaces.total > 0).collect();
+        // Until the controller has processed the edit, the number of namespaces can be out of date too.
+        let others: Vec<Standing> =
+            others.filter(|other| other.namespaces.total > 0 || other.progress == Progress::Underway).collect();
         let worst = others.iter().chain([&own]).max_by_key(|standing| standing.progress).unwrap_or(&own);
         // That the class itself is done is not the answer while others are not.
         let mut lines: Vec<String> =
