@@ -6,7 +6,9 @@ use anyhow::{Context, Result, ensure};
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, get_condition};
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually, holds_for};
+use nsclass_testkit::{
+    ControlPlane, Identity, Operator, OperatorOptions, Options, Program, World, eventually, holds_for,
+};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, items, objects, of_controller, says};
@@ -190,8 +192,9 @@ async fn c75_the_status_of_a_class_counts_the_namespaces_of_those_that_include_i
     let (code, said) = status().await?;
     let map = objects(&world, "other", "v1", "ConfigMap", "configmaps").get("a").await?;
     ensure!(code == 0 && map.data["data"]["v"] == "2", "{said}");
-    for command in [["rollout", "pause", &name], ["allow-removals", "--for=0s", &name]] {
-        let (_, said) = nsclass(world.cp, &Identity::Admin, &command).await?;
+    let kubeconfig = world.cp.kubeconfig("c75-includes", &Identity::Admin)?;
+    for (command, code) in [(["rollout", "pause", &name], 2), (["allow-removals", "--for=0s", &name], 0)] {
+        let said = Program::named("nsclass").args(command).env("KUBECONFIG", &kubeconfig).exits_with(code).await?;
         says(&said, &[&format!("run it for each: {}", world.name("std"))])?;
     }
     Ok(())
