@@ -61,9 +61,9 @@ struct Common {
     /// Whether a namespace without a key gets peers outside of it.
     #[serde(skip)]
     has_peers: bool,
-    /// Whether its role comes from a key.
+    /// Whether it fails in a namespace without keys.
     #[serde(skip)]
-    needs_role: bool,
+    needs_key: bool,
 }
 
 #[derive(Serialize)]
@@ -223,16 +223,16 @@ impl Report {
 
     /// Who gets access without a key, and the labels that choose items. These lines are never cut.
     fn for_new_namespaces(&self) -> impl Iterator<Item = String> {
-        self.items.iter().filter_map(|Common { object, when, subjects, has_peers, needs_role, .. }| {
-            let with = match (subjects.join(", "), has_peers, needs_role) {
-                (_, true, _) => ", which allows traffic with peers outside of it".to_owned(),
-                (subjects, ..) if subjects.is_empty() => subjects,
-                (subjects, _, true) => format!(" for {subjects}, once a key names the role"),
-                (subjects, ..) => format!(" for {subjects}"),
+        self.items.iter().filter_map(|Common { object, when, subjects, has_peers, needs_key, .. }| {
+            let with = match (subjects.join(", "), has_peers) {
+                (_, true) => ", which allows traffic with peers outside of it".to_owned(),
+                (subjects, _) if subjects.is_empty() => subjects,
+                (subjects, _) => format!(" for {subjects}"),
             };
+            let once = if *needs_key { ", once it has the keys of that item" } else { "" };
             match when {
-                Some(when) => Some(format!("A namespace with {when} gets {object}{with}.")),
-                None => (!with.is_empty()).then(|| format!("Every new namespace gets {object}{with}.")),
+                Some(when) => Some(format!("A namespace with {when} gets {object}{with}{once}.")),
+                None => (!with.is_empty()).then(|| format!("Every new namespace gets {object}{with}{once}.")),
             }
         })
     }
@@ -319,7 +319,17 @@ fn common(item: &Item<'_>) -> Common {
         when: when.map(str::to_owned),
         subjects,
         has_peers: item.manifest["subjects"].is_null() && admits_outsider(&item.kind, &item.manifest),
-        needs_role: item.manifest["roleRef"]["name"].as_str().is_some_and(|name| name.contains(GUARDED_PREFIX)),
+        needs_key: needs_key(&item.manifest),
+    }
+}
+
+/// Whether a field comes from a key that has no default.
+fn needs_key(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.contains("{{") && text.contains(GUARDED_PREFIX) && !text.contains(" | default "),
+        Value::Array(elements) => elements.iter().any(needs_key),
+        Value::Object(fields) => fields.iter().any(|(key, value)| key != FOR_EACH_ANNOTATION && needs_key(value)),
+        _ => false,
     }
 }
 

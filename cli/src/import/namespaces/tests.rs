@@ -559,7 +559,12 @@ fn c93_a_negated_selector_never_becomes_a_list_of_peers() {
             policy["spec"]["ingress"] = json!([{ "from": [peer.parse::<Value>().unwrap()] }]);
             [namespace(&name, &json!({})), policy]
         };
-        let class = import(&(0..6).flat_map(team).collect::<Vec<_>>()).class;
+        let Imported { class, text, .. } = import(&(0..6).flat_map(team).collect::<Vec<_>>());
+        assert_eq!(
+            text.contains("once it has the keys"),
+            class.contains("NotIn") || class.contains("DoesNotExist"),
+            "{text}"
+        );
         assert!(
             class.contains("for-each") == is_list
                 && (peer.to_string().contains("DoesNotExist") || class.contains("zone")),
