@@ -44,6 +44,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     if pass.progress.waits_for_turn() {
         hosts = pass.plan(&found);
     }
+    let exchange = turn::exchange(pass, turn);
 
     // Record first, so that a crash leaves nothing that the binding does not know. That includes what this pass may remove.
     pass.records.set_removal_begun(true);
@@ -58,6 +59,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let allows_access = guardrails::allow_access(pass).await?;
     apply::all(pass, Rank::Plain).await?;
     remove::keep_if_move_failed(pass);
+    let turn = turn::ask_if_exchange_failed(pass, exchange).await?.unwrap_or(turn);
     if allows_access {
         apply::all(pass, Rank::Grant).await?;
     }

@@ -2,8 +2,11 @@
 
 use super::{Pass, Stop, binding};
 use crate::api::{conditions, get_condition};
+use crate::class::rank::Rank;
+use crate::plan::record::Records;
+use crate::plan::record::object::State;
 use crate::plan::status::binding::with_records;
-use crate::plan::{Cluster, Intent, Outcome, Step};
+use crate::plan::{Cluster, Fate, Intent, Outcome, Step};
 use crate::reason::Reason;
 
 /// The right of a pass to a large removal.
@@ -24,6 +27,35 @@ pub(super) async fn ask(pass: &mut Pass<'_, impl Cluster>) -> Result<Turn, Stop>
         return Ok(Turn::Continued);
     }
     let Some(class) = pass.records.paced_class(observed, pass.intent()) else { return Ok(Turn::None) };
+    ask_pace(pass, class).await
+}
+
+/// The records as planned, if the pass removes something without a turn. That can be because new objects make up for the old ones.
+pub(super) fn exchange<C>(pass: &Pass<'_, C>, turn: Turn) -> Option<Records> {
+    let removes = pass.records.objects.iter().any(|object| object.lifecycle.fate() == Fate::DeleteInTurn);
+    (removes && turn == Turn::None).then(|| pass.records.clone())
+}
+
+/// A new object that has failed makes up for nothing, so the removal can need a turn after all, unless it has begun.
+pub(super) async fn ask_if_exchange_failed(
+    pass: &mut Pass<'_, impl Cluster>,
+    exchange: Option<Records>,
+) -> Result<Option<Turn>, Stop> {
+    let Some(mut planned) = exchange.filter(|_| !pass.progress.has_deleted) else { return Ok(None) };
+    planned.objects.retain(|object| {
+        object.rank() != Rank::Plain || pass.records.object(&object.identity).is_none_or(|now| now.state != State::New)
+    });
+    planned.decide(pass.situation, pass.intent(), pass.obstacles);
+    let Some(class) = planned.paced_class(&pass.situation.observed, pass.intent()) else { return Ok(None) };
+    let turn = ask_pace(pass, class).await?;
+    if pass.obstacles.must_wait {
+        pass.records.wait_after_all(pass.situation, &pass.progress.intent, pass.obstacles);
+        pass.progress.note_fates(&pass.records);
+    }
+    Ok(Some(turn))
+}
+
+async fn ask_pace(pass: &mut Pass<'_, impl Cluster>, class: String) -> Result<Turn, Stop> {
     let Outcome::Wait(time) = pass.send(Step::AskPace { class }).await? else { return Ok(Turn::Granted) };
     (pass.progress.turn, pass.obstacles.must_wait) = (Some(time), true);
     if let Intent::Leave(namespace, departure) = pass.intent().clone() {

@@ -41,6 +41,18 @@ impl Records {
         (records, hosts)
     }
 
+    /// Lets a removal wait that has become large through a failure. Its grants still go, because a tenant can cause that (class.md C36).
+    pub(crate) fn wait_after_all(&mut self, situation: &Situation, intent: &Intent, obstacles: Obstacles) {
+        for grant in self.objects.iter_mut().filter(|object| object.rank() == Rank::Grant) {
+            grant.is_withdrawn |= grant.lifecycle.fate() == Fate::DeleteInTurn;
+        }
+        self.set_removal_begun(false);
+        self.decide(situation, intent, obstacles);
+        if let Intent::Converge(goal) = intent {
+            self.remember_class_of_stale(&situation.observed, goal);
+        }
+    }
+
     /// The values with which the next pass compares the keys.
     fn note_values(&mut self, situation: &Situation, intent: &Intent) {
         let Some(access) = situation.access(intent) else { return };

@@ -22,6 +22,26 @@ async fn c47_removing_one_of_several_items_is_not_limited() -> Result<()> {
 }
 
 #[tokio::test]
+async fn c47_a_rename_is_limited_only_if_the_new_object_is_refused() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let world = World::new(cp, "c47-rename");
+    world.class("std", class(&["a"])).await?;
+    let names = fill(&world, 8).await?;
+    world.class("std", class(&["b"])).await?;
+    settles_at(&world, &names, "a", 0).await?;
+
+    let mut refused = class(&["c"]);
+    refused["resources"][0]["data"]["bad key"] = "x".into();
+    world.class("std", refused).await?;
+    waiting(&world, 5).await?;
+    settles_at(&world, &names, "b", 5).await?;
+
+    world.class("std", class(&["b"])).await?;
+    no_namespace_waits(&world).await?;
+    settles_at(&world, &names, "b", 8).await.map(drop)
+}
+
+#[tokio::test]
 async fn c47_an_edit_that_removes_most_items_is_limited() -> Result<()> {
     let (cp, _operator) = Operator::shared().await?;
     let world = World::new(cp, "c47-edit");
