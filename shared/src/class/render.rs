@@ -246,7 +246,8 @@ impl Attempt<'_> {
         let last_of_item = last.or(follows.then_some(now)).filter(|_| is_sound && (!follows || findings.is_empty()));
         let earlier = last_of_item.map(|last| object::make(item, kinds, scope, &last, follows.then_some(&now)));
         let object::Made { object: before, is_emptied, .. } = earlier.unwrap_or_default();
-        let withdrawn = trust::is_withdrawn(item, &now, last.as_ref()) || (is_grant && (made.is_emptied || is_emptied));
+        let withdrawn = access::is_withdrawn(item, &now, last.as_ref(), before.as_ref())
+            || (is_grant && (made.is_emptied || is_emptied));
         findings.extend(made.errors.into_iter().chain(self.refusal.clone()));
         if let Some(last) = self.last.filter(|_| before.is_some()) {
             all.values.extend(values(std::slice::from_ref(item), &last));

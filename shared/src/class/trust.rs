@@ -78,23 +78,34 @@ pub(crate) fn system_prefixes(item: &CompiledItem<'_>) -> Vec<Finding> {
     item.leaves().iter().filter_map(named).collect()
 }
 
-/// Whether a variable in the subjects, role or rules of a grant is missing, or has changed since it was `last` rendered. Only
+/// The fields in the subjects, role or rules of a grant whose variable is missing, or has changed since it was `last` rendered. Only
 /// guarded keys are allowed there, so a trusted user did that.
-pub(crate) fn is_withdrawn(item: &CompiledItem<'_>, variables: &Variables<'_>, last: Option<&Variables<'_>>) -> bool {
+pub(crate) fn withdrawn<'i>(
+    item: &'i CompiledItem<'_>,
+    now: &Variables<'_>,
+    last: Option<&Variables<'_>>,
+) -> Vec<&'i FieldPath> {
     let lacks = |leaf: &Leaf| {
-        let value = leaf.template.evaluate(0, |variable| variables.get(variable));
+        let value = leaf.template.evaluate(0, |variable| now.get(variable));
         value.is_err_and(|errors| {
             errors.iter().any(|error| matches!(error, EvaluateError::Missing(it) if *it != Variable::Item))
         })
     };
-    item.gvk().group == RBAC_GROUP
-        && (granting(item).any(lacks) || last.is_some_and(|last| grants_differ(item, variables, last)))
+    let is_withdrawn = |leaf: &&Leaf| {
+        item.gvk().group == RBAC_GROUP && (lacks(leaf) || last.is_some_and(|last| differs(leaf, now, last)))
+    };
+    granting(item).filter(is_withdrawn).map(|leaf| &leaf.path).collect()
 }
 
 /// Whether a variable in the subjects, role or rules of an item no longer has the value that it had `last`.
 pub(crate) fn grants_differ(item: &CompiledItem<'_>, now: &Variables<'_>, last: &Variables<'_>) -> bool {
-    let differs = |variable| last.get(variable).is_some_and(|was| now.get(variable) != Some(was));
-    granting(item).flat_map(|leaf| leaf.template.single_variables()).any(differs)
+    granting(item).any(|leaf| differs(leaf, now, last))
+}
+
+fn differs(leaf: &Leaf, now: &Variables<'_>, last: &Variables<'_>) -> bool {
+    leaf.template
+        .single_variables()
+        .any(|variable| last.get(variable).is_some_and(|was| now.get(variable) != Some(was)))
 }
 
 fn granting<'i>(item: &'i CompiledItem<'_>) -> impl Iterator<Item = &'i Leaf> {

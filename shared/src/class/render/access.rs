@@ -6,7 +6,8 @@ use std::net::IpAddr;
 
 use serde_json::{Map, Value};
 
-use super::name;
+use super::{RenderedObject, name};
+use crate::class::path::{FieldPath, Step};
 use crate::class::rights::RBAC_GROUP;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
@@ -43,6 +44,23 @@ pub(super) fn revoked(
     }
     let elements = if all_lose { list::elements(item.list(), last).unwrap_or_default() } else { removed(item.list()) };
     elements.iter().filter_map(|element| name(item, &last.at(Some(element)))).collect()
+}
+
+/// The subject that has this field.
+pub(super) fn subject_of(path: &FieldPath) -> Option<&[Step]> {
+    path.starts_with(&["subjects", "*"]).then(|| &path.steps()[..2])
+}
+
+/// Whether the keys have withdrawn the whole grant of an item that has failed. `reduced` is that grant without the withdrawn subjects.
+pub(super) fn is_withdrawn(
+    item: &CompiledItem<'_>,
+    now: &Variables<'_>,
+    last: Option<&Variables<'_>>,
+    reduced: Option<&RenderedObject>,
+) -> bool {
+    let names_others =
+        reduced.is_some_and(|it| it.manifest["subjects"][0].is_object() && name(item, now).as_ref() == Some(&it.name));
+    trust::withdrawn(item, now, last).into_iter().any(|path| !names_others || subject_of(path).is_none())
 }
 
 /// Why the API server would refuse a rule or a peer, and its whole policy with it.

@@ -47,7 +47,7 @@ impl EmptyRules {
         Some(&path.steps()[..depth])
     }
 
-    /// Takes a rule or peer out. It keeps its place for now, because other paths lead past it.
+    /// Takes a rule, peer or subject out. It keeps its place for now, because other paths lead past it.
     pub(super) fn take(&mut self, manifest: &mut Value, part: &[Step]) {
         Step::find_mut(part, manifest).map(Value::take);
         self.found = true;
@@ -59,6 +59,7 @@ impl EmptyRules {
             return;
         }
         loses_all(manifest, "rules");
+        loses_all(manifest, "subjects");
         let Some(types) = self.types else { return };
         let spec = &mut manifest["spec"];
         if spec["policyTypes"].as_array().is_none_or(Vec::is_empty) {

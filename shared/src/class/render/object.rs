@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::RenderedObject;
-use super::access::{bad_label, bad_peer, refused_range};
+use super::access::{bad_label, bad_peer, refused_range, subject_of};
 use super::cilium;
 use super::emptied::EmptyRules;
 use crate::class::budget::{self, MAX_OBJECT_BYTES};
@@ -35,7 +35,7 @@ pub(super) struct Made {
 /// Renders an item with these values.
 ///
 /// With `today`, it makes the best of an item that gives access and has failed: the lists are today's if they can be read, and a label
-/// or an annotation that cannot be rendered is left out.
+/// or an annotation that cannot be rendered is left out. So is a subject whose key is missing or has changed.
 pub(super) fn make(
     item: &CompiledItem<'_>,
     kinds: &dyn Kinds,
@@ -47,7 +47,13 @@ pub(super) fn make(
     let empty_rules = EmptyRules::of(item, &manifest);
     let mut filler = Filler { item, kinds, left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
     let is_fixed = |leaf: &&Leaf| item.repeats().iter().all(|repeat| leaf.path.below(&repeat.path).is_none());
-    for leaf in item.leaves().iter().filter(is_fixed) {
+    let withdrawn = today.map(|today| trust::withdrawn(item, today, Some(variables))).unwrap_or_default();
+    let unnamed: Vec<&[Step]> = withdrawn.into_iter().filter_map(subject_of).collect();
+    let is_named = |path: &FieldPath| subject_of(path).is_none_or(|subject| !unnamed.contains(&subject));
+    for subject in &unnamed {
+        filler.empty_rules.take(&mut manifest, subject);
+    }
+    for leaf in item.leaves().iter().filter(|leaf| is_fixed(leaf) && is_named(&leaf.path)) {
         let errors = filler.fill(&mut manifest, 0, [leaf].into_iter(), variables);
         match leaf.path.steps() {
             [Step::Key(root), Step::Key(map), Step::Key(key)]
@@ -59,7 +65,7 @@ pub(super) fn make(
         }
     }
     // From the end, so that the paths of the others stay right.
-    for repeat in item.repeats().iter().rev() {
+    for repeat in item.repeats().iter().rev().filter(|repeat| is_named(&repeat.path)) {
         filler.repeat(&mut manifest, repeat, variables, today);
     }
     filler.empty_rules.remove(&mut manifest);

@@ -187,3 +187,21 @@ async fn c86_a_plan_counts_the_last_subject_as_a_removal_and_offers_the_nearest_
     ensure!(plan["emptied"] == json!({ "RoleBinding crew": [world.name("pay")] }), "{plan}");
     says(&plan["notes"].to_string(), &["did you mean var.nsclass.io/teams?"])
 }
+
+#[tokio::test]
+async fn c50_a_subject_whose_key_is_missing_takes_no_other_with_it() -> Result<()> {
+    let (world, key) = (open("c50-no-key").await?, "var.nsclass.io/lead");
+    let (grant, mut item) = (Object(&world, "pay", GRANT, "crew"), crew("view"));
+    let before = grant.has("/subjects", groups(&["former", "stays"])).await?;
+    item["subjects"] =
+        json!([{ "kind": "Group", "name": "{{ .Namespace.Labels.var.nsclass.io/lead }}" }, item["subjects"][0]]);
+    world.class("std", items(&[item])).await?;
+    says(&world.not_ready("pay", "RenderFailed").await?, &[key])?;
+    annotate(&world, "pay", TEAMS, "stays").await?;
+    grant.has("/subjects", groups(&["stays"])).await?;
+    world.label("pay", key, Some("lead")).await?;
+    grant.has("/subjects", groups(&["lead", "stays"])).await?;
+    world.label("pay", key, None).await?;
+    ensure!(grant.has("/subjects", groups(&["stays"])).await?["metadata"]["uid"] == before["metadata"]["uid"]);
+    Ok(())
+}
