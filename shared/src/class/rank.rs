@@ -47,6 +47,11 @@ pub enum Rank {
 }
 
 impl Rank {
+    /// Whether this guardrail also gives access.
+    pub(crate) fn is_network_policy(kind: &crate::identity::GroupKind) -> bool {
+        Self::of(&kind.group, &kind.kind) == Self::Restriction && kind.kind.ends_with("NetworkPolicy")
+    }
+
     /// Whether fields that others add to these objects are removed by default (class.md C34). Guardrails and grants are
     /// useless if others can extend them.
     pub fn is_exact(self) -> bool {

@@ -109,8 +109,7 @@ fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal
         state.uid().is_some() && state.hashes().is_none_or(|applied| applied.manifest != desired.hash)
     });
     let was_refused = !matches!(refusal.reason, Reason::AdmissionChanged | Reason::NotOwned);
-    let gives_access = desired.rank() == Rank::Grant
-        || (desired.rank() == Rank::Restriction && desired.identity.kind.ends_with("NetworkPolicy"));
+    let gives_access = desired.rank() == Rank::Grant || Rank::is_network_policy(&desired.identity.group_kind());
     if findings.holders.is_some() || (is_outdated && was_refused && gives_access) {
         pass.progress.note_remaining_access(&desired.identity, findings.holders, &refusal);
     }

@@ -1,7 +1,7 @@
 //! What a pass reads before it decides, and the problems that it knows then.
 
 use super::{Pass, Stop};
-use crate::api::Host;
+use crate::api::{Host, InventoryEntry};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::host;
@@ -39,8 +39,23 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
             pass.fail(Some(identity), Reason::Unrecorded, message.to_owned());
         }
     }
+    note_stuck_policies(pass);
     pass.progress.report.failures.extend(known_problems(pass.intent()));
     Ok(found)
+}
+
+/// Reports the network policies that exist and cannot be rendered, so that they no longer follow their lists (class.md C50).
+fn note_stuck_policies<C>(pass: &mut Pass<'_, C>) {
+    let failed = pass.situation.access(pass.intent()).into_iter().flat_map(|access| &access.waiting);
+    let is_stuck = |item: &&Waiting| {
+        item.reason == Reason::RenderFailed && Rank::is_network_policy(&item.kind) && item.follows().is_none()
+    };
+    for item in failed.filter(is_stuck).cloned().collect::<Vec<_>>() {
+        let recorded = pass.situation.observed.status().into_iter().flat_map(|status| &status.inventory);
+        if let Some(policy) = recorded.map(InventoryEntry::identity).find(|object| item.is_named(object)) {
+            pass.progress.note_remaining_access(&policy, None, &Refusal { reason: item.reason, message: item.message });
+        }
+    }
 }
 
 /// Whether only the namespace's field managers can tell a restored label `nsclass.io/protected` from a lost binding.

@@ -9,7 +9,7 @@ use nsclass_testkit::{Identity, World, eventually, until_rule_denies};
 use serde_json::{Value, json};
 
 use super::life::{RBAC, TEAMS, annotate, crew, groups};
-use super::{GRANT, Object};
+use super::{GRANT, Object, POLICY, item};
 use crate::namespaces::classes::stage::{Stage, follows, items, says};
 use crate::namespaces::plan::{nsclass, planned};
 
@@ -191,11 +191,11 @@ async fn c86_a_plan_counts_the_last_subject_as_a_removal_and_offers_the_nearest_
 #[tokio::test]
 async fn c50_a_subject_whose_key_is_missing_takes_no_other_with_it() -> Result<()> {
     let (world, key) = (open("c50-no-key").await?, "var.nsclass.io/lead");
-    let (grant, mut item) = (Object(&world, "pay", GRANT, "crew"), crew("view"));
+    let (grant, mut wider) = (Object(&world, "pay", GRANT, "crew"), crew("view"));
     let before = grant.has("/subjects", groups(&["former", "stays"])).await?;
-    item["subjects"] =
-        json!([{ "kind": "Group", "name": "{{ .Namespace.Labels.var.nsclass.io/lead }}" }, item["subjects"][0]]);
-    world.class("std", items(&[item])).await?;
+    wider["subjects"] =
+        json!([{ "kind": "Group", "name": "{{ .Namespace.Labels.var.nsclass.io/lead }}" }, wider["subjects"][0]]);
+    world.class("std", items(&[wider])).await?;
     says(&world.not_ready("pay", "RenderFailed").await?, &[key])?;
     annotate(&world, "pay", TEAMS, "stays").await?;
     grant.has("/subjects", groups(&["stays"])).await?;
@@ -204,4 +204,22 @@ async fn c50_a_subject_whose_key_is_missing_takes_no_other_with_it() -> Result<(
     world.label("pay", key, None).await?;
     ensure!(grant.has("/subjects", groups(&["stays"])).await?["metadata"]["uid"] == before["metadata"]["uid"]);
     Ok(())
+}
+
+#[tokio::test]
+async fn c50_a_network_policy_that_cannot_follow_its_lists_is_reported() -> Result<()> {
+    let (world, key) = (open("c50-stuck").await?, "var.nsclass.io/except");
+    let block =
+        json!({ "cidr": "192.0.2.0/24", "except": ["{{ .Namespace.Annotations.var.nsclass.io/except | each }}"] });
+    let policy =
+        item(POLICY, "in", json!({ "spec": { "podSelector": {}, "ingress": [{ "from": [{ "ipBlock": block }] }] } }));
+    let class = world.class("std", items(&[crew("view"), policy])).await?;
+    world.not_ready("pay", "RenderFailed").await?;
+    remains(&world, &[]).await?;
+    annotate(&world, "pay", key, "192.0.2.1/32").await?;
+    follows(&world, "pay", &class).await?;
+    annotate(&world, "pay", key, "").await?;
+    remains(&world, &["NetworkPolicy in may still give access", key]).await?;
+    annotate(&world, "pay", key, "192.0.2.2/32").await?;
+    remains(&world, &[]).await
 }
