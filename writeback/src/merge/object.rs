@@ -96,7 +96,7 @@ pub(super) fn compare(
     let one = Object { inputs, version, live: &live, present, before, writers: &writers, uid, is_secret };
     let is_untouched = object["kind"] == "ServiceAccount" && &*id.name == "default" && live == json!({"metadata": {}});
     let is_derived = origin.is_derived || is_untouched;
-    let may_create = !is_derived && !writers.is_from_applier();
+    let may_create = !is_derived && !origin.is_tracked && !writers.is_from_applier();
     let mut outcome = match document {
         None if record.is_some() => one.without_document(may_create),
         None if may_create => one.whole(),

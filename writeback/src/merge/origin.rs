@@ -12,6 +12,8 @@ pub(crate) struct Origin {
     pub(super) uid: String,
     /// Whether a controller, a class or Helm makes the object from something else.
     pub(super) is_derived: bool,
+    /// Whether it has the marks of Flux or Argo CD. Unlike the managers, they outlast a restore.
+    pub(super) is_tracked: bool,
     pub(super) managers: Vec<Manager>,
 }
 
@@ -45,6 +47,9 @@ impl Origin {
         Self {
             uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
             is_derived,
+            is_tracked: metadata["labels"]["kustomize.toolkit.fluxcd.io/name"].is_string()
+                || metadata["annotations"]["argocd.argoproj.io/tracking-id"].is_string()
+                || metadata["annotations"]["argocd.argoproj.io/hook"].is_string(),
             managers: managers.filter_map(|entry| Manager::deserialize(entry).ok()).collect(),
         }
     }

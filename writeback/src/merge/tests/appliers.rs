@@ -151,6 +151,22 @@ fn f37_a_hook_of_helm_gets_no_document() {
 }
 
 #[test]
+fn f37_a_restored_object_of_an_applier_gets_no_document() {
+    for (keys, key, is_written) in [
+        ("labels", "kustomize.toolkit.fluxcd.io/name", false),
+        ("annotations", "argocd.argoproj.io/tracking-id", false),
+        ("annotations", "argocd.argoproj.io/hook", false),
+        ("labels", "app", true),
+    ] {
+        let mut restored = map("m", &json!({"password": "canary-value"}));
+        restored["metadata"][keys][key] = json!("other");
+        let mut world = World::new(&[]);
+        world.put(&owned(restored, &[manager("velero-server", 1, &json!({"f:data": {"f:password": {}}}))]));
+        assert_eq!(world.git.contains_key("m"), is_written, "{key}");
+    }
+}
+
+#[test]
 fn f63_an_added_label_is_not_written_and_hides_its_value_nowhere_else() {
     for (keys, stated, expected) in
         [("labels", None, "production"), ("labels", Some("changeme"), "test"), ("annotations", None, "test")]
