@@ -53,7 +53,7 @@ pub(crate) enum StoreError {
     #[error("the Secret {0} has no key; delete it to get a new one")]
     NoKey(String),
     #[error(
-        "the target has values to hide, but the Secret {secret} is not the key of its state; restore that Secret as in docs/backup.md, \
+        "the target has values to hide, but the Secret {secret} is not the key of its state; restore that Secret and restart write-back, \
          or delete the operator's ControllerRevisions with the label {AGREED_STATE_LABEL}={uid} to forget which values these are"
     )]
     OtherKey { secret: String, uid: String },

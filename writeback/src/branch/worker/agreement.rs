@@ -67,7 +67,7 @@ impl Worker {
 
     pub(super) fn record_store_result(&mut self, key: &TargetKey, result: Result<(), StoreError>) {
         if let Err(error) = &result {
-            tracing::warn!(target = %key, %error, "could not read or save the agreed state; retrying");
+            tracing::warn!(git_target = %key, %error, "could not read or save the agreed state; retrying");
             self.not_before = Instant::now() + RETRY;
             self.next_refresh = self.not_before;
         }

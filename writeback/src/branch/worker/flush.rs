@@ -224,7 +224,7 @@ impl Worker {
             }
         }
         if let Some(commit) = commit {
-            tracing::info!(target = %key, commit, author = %batch.author, objects = prepared.written.len(), "pushed");
+            tracing::info!(git_target = %key, commit, author = %batch.author, objects = prepared.written.len(), "pushed");
             entry.last_push = Some((commit.to_owned(), Timestamp::now()));
         }
         for message in prepared.undone {
