@@ -59,7 +59,8 @@ class is suspended or not accepted, the rollout is halted, or the time is over; 
     #[command(after_help = "\
 If an included class was edited, it is restored too, which also concerns other classes that include it.
 The fields rollout and namespaceSelector stay as they are.
-During a rollout, it takes back all edits that have not reached every namespace.
+During a rollout of this class, it takes back all edits that have not reached every namespace.
+So name the class that has the rollout, also after an edit of one that it includes.
 If Argo CD or Flux manages a class, the command changes nothing and prints the manifest to commit.
 
 Exit code 0: restored; 1: there is something to commit; 2: an error.")]
@@ -190,11 +191,24 @@ async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> R
             Err(kube::Error::Api(status)) if is_paused && status.code == 403 => {
                 "the rollout stays halted; to lift that, you need patch on namespaceclasses/status"
             }
-            lifted => lifted.map(|_| "namespaces that still fail halt the rollout again").with_context(what)?,
+            lifted => {
+                until_written_again(&api, &lifted.with_context(what)?).await;
+                "namespaces that still fail halt the rollout again"
+            }
         };
         out.line(format!("{}: {note}", out.paint(Style::Warning, "Note")))?;
     }
     out.data(&json!({ "class": name, "paused": paused }))?;
     out.line(format!("NamespaceClass {name} {word}"))?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Gives the controller ten seconds to answer, so that the next `rollout status` does not report the old halt.
+async fn until_written_again(api: &Api<DynamicObject>, class: &DynamicObject) {
+    for _ in 0..50 {
+        if !api.get(&class.name_any()).await.is_ok_and(|now| now.data["status"] == class.data["status"]) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
 }
