@@ -130,7 +130,16 @@ impl Seen {
         let remaining = binding.as_ref().and_then(|it| it.status.as_ref()?.remaining_access());
         notes.extend(remaining.into_iter().flat_map(str::lines).map(str::to_owned));
         notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, binding.as_deref(), classes)));
-        if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace)) {
+        // While the operator writes nothing, an object can differ from its manifest without any admission.
+        let is_held = binding
+            .as_ref()
+            .and_then(|it| get_condition(&it.status.as_ref()?.conditions, conditions::READY))
+            .is_some_and(|ready| {
+                [Reason::Suspended, Reason::LicenceRequired, Reason::OutOfScope]
+                    .iter()
+                    .any(|it| it.as_str() == ready.reason)
+            });
+        if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace) && !is_held) {
             let version = classes.version(class, namespace, binding.as_deref());
             for found in found.iter().filter(|found| !changes.contains_key(&found.object.identity)) {
                 let origin = classes.origin(&version, namespace, &found.object.identity);
