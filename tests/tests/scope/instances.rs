@@ -21,10 +21,10 @@ async fn s35_a_second_instance_waits_until_the_first_releases_the_namespace() ->
     let series = format!("nsclass_scope_other_instance{{instance=\"{}\"}}", world.name("first"));
     eventually("the second instance names the owner", async || {
         ensure!(second.metric(&series).await? >= 1.0, "not counted");
+        ensure!(second.log()?.contains("another operator instance manages this namespace"), "it is not in the log");
         Ok(())
     })
     .await?;
-    ensure!(second.log()?.contains("another operator instance manages this namespace"), "it is not in the log");
     let condition = format!("OtherInstance.{}", world.name("second"));
     let said = async |status: &str| {
         let class = world.classes().get(&world.name("std")).await?;

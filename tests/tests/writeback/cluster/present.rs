@@ -245,8 +245,9 @@ async fn f62_a_target_with_hidden_places_writes_nothing_without_its_key() -> Res
     let operator = stage.operator().await?;
     stage.wire().await?;
     stage.ready().await?;
-    stage.put("pay", "two", "first").await?;
-    stage.file_says(FILE, "first").await?;
+    // The state is saved before each push. The pushed object is not edited again, because its state is saved only afterwards.
+    stage.put("pay", "first", "first").await?;
+    stage.file_says(&format!("apps/{}/core/configmaps/first.yaml", stage.name("pay")), "first").await?;
     operator.program().kill()?;
 
     let secrets: Api<Secret> = Api::namespaced(stage.cp.admin(), OPERATOR_NAMESPACE);
