@@ -25,6 +25,8 @@ use crate::change::{Basis, Streamed};
 pub(super) const ORPHAN_DELAY: Duration = Duration::from_secs(3600);
 /// The maximum number of objects in a message.
 const MAX_SHOWN: usize = 10;
+/// The maximum number of removed documents that are remembered.
+const MAX_REMOVED: usize = 1000;
 
 /// The part of the agreed state that is stored.
 pub(crate) type Records = Map<LiveId, Record>;
@@ -44,6 +46,8 @@ pub(crate) struct Agreed {
     pub(crate) missing: Set<LiveId>,
     /// Documents whose object was never seen, and since when they are unchanged.
     pub(super) orphans: Map<LiveId, Instant>,
+    /// The last objects whose documents were removed with them. They are from this folder, whatever their marks say.
+    pub(super) removed: Set<LiveId>,
 }
 
 /// Begins the group in the name of the record with what an object has hidden. No API group does.
@@ -59,6 +63,14 @@ pub(super) fn hides(record: &Record) -> bool {
 }
 
 impl Agreed {
+    /// Remembers that the document of this object was removed.
+    pub(super) fn note_removed(&mut self, id: &LiveId) {
+        if self.removed.size() >= MAX_REMOVED {
+            self.removed = Set::default();
+        }
+        self.removed.insert_mut(id.clone());
+    }
+
     /// Whether the rules for this object select by labels.
     pub(crate) fn has_selectors(&self, id: &LiveId) -> bool {
         self.bases.get(&Streamed::around(id)).is_some_and(|basis| !basis.selectors().is_empty())

@@ -144,6 +144,7 @@ impl Decider<'_> {
                 escapes: false,
                 is_literal: false,
                 is_healed: false,
+                had_document: false,
             };
             let before = self.out.after.records.get(id);
             let outcome = compare(self.inputs, version, document, before);
@@ -183,6 +184,7 @@ impl Decider<'_> {
             escapes: !is_literal && self.escapes(id, object),
             is_literal,
             is_healed,
+            had_document: self.out.after.removed.contains(id),
         };
         let mut outcome = compare(self.inputs, version, document.as_ref(), before.as_ref());
         if let (Some((found, is_applied)), Some(document)) = (outcome.of_applier.take(), document.as_ref()) {
@@ -218,6 +220,9 @@ impl Decider<'_> {
             "the document has a variable there; change the value of the variable",
         );
         note(&mut self.out.notes, id, &outcome.nulls, "this null can only be added or removed by hand");
+        if outcome.is_copy {
+            note(&mut self.out.notes, id, &["its existence".into()], "it has the tracking marks of Flux or Argo CD");
+        }
         self.out.differs |= outcome.differs;
         let record = outcome.record.map(|record| self.placed(id, record, before.as_ref()));
         self.out.after.set(id, record);
@@ -317,6 +322,7 @@ impl Decider<'_> {
             self.out.after.conflicts.insert_mut(id.clone(), Conflict::ObjectDeleted);
         } else {
             self.out.overwritten.extend((!is_unchanged).then(|| id.clone()));
+            self.out.after.note_removed(id);
             return true;
         }
         self.out.differs = true;

@@ -41,6 +41,8 @@ pub(super) struct Outcome {
     /// The paths at which a null cannot be written or removed.
     pub(super) nulls: Vec<String>,
     pub(super) conflict: Option<Conflict>,
+    /// Whether it gets no document only because it has the marks of an applier that has not written it.
+    pub(super) is_copy: bool,
     /// Whether the live object has won a conflict.
     pub(super) overwrites: bool,
     /// Whether Git stays although the live object differs.
@@ -64,6 +66,8 @@ pub(super) struct Version<'a> {
     pub(super) is_literal: bool,
     /// Whether an applier has reset the object within the commit window. Then `later` is the last version before that.
     pub(super) is_healed: bool,
+    /// Whether this target has removed a document of an earlier object with its name.
+    pub(super) had_document: bool,
 }
 
 /// Compares a version with the rendered document and the agreed state.
@@ -96,12 +100,13 @@ pub(super) fn compare(
     let one = Object { inputs, version, live: &live, present, before, writers: &writers, uid, is_secret };
     let is_untouched = object["kind"] == "ServiceAccount" && &*id.name == "default" && live == json!({"metadata": {}});
     let is_derived = origin.is_derived || is_untouched;
-    let may_create = !is_derived && !origin.is_tracked && !writers.is_from_applier();
+    let is_copy = origin.is_tracked && !version.had_document && !writers.is_from_applier();
+    let may_create = !is_derived && !is_copy && !writers.is_from_applier();
     let mut outcome = match document {
         None if record.is_some() => one.without_document(may_create),
         None if may_create => one.whole(),
         None if is_derived => Outcome::default(),
-        None => Outcome { foreign: one.whole().record, differs: true, ..Outcome::default() },
+        None => Outcome { foreign: one.whole().record, is_copy, differs: true, ..Outcome::default() },
         // The folder engine refuses it, and says why.
         Some(document) if document["apiVersion"] != object["apiVersion"] => one.whole(),
         Some(document) if one.is_secret || document["sops"].is_object() => one.encrypted(document),
@@ -149,6 +154,7 @@ impl Object<'_> {
         let (merged, record, mut found) = self.merge(&content(document.clone()), &wanted);
         let conflicts = take(&mut found.conflicts);
         Outcome {
+            is_copy: false,
             substituted: found.is_changed.then(|| self.identified(substituted(&merged, Some(&wanted)))),
             write: found.is_changed.then(|| self.identified(merged)),
             record: Some(record),

@@ -161,8 +161,16 @@ fn f37_a_restored_object_of_an_applier_gets_no_document() {
         let mut restored = map("m", &json!({"password": "canary-value"}));
         restored["metadata"][keys][key] = json!("other");
         let mut world = World::new(&[]);
-        world.put(&owned(restored, &[manager("velero-server", 1, &json!({"f:data": {"f:password": {}}}))]));
-        assert_eq!(world.git.contains_key("m"), is_written, "{key}");
+        let restored = owned(restored, &[manager("velero-server", 1, &json!({"f:data": {"f:password": {}}}))]);
+        world.put(&restored);
+        assert_eq!((world.git.contains_key("m"), world.notes.is_empty()), (is_written, is_written), "{key}");
+
+        let own = map("m", &json!({"password": "canary-value"}));
+        let mut world = World::agreed_on(std::slice::from_ref(&own));
+        world.delete(&own);
+        assert!(world.git.is_empty());
+        world.put(&restored);
+        assert!(world.git.contains_key("m"), "an object of this folder does not get its document back with {key}");
     }
 }
 
