@@ -52,7 +52,11 @@ fn note_stuck_policies<C>(pass: &mut Pass<'_, C>) {
     };
     for item in failed.filter(is_stuck).cloned().collect::<Vec<_>>() {
         let recorded = pass.situation.observed.status().into_iter().flat_map(|status| &status.inventory);
-        if let Some(policy) = recorded.map(InventoryEntry::identity).find(|object| item.is_named(object)) {
+        if let Some(policy) = recorded
+            .filter(|entry| !entry.uid.is_empty())
+            .map(InventoryEntry::identity)
+            .find(|object| item.is_named(object))
+        {
             pass.progress.note_remaining_access(&policy, None, &Refusal { reason: item.reason, message: item.message });
         }
     }
