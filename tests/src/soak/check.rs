@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
-use kube::api::{DynamicObject, ListParams};
+use kube::api::{DeleteParams, DynamicObject, ListParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, get_condition};
 use serde_json::Value;
@@ -94,6 +94,26 @@ pub(super) async fn ensure_nothing_untracked(world: &World) -> Result<()> {
     let still = essences(world, &created).await?;
     let untracked: Vec<&Key> = suspects.into_iter().filter(|key| still.contains_key(*key)).collect();
     ensure!(untracked.is_empty(), "managed objects that are in no inventory: {untracked:?}");
+    Ok(())
+}
+
+/// Deletes the objects that `writes` have created although no inventory has them, as an admin does with those that are `Unrecorded`.
+pub(super) async fn delete_unrecorded(world: &World, writes: &Requests) -> Result<()> {
+    let recorded = recorded(world).await?;
+    for (kind, object) in list(world, MANAGED).await? {
+        let (resource, key) = (kind.resource(), key(kind, &object));
+        let (_, namespace, name) = &key;
+        let creations = writes.filter(|r| r.code == 201 && r.namespace == *namespace && r.name == *name);
+        if !creations.is_empty() && !recorded.contains(&key) {
+            eprintln!("soak: {key:?} was created from a record that the restore has undone");
+            let api: Api<DynamicObject> = if kind.is_cluster_scoped() {
+                Api::all_with(world.client(), &resource)
+            } else {
+                Api::namespaced_with(world.client(), namespace, &resource)
+            };
+            api.delete(name, &DeleteParams::default()).await?;
+        }
+    }
     Ok(())
 }
 

@@ -188,10 +188,13 @@ impl<'a> Stage<'a> {
         Ok(())
     }
 
-    /// The controller notices the restore and exits. It is then started again, as the kubelet would.
+    /// The controller notices the restore and exits. It is then started again, as the kubelet would. Until it notices, it can
+    /// create an object whose record the restore has undone (scope.md S12, class.md C52).
     async fn rewind(&mut self) -> Result<()> {
+        let mark = self.cp.audit().mark().await?;
         self.cp.restore(&self.snapshot.take().context("no snapshot")?, Revisions::GoBack).await?;
         self.operator.program().wait(Duration::from_secs(60)).await.context("after a restore of etcd")?;
+        check::delete_unrecorded(&self.world, &self.cp.audit().since(mark).await?.writes()).await?;
         self.kill().await
     }
 
