@@ -121,7 +121,12 @@ impl Stage {
         })
         .await?;
         self.put("one", level).await?;
-        self.is_pushed(&[&format!("level: {level}")]).await
+        self.is_pushed(&[&format!("level: {level}")]).await?;
+        // A process that stops in the middle of a push leaves the pushed object without an agreed state.
+        eventually("the push is reported", async || {
+            says(&json!(targets.get("apps").await?.status).to_string(), &["\"Pushed\"", &self.origin.tip()?])
+        })
+        .await
     }
 
     async fn holder(&self) -> Result<Option<String>> {
