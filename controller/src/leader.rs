@@ -230,12 +230,11 @@ impl Candidate {
     /// Stops leading: refuses new writes, waits for those in progress, then releases the lease. The next leader then
     /// never overlaps with our writes.
     async fn stop_leading(&self, mut elector: Elector) {
-        self.guard.close();
         self.standing.stopping();
         self.metrics.leader.set(0);
         if let Some(until) = elector.leads_until() {
             tokio::select! {
-                () = self.guard.writes_ended() => {}
+                () = self.guard.end_writes() => {}
                 () = self.guard.sleep_until(until) => {
                     tracing::warn!("writes are still in flight after the renew deadline; letting the lease expire");
                     return;

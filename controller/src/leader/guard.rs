@@ -31,6 +31,8 @@ struct Inner {
     until: AtomicU64,
     /// The writes in progress. After it is closed, no write may begin.
     writes: TaskTracker,
+    /// The series of writes in progress. It is closed before `writes`.
+    series: TaskTracker,
     elected: Latch,
 }
 
@@ -52,6 +54,7 @@ impl Default for LeaderGuard {
             origin: Instant::now(),
             until: AtomicU64::new(0),
             writes: TaskTracker::new(),
+            series: TaskTracker::new(),
             elected: Latch::default(),
         }))
     }
@@ -72,6 +75,12 @@ impl LeaderGuard {
         // fails.
         let counted = self.0.writes.token();
         if self.may_write() { Ok(Permit { guard: self.clone(), _counted: counted }) } else { Err(NotLeading) }
+    }
+
+    /// Begins writes that belong together, such as a push and the record of it. A leader that stops allows writes until they have ended.
+    pub(crate) fn begin_series(&self) -> Option<TaskTrackerToken> {
+        let counted = self.0.series.token();
+        (!self.0.series.is_closed() && self.may_write()).then_some(counted)
     }
 
     /// Set when this replica is elected, which happens at most once in a process.
@@ -108,8 +117,11 @@ impl LeaderGuard {
         ClosesOnDrop(self.clone())
     }
 
-    /// Waits for the writes in progress. Call [`Self::close`] first.
-    pub(super) async fn writes_ended(&self) {
+    /// Lets the series in progress end, then refuses new writes, and waits for those in progress.
+    pub(super) async fn end_writes(&self) {
+        self.0.series.close();
+        self.0.series.wait().await;
+        self.close();
         self.0.writes.wait().await;
     }
 
@@ -151,6 +163,8 @@ fn nanos(span: Duration) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt;
+
     use super::*;
 
     #[test]
@@ -169,10 +183,20 @@ mod tests {
         let permit = guard.begin_write().unwrap();
         guard.close();
         assert!(guard.begin_write().is_err() && permit.is_in_time());
-        let ended = tokio::time::timeout(Duration::from_millis(50), guard.writes_ended()).await;
+        let ended = tokio::time::timeout(Duration::from_millis(50), guard.end_writes()).await;
         assert!(ended.is_err(), "a write is in progress");
         drop(permit);
-        guard.writes_ended().await;
+        guard.end_writes().await;
+    }
+
+    #[test]
+    fn f57_a_leader_that_stops_ends_its_series_and_begins_no_other() {
+        let guard = LeaderGuard::leading();
+        let series = guard.begin_series().unwrap();
+        assert!(guard.end_writes().now_or_never().is_none());
+        assert!(guard.may_write() && guard.begin_series().is_none());
+        drop(series);
+        assert!(guard.end_writes().now_or_never().is_some() && !guard.may_write());
     }
 
     #[tokio::test]

@@ -155,9 +155,9 @@ mod tests {
         let guard = LeaderGuard::leading();
         let write = tokio::spawn(RequireLeader(guard.clone()).layer(service).call(request(&Method::PATCH)));
         guard.close();
-        assert!(tokio::time::timeout(Duration::from_millis(50), guard.writes_ended()).await.is_err());
+        assert!(tokio::time::timeout(Duration::from_millis(50), guard.end_writes()).await.is_err());
         release.send(()).unwrap();
-        guard.writes_ended().await;
+        guard.end_writes().await;
         write.await.unwrap().unwrap();
     }
 }

@@ -81,12 +81,12 @@ struct BothLeases(LeaderGuard, LeaderGuard);
 
 impl Leadership for BothLeases {
     fn begin(&self) -> Option<Box<dyn Send>> {
-        Some(Box::new((self.0.begin()?, self.1.begin()?)))
+        Some(Box::new((self.0.begin_write().ok()?, self.1.begin()?)))
     }
 }
 
 impl Leadership for LeaderGuard {
     fn begin(&self) -> Option<Box<dyn Send>> {
-        self.begin_write().ok().map(|permit| Box::new(permit) as Box<dyn Send>)
+        Some(Box::new(self.begin_series()?))
     }
 }

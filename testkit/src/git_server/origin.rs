@@ -141,16 +141,25 @@ impl Origin {
     /// # Errors
     /// When the hook cannot be written.
     pub fn refuse_pushes(&self, words: Option<&str>) -> Result<()> {
-        let hook = self.path().join("hooks/pre-receive");
         match words {
-            Some(words) => {
-                fs::create_dir_all(self.path().join("hooks"))?;
-                fs::write(&hook, format!("#!/bin/sh\necho '{words}' >&2\nexit 1\n"))?;
-                fs::set_permissions(&hook, fs::Permissions::from_mode(0o755))?;
-            }
-            None => fs::remove_file(hook)?,
+            Some(words) => self.set_hook("pre-receive", &format!("echo '{words}' >&2\nexit 1")),
+            None => Ok(fs::remove_file(self.path().join("hooks/pre-receive"))?),
         }
-        Ok(())
+    }
+
+    /// Makes the server wait between moving a branch and answering the push.
+    ///
+    /// # Errors
+    /// When the hook cannot be written.
+    pub fn answer_pushes_after(&self, seconds: u32) -> Result<()> {
+        self.set_hook("post-receive", &format!("sleep {seconds}"))
+    }
+
+    fn set_hook(&self, name: &str, script: &str) -> Result<()> {
+        let hooks = self.path().join("hooks");
+        fs::create_dir_all(&hooks)?;
+        fs::write(hooks.join(name), format!("#!/bin/sh\n{script}\n"))?;
+        Ok(fs::set_permissions(hooks.join(name), fs::Permissions::from_mode(0o755))?)
     }
 
     /// Runs git in the repository and returns what it printed.

@@ -214,7 +214,8 @@ impl Worker {
     }
 
     async fn try_flush(&mut self) {
-        self.push_error = self.flush().await.err();
+        let mut permits = Vec::new();
+        self.push_error = self.flush(&mut permits).await.err();
         self.record_result(self.push_error.clone());
         // A push that failed may have arrived, so its objects keep their mark. One that was refused has not.
         if self.push_error.as_ref().is_none_or(|error| !verdict::is_temporary(error.failure)) {

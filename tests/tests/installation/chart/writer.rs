@@ -121,12 +121,7 @@ impl Stage {
         })
         .await?;
         self.put("one", level).await?;
-        self.is_pushed(&[&format!("level: {level}")]).await?;
-        // A process that stops in the middle of a push leaves the pushed object without an agreed state.
-        eventually("the push is reported", async || {
-            says(&json!(targets.get("apps").await?.status).to_string(), &["\"Pushed\"", &self.origin.tip()?])
-        })
-        .await
+        self.is_pushed(&[&format!("level: {level}")]).await
     }
 
     async fn holder(&self) -> Result<Option<String>> {
@@ -137,12 +132,14 @@ impl Stage {
 #[tokio::test]
 async fn f68_a_switch_in_either_direction_has_one_writer_and_keeps_the_agreed_state() -> Result<()> {
     let stage = Stage::open(false).await?;
+    // So each writer is stopped in the middle of a push.
+    stage.origin.answer_pushes_after(1)?;
     let inside = stage.start("all").await?;
     stage.writes("first").await?;
     ensure!(stage.holder().await?.is_some());
+    inside.program().terminate().await?;
     stage.install(true)?;
     stage.cp.apply_yaml(SECRETS).await?;
-    inside.program().terminate().await?;
 
     // Only the agreed state tells these two edits apart.
     let person = stage.origin.person("jane")?;
@@ -157,8 +154,8 @@ async fn f68_a_switch_in_either_direction_has_one_writer_and_keeps_the_agreed_st
     stage.writes("third").await?;
     ensure!(stage.holder().await? == holder && inside.metric("nsclass_writeback_leader").await? < 0.5);
     writer.program().terminate().await?;
-    stage.install(false)?;
     stage.put("one", "fourth").await?;
+    stage.install(false)?;
     stage.is_pushed(&["level: fourth", "'fatal'"]).await
 }
 

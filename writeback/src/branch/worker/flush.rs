@@ -59,7 +59,9 @@ struct Round {
 
 impl Worker {
     /// Writes every batch whose folder is valid. Batches are kept until their changes are on the server.
-    pub(super) async fn flush(&mut self) -> Result<(), GitError> {
+    ///
+    /// Before it marks objects for a push, it adds to `permits`. The caller holds them until it has saved the result.
+    pub(super) async fn flush(&mut self, permits: &mut Vec<Box<dyn Send>>) -> Result<(), GitError> {
         for _ in 0..MAX_ROUNDS {
             if self.tip == Tip::Unknown {
                 self.refresh().await?;
@@ -78,6 +80,7 @@ impl Worker {
             for Planned { batch, prepared, .. } in &round.planned {
                 pushing.extend(prepared.written.iter().map(|one| (&batch.target, &one.id)));
             }
+            permits.extend(self.settings.leadership.begin());
             if !self.save_states(&pushing).await {
                 return Ok(());
             }
