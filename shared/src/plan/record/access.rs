@@ -43,6 +43,8 @@ const ACCESS: &[Rule] = &[
     (keys_no_longer_give_it, Withdraw),
     (may_not_wait_for_its_turn, Hurry),
     (typo_would_outlast_a_key, Hurry),
+    // A tenant can make a new object fail, and so make a removal wait. That keeps no grant (class.md C36).
+    (|case| matches!(case, Case::Delayed(it) if it.rank() == Rank::Grant), Hurry),
     // After a failed update: a subject that is still named loses nothing.
     (|case| case.failed(|it| it.role == Role::OtherThatWorks), Replace),
     (|case| case.failed(|it| it.unnamed > 0 && !it.patch_has_failed), Reduce),
@@ -55,6 +57,8 @@ const ACCESS: &[Rule] = &[
 #[derive(Clone, Copy)]
 pub(crate) enum Case<'a> {
     Recorded(Grant<'a>),
+    /// An object that was about to be deleted, when a failure made the removal large.
+    Delayed(&'a ObjectRecord),
     Failed(FailedUpdate),
 }
 

@@ -1,6 +1,7 @@
 //! Brings the records up to date before a pass sends its first write.
 
 use super::Records;
+use super::access::{Access, Case};
 use super::compare::{self, Found, Hosts};
 use super::fate::Fate;
 use super::lifecycle::{Lifecycle, Removal, Retention};
@@ -41,10 +42,10 @@ impl Records {
         (records, hosts)
     }
 
-    /// Lets a removal wait that has become large through a failure. Its grants still go, because a tenant can cause that (class.md C36).
+    /// Lets a removal wait that has become large through a failure.
     pub(crate) fn wait_after_all(&mut self, situation: &Situation, intent: &Intent, obstacles: Obstacles) {
-        for grant in self.objects.iter_mut().filter(|object| object.rank() == Rank::Grant) {
-            grant.is_withdrawn |= grant.lifecycle.fate() == Fate::DeleteInTurn;
+        for object in self.objects.iter_mut().filter(|object| object.lifecycle.fate() == Fate::DeleteInTurn) {
+            object.is_withdrawn |= Case::Delayed(object).decide() == Access::Hurry;
         }
         self.set_removal_begun(false);
         self.decide(situation, intent, obstacles);
