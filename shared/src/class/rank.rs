@@ -47,8 +47,8 @@ pub enum Rank {
 }
 
 impl Rank {
-    /// Whether this guardrail also gives access.
-    pub(crate) fn is_network_policy(kind: &crate::identity::GroupKind) -> bool {
+    /// Whether this is a network policy of Kubernetes, Cilium or Calico: a guardrail that also gives access.
+    pub fn is_network_policy(kind: &crate::identity::GroupKind) -> bool {
         Self::of(&kind.group, &kind.kind) == Self::Restriction && kind.kind.ends_with("NetworkPolicy")
     }
 

@@ -11,14 +11,9 @@ use super::votes::NAME;
 /// The lists of rules in a policy, each with the list of peers in a rule.
 const DIRECTIONS: [[&str; 2]; 2] = [["ingress", "from"], ["egress", "to"]];
 
-/// Whether this is a network policy of Kubernetes, Cilium or Calico.
-fn is_policy(kind: &GroupKind) -> bool {
-    Rank::of(&kind.group, &kind.kind) == Rank::Restriction && !kind.group.is_empty()
-}
-
 /// Whether the fields of this kind say where traffic may come from or goes to.
 pub(super) fn has_addresses(kind: &GroupKind) -> bool {
-    is_policy(kind) || ["Service", "Endpoints", "EndpointSlice", "Ingress"].contains(&&*kind.kind)
+    Rank::is_network_policy(kind) || ["Service", "Endpoints", "EndpointSlice", "Ingress"].contains(&&*kind.kind)
 }
 
 /// The peer of a `NetworkPolicy` that has this field.
@@ -51,5 +46,6 @@ pub(super) fn admits_outsider(kind: &GroupKind, manifest: &Value) -> bool {
         let mut rules = manifest["spec"][rules].as_array().into_iter().flatten();
         rules.any(|rule| has_outsider(&rule[peers]).unwrap_or(true))
     };
-    has_outsider(&manifest["subjects"]) == Some(true) || (is_policy(kind) && DIRECTIONS.into_iter().any(is_open))
+    has_outsider(&manifest["subjects"]) == Some(true)
+        || (Rank::is_network_policy(kind) && DIRECTIONS.into_iter().any(is_open))
 }

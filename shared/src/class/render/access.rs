@@ -17,10 +17,10 @@ use crate::validity::is_label_value;
 
 /// Whether an object of this kind follows its lists while its item fails, and its keys while its class cannot be applied.
 pub(crate) fn gives_access(group: &str, kind: &str) -> bool {
-    group == RBAC_GROUP || is_network_policy(group, kind)
+    group == RBAC_GROUP || is_built_in_network_policy(group, kind)
 }
 
-pub(super) fn is_network_policy(group: &str, kind: &str) -> bool {
+pub(super) fn is_built_in_network_policy(group: &str, kind: &str) -> bool {
     (group, kind) == ("networking.k8s.io", "NetworkPolicy")
 }
 

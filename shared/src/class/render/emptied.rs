@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use super::access::is_network_policy;
+use super::access::is_built_in_network_policy;
 use crate::class::CompiledItem;
 use crate::class::path::{FieldPath, Step};
 use crate::class::rights::RBAC_GROUP;
@@ -23,7 +23,7 @@ impl EmptyRules {
     pub(super) fn of(item: &CompiledItem<'_>, manifest: &Value) -> Self {
         let has_egress = manifest["spec"]["egress"].as_array().is_some_and(|rules| !rules.is_empty());
         let types = || if has_egress { json!(["Ingress", "Egress"]) } else { json!(["Ingress"]) };
-        let types = is_network_policy(&item.gvk().group, &item.gvk().kind).then(types);
+        let types = is_built_in_network_policy(&item.gvk().group, &item.gvk().kind).then(types);
         Self { is_rbac: item.gvk().group == RBAC_GROUP, types, found: false }
     }
 
