@@ -89,8 +89,11 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
         match command {
             Rollout::Status { class, watch, timeout } => status::run(&client, &class.name, *watch, *timeout, out).await,
             Rollout::History { class, revision } => history(&client, class, *revision, out).await,
-            Rollout::Pause(class) => pause(&client, &class.name, true, out).await,
-            Rollout::Resume(class) => pause(&client, &class.name, false, out).await,
+            Rollout::Pause(class) | Rollout::Resume(class) => {
+                let done = pause(&client, &class.name, matches!(command, Rollout::Pause(_)), out).await;
+                including::warn(&client, &class.name, out).await;
+                done
+            }
             Rollout::Undo { class, to_revision } => undo::run(&client, class, *to_revision, out).await,
         }
     })
@@ -165,7 +168,6 @@ fn object(name: &str, spec: &Value) -> Value {
 
 async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> Result<ExitCode> {
     let class = class(client, name).await?;
-    including::warn(client, name, out).await;
     ensure!(
         class.data["spec"].get("rollout").is_some(),
         "NamespaceClass {name} has no spec.rollout, so its edits have no steps"
