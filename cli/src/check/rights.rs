@@ -196,3 +196,23 @@ fn attributes(right: &str, namespace: Option<&str>) -> ResourceAttributes {
         ..ResourceAttributes::default()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_older_controller_is_excused_only_the_rights_that_its_chart_lacks() {
+        let own = Config::default().own_objects("nsclass-default");
+        let new = Grant::ALL
+            .into_iter()
+            .flat_map(|grant| grant.rules(&own).into_iter().filter(move |rule| is_new(grant, rule)));
+        let expected = [
+            "list clusterroles.rbac.authorization.k8s.io",
+            "watch clusterroles.rbac.authorization.k8s.io",
+            "create events.events.k8s.io",
+            "patch events.events.k8s.io",
+        ];
+        assert_eq!(new.flat_map(|rule| rights_in(&rule)).collect::<Vec<_>>(), expected);
+    }
+}

@@ -6,6 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt;
 use nsclass_shared::api::conditions;
 use nsclass_shared::api::{Exception, Revision, get_condition};
+use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
 use nsclass_shared::plan::{Decision, Failure};
@@ -131,14 +132,8 @@ impl Seen {
         notes.extend(remaining.into_iter().flat_map(str::lines).map(str::to_owned));
         notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, binding.as_deref(), classes)));
         // While the operator writes nothing, an object can differ from its manifest without any admission.
-        let is_held = binding
-            .as_ref()
-            .and_then(|it| get_condition(&it.status.as_ref()?.conditions, conditions::READY))
-            .is_some_and(|ready| {
-                [Reason::Suspended, Reason::LicenceRequired, Reason::OutOfScope]
-                    .iter()
-                    .any(|it| it.as_str() == ready.reason)
-            });
+        let held = [Reason::Suspended, Reason::LicenceRequired, Reason::OutOfScope];
+        let is_held = binding.as_ref().is_some_and(|it| NamespaceSummary::of(it).says(&held));
         if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace) && !is_held) {
             let version = classes.version(class, namespace, binding.as_deref());
             for found in found.iter().filter(|found| !changes.contains_key(&found.object.identity)) {

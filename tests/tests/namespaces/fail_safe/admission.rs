@@ -76,7 +76,15 @@ async fn c54_c55_a_guardrail_that_admission_changes_is_not_ready_and_is_logged_o
     // In other kinds it is only a note.
     ensure!(maps(&world, "pay").get("settings").await?.data.context("no data")?["v"] == "other", "not changed");
     let (_, said) = nsclass(world.cp, &Identity::Admin, &["explain", &world.name("pay")]).await?;
-    says(&said, &["ConfigMap settings", "admission has changed .data.v"])
+    says(&said, &["ConfigMap settings", "admission has changed .data.v"])?;
+
+    // During a suspension, an edit of the class could be the cause too.
+    let suspend = Patch::Merge(json!({ "metadata": { "annotations": { "nsclass.io/suspend": "true" } } }));
+    world.classes().patch(&world.name("std"), &PatchParams::default(), &suspend).await?;
+    world.not_ready("pay", "Suspended").await?;
+    let (_, said) = nsclass(world.cp, &Identity::Admin, &["explain", &world.name("pay")]).await?;
+    ensure!(said.contains("ConfigMap settings") && !said.contains("admission has changed .data.v"), "{said}");
+    Ok(())
 }
 
 #[tokio::test]
