@@ -227,7 +227,7 @@ impl Candidate {
         }
     }
 
-    /// Stops leading: refuses new writes, waits for those in progress, then releases the lease. The next leader then
+    /// Stops leading: ends the writes in progress, refuses new ones, then releases the lease. The next leader then
     /// never overlaps with our writes.
     async fn stop_leading(&self, mut elector: Elector) {
         self.standing.stopping();
@@ -241,6 +241,7 @@ impl Candidate {
                 }
             }
         }
+        self.guard.close();
         match self.release(&mut elector).await {
             Ok(true) => tracing::info!(lease = %self.lease, "lease released"),
             Ok(false) => {}
