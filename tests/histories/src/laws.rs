@@ -64,7 +64,7 @@ struct Reconcile<'a> {
     after: &'a View,
     /// Whether it applied a class.
     applies: bool,
-    /// Whether its guarded keys were ever changed.
+    /// Whether its guarded keys were changed since it was last ready.
     got_other_keys: bool,
 }
 
@@ -144,7 +144,9 @@ impl Laws {
         if !ended.has_ended() {
             return;
         }
-        let (before, after, model) = (std::mem::take(&mut past.view), View::of(server), &world.model);
+        let (mut before, after, model) = (std::mem::take(&mut past.view), View::of(server), &world.model);
+        // The orphan of an earlier namespace was there all along (C42).
+        before.things.extend(before.left_over.clone().into_iter().filter(|(thing, _)| after.has_unmanaged(*thing)));
         if before.bound.is_empty() {
             (past.applied, past.origins, past.fails_since) = Default::default();
         }

@@ -16,6 +16,8 @@ pub struct View {
     pub things: Things,
     /// Those that the operator manages.
     pub managed: Things,
+    /// What is still recorded for an earlier namespace with this name. It is not among the things.
+    pub(crate) left_over: Things,
     /// Those for which the binding says `Orphan`.
     pub(crate) orphans: Vec<Item>,
     pub(crate) uid: String,
@@ -71,9 +73,6 @@ impl View {
         for thing in THINGS.into_iter().filter(|_| server.is_active()) {
             let identity = thing.identity(server.name);
             let Some(object) = server.objects.get(&identity) else { continue };
-            if thing == Item::Project && server.is_left_over(&identity) {
-                continue;
-            }
             let (json, metadata) = (&object.json, &object.json["metadata"]);
             let (content, is_managed) = match thing {
                 Item::Level => {
@@ -89,6 +88,10 @@ impl View {
             let subjects = json["subjects"].as_array().map(|all| all.iter().filter_map(|it| it["name"].as_str()));
             let content =
                 subjects.map_or(content.clone(), |names| format!("{content}:{}", names.collect::<Vec<_>>().join(",")));
+            if thing == Item::Project && server.is_left_over(&identity) {
+                view.left_over.insert(thing, content);
+                continue;
+            }
             view.managed.extend(is_managed.then(|| (thing, content.clone())));
             let on_delete = server.entry(&identity).map(|entry| entry.on_delete.unwrap_or(view.on_delete));
             view.orphans.extend((on_delete == Some(OnDelete::Orphan)).then_some(thing));

@@ -2,7 +2,9 @@
 
 use nsclass_histories::World;
 use nsclass_histories::events::{Event, Timing};
-use nsclass_histories::model::Item::{Account, Crew, Data, Early, Grant, Level, Map, Policy, Quota, UserA, UserB};
+use nsclass_histories::model::Item::{
+    Account, Crew, Data, Early, Grant, Level, Map, Policy, Project, Quota, UserA, UserB,
+};
 use nsclass_histories::model::{CLASS, Item, Mistake, NAMESPACES, Rollout, SIZE, Spec, USERS};
 
 fn spec(items: &[Item]) -> Spec {
@@ -26,6 +28,17 @@ fn play(world: &mut World, events: impl IntoIterator<Item = Event>) {
 
 fn having(world: &World, thing: Item) -> Vec<&'static str> {
     NAMESPACES.into_iter().filter(|name| world.view(name).managed.contains_key(&thing)).collect()
+}
+
+#[test]
+fn c42_an_orphan_elsewhere_outlasts_its_namespace_while_the_class_is_broken() {
+    let (base, one) = (Spec { orphans: true, ..spec(&[Project]) }, Spec { includes: true, ..spec(&[Early]) });
+    let mut world = World::new([base, one, spec(&[Data])]);
+    let uid = |world: &World| world.operator.servers["n1"].objects[&Project.identity("n1")].uid().to_owned();
+    let (before, again) = (uid(&world), Event::Recreate { namespace: "n1", from_backup: false, with_binding: true });
+    play(&mut world, [Event::Delete("base"), Event::Unseen(again.into(), 0)]);
+    assert!(world.view("n1").has_unmanaged(Project));
+    assert_eq!(uid(&world), before);
 }
 
 #[test]
