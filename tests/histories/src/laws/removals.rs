@@ -21,7 +21,9 @@ impl Reconcile<'_> {
     /// What it lost, but for grants that may go at once: in a namespace whose guarded keys were changed, and beside a removal that
     /// waits (C47, C50). The laws of access say who must keep a grant.
     fn removed(&self) -> impl Iterator<Item = Item> {
-        let is_later = |grant| self.before.says("RemovalsWaiting", "True") && !self.before.waiting.contains_key(&grant);
+        // While no class can be applied, only the inventory shows that a removal waits.
+        let waits = self.before.says("RemovalsWaiting", "True") || !self.before.waiting.is_empty();
+        let is_later = move |grant| waits && !self.before.waiting.contains_key(&grant);
         self.lost().filter(move |thing| !(GRANTS.contains(thing) && (self.got_other_keys || is_later(*thing))))
     }
 }

@@ -53,6 +53,15 @@ fn c47_the_rest_of_an_interrupted_small_removal_does_not_wait() {
 }
 
 #[test]
+fn c47_a_later_edit_takes_its_grant_at_once_also_if_the_class_was_gone_in_between() {
+    let mut world = World::new([spec(&[Policy]), Spec { includes: true, ..spec(&[Map]) }, spec(&[Data])]);
+    play(&mut world, [Event::Write("base", spec(&[Grant])), Event::Rename("one", "two")]);
+    assert_eq!((having(&world, Policy), having(&world, Grant)), (vec!["n3", "n4"], NAMESPACES.to_vec()));
+    play(&mut world, [Event::Write("one", spec(&[Map]))]);
+    assert_eq!((having(&world, Policy), having(&world, Grant)), (vec!["n3", "n4"], vec![]));
+}
+
+#[test]
 fn c47_a_new_leader_finishes_the_large_removals_that_have_begun() {
     for cut in 0..12 {
         let mut world = world(spec(&[Quota, Policy, Map, Level, Account, Early]));
