@@ -96,7 +96,7 @@ pub(super) fn check(change: &Reconcile<'_>) {
         had.iter().filter(|it| before.uid == after.uid && it.has_any_role_in(&was_named) && it.has_any_role_in(&named))
     {
         change.law(
-            holder.has_any_role_in(&has),
+            holder.has_any_role_in(&holders(&after.things)),
             &format!("a subject that stays named keeps a role binding (C50): {holder:?}"),
         );
     }

@@ -334,6 +334,16 @@ fn c50_a_restored_grant_loses_a_subject_while_its_class_is_deleted_and_a_new_nam
 }
 
 #[test]
+fn c50_a_subject_keeps_its_orphaned_role_binding_when_the_next_class_names_it_too() {
+    let one = Spec { includes: true, selects: true, ..spec(&[Map]) };
+    let mut world =
+        World::new([Spec { orphans: true, ..spec(&[Grant]) }, one, Spec { selects: true, ..spec(&[Grant]) }]);
+    play(&mut world, [Event::Select(vec!["n3"]), Event::Write("one", spec(&[Map]))]);
+    let view = world.view("n3");
+    assert_eq!((view.class(), view.role()), ("two", Some("view")));
+}
+
+#[test]
 fn c50_adoption_deletes_no_role_binding_that_has_another_role() {
     let mut world = World::new([spec(&[Data]), spec(&[Crew]), Spec { value: 1, adopts: true, ..spec(&[Crew]) }]);
     let label = |class| Event::Label(vec!["n3"], CLASS, class);
