@@ -40,6 +40,8 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
         after.class().is_empty() || (after.class() == before.bound && !model.classes.contains_key(&*before.bound));
     // The delay of a deleted class also runs while the namespace asks for another one (C02).
     let is_delayed = leaves || (lacks_class && !model.classes.contains_key(&*before.bound));
+    // A class that comes back ends it only by taking the namespace back (C03).
+    let is_delayed = is_delayed || (past.leaves_since.is_some() && after.has_reason("OptingOut"));
     past.leaves_since = is_delayed.then(|| past.leaves_since.unwrap_or(world.operator.now));
     let is_due = past.leaves_since.is_some_and(|since| since + SignedDuration::from_mins(1) <= world.operator.now);
     let keeps_all = !has_lost;

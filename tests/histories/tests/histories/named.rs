@@ -31,6 +31,16 @@ fn having(world: &World, thing: Item) -> Vec<&'static str> {
 }
 
 #[test]
+fn c03_a_class_that_comes_back_without_its_selector_keeps_only_the_labelled_namespaces() {
+    let mut world = world(Spec { selects: true, ..spec(&[Map]) });
+    let back = Event::Unseen(Event::Write("one", spec(&[Map])).into(), 1);
+    play(&mut world, [Event::Select(vec!["n2"]), Event::Delete("one")]);
+    assert!(world.view("n2").mentions("Ready", "will be deleted at 2027-01-01T00:01:00Z"));
+    play(&mut world, [back]);
+    assert_eq!(having(&world, Map), ["n0", "n1", "n3", "n4"]);
+}
+
+#[test]
 fn c42_an_orphan_elsewhere_outlasts_its_namespace_while_the_class_is_broken() {
     let (base, one) = (Spec { orphans: true, ..spec(&[Project]) }, Spec { includes: true, ..spec(&[Early]) });
     let mut world = World::new([base, one, spec(&[Data])]);
