@@ -71,7 +71,10 @@ fn happened(thing: Item, [(old, before), (new, after)]: [(&View, &Server); 2]) -
         _ if was_managed && !is_managed => Some(Action::Release),
         (Item::Level, ..) => (was_managed != is_managed).then_some(Action::Update),
         _ if is_managed && !was_managed => Some(Action::Adopt),
-        _ => (was.map(|it| &it.json) != is.map(|it| &it.json)).then_some(Action::Update),
+        _ if was.map(|it| &it.json) == is.map(|it| &it.json) => None,
+        // The first write takes a restored object over (C44).
+        _ if before.entry(&thing.identity(before.name)).is_some_and(|entry| entry.renewed) => Some(Action::Adopt),
+        _ => Some(Action::Update),
     }
 }
 
@@ -178,4 +181,17 @@ fn c80_a_plan_shows_that_an_earlier_revision_takes_over_and_deletes_what_the_las
     let report = plan_and_check(world, "base", spec(&[Item::Quota]), Timing::default());
     assert_eq!(planned(&report.groups[0].effect.changes, Item::Map), [Action::Release]);
     assert_eq!(report.removals(), [("ConfigMap about", NAMESPACES.len())].into());
+}
+
+#[test]
+fn c44_c80_a_plan_shows_that_a_restored_object_is_taken_over_when_its_typo_is_corrected() {
+    let spec = |mistake| Spec { items: vec![Item::Policy], mistake, ..Spec::default() };
+    let mut world = World::new([spec(None), spec(None), spec(None)]);
+    let restore = Event::Recreate { namespace: "n3", from_backup: true, with_binding: true };
+    for event in [Event::Write("one", spec(Some((Item::Policy, Mistake::Kind)))), restore] {
+        world.play(&event, Timing::default());
+    }
+    let report = plan_and_check(world, "one", spec(None), Timing::default());
+    let restored = report.groups.iter().find(|group| group.namespaces == ["n3"]).unwrap();
+    assert_eq!(planned(&restored.effect.changes, Item::Policy), [Action::Adopt]);
 }
