@@ -34,7 +34,7 @@ use crate::plan::{
 use crate::scope::{Verdict, WatchedNamespace};
 pub use basis::Basis;
 pub use catalog::{Catalog, has_finalizer, is_starting};
-pub use label::{class_after_deletion, class_label, class_of, next_class, selecting};
+pub use label::{class_after_deletion, class_label, class_of, may_be_let_go, next_class, selecting};
 use own::OwnRevision;
 pub use own::last_applied;
 pub use parsed::{ParsedClass, Parts, parse_revision, spec_of_revision};
@@ -87,7 +87,13 @@ impl<'a> Wanted<'a> {
         let (target, label) = (Target::of(namespace, subject.binding.map(Arc::as_ref)), class_of(namespace));
         wanted.target = Some(target);
         if let Some(class) = label {
-            wanted.requested = Some((class, Version::of(catalog, history, settings, class, target)?));
+            let version = match Version::of(catalog, history, settings, class, target)? {
+                Version::Whole(..) if may_be_let_go(catalog, settings, namespace) => {
+                    Version::Unusable(ClassState::Unprotected)
+                }
+                version => version,
+            };
+            wanted.requested = Some((class, version));
         }
         wanted.left = target.bound().filter(|bound| Some(*bound) != label).map(|bound| version::left(catalog, bound));
         if let Some(binding) = target.binding.filter(|_| target.bound().is_some() && wanted.class().is_none()) {

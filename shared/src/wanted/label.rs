@@ -61,6 +61,21 @@ pub fn class_label<'c>(
     }
 }
 
+/// Whether the class that selected a namespace lets it go if its last edit is accepted, and that is not known yet. The namespace then
+/// waits, or it would get an edit that is not meant for it.
+pub fn may_be_let_go(catalog: &dyn Catalog, settings: &Settings, namespace: &WatchedNamespace) -> bool {
+    selected_by(namespace).and_then(|class| catalog.get(class)).is_some_and(|class| {
+        class.metadata.deletion_timestamp.is_none()
+            && !catalog.is_judged(&class)
+            && selector(catalog, settings, &class).is_none_or(|it| !it.selector.matches(namespace.labels()))
+    })
+}
+
+/// The class in the label, if the controller has set it.
+fn selected_by(namespace: &WatchedNamespace) -> Option<&str> {
+    class_of(namespace).filter(|class| namespace.annotations().get(SELECTED_ANNOTATION).is_some_and(|it| it == class))
+}
+
 /// The class to which the label moves now, because the class that had selected the namespace is deleted and its `optOutDelay` has ended.
 /// Only the binding can tell a deleted class from an absent one (class.md C03).
 pub fn next_class(
@@ -89,7 +104,7 @@ pub fn class_after_deletion(
 
 /// Another class that selects the namespace, if the one that had selected it is deleted or absent.
 pub(super) fn successor(catalog: &dyn Catalog, settings: &Settings, namespace: &WatchedNamespace) -> Option<Successor> {
-    let class = namespace.annotations().get(SELECTED_ANNOTATION).filter(|it| class_of(namespace) == Some(it))?;
+    let class = selected_by(namespace)?;
     if catalog.get(class).is_some_and(|class| class.metadata.deletion_timestamp.is_none()) {
         return None;
     }

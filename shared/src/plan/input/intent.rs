@@ -38,7 +38,7 @@ pub enum Intent {
     Depart(NamespaceFacts, Departure),
     /// The class cannot be applied. Keep the objects, repair them to what was applied last, and report the reason.
     Hold(NamespaceFacts, Reason, String),
-    /// Wait until the class has our finalizer.
+    /// Wait for the reconcile of the class.
     AwaitProtection,
     /// Apply the class.
     Converge(Box<Convergence>),

@@ -157,7 +157,7 @@ pub enum ClassState {
     /// It is invalid, for this reason.
     Invalid(String),
     /// It waits for the reconcile of the class: for our finalizer, without which it could be deleted while it is being
-    /// applied, or for the state of its rollout.
+    /// applied, for the state of its rollout, or to learn whether it lets the namespace go.
     Unprotected,
     /// It is accepted and rendered for this namespace.
     Accepted(ClassFacts, Arc<Rendering>),

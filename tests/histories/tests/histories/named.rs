@@ -397,3 +397,11 @@ fn c66_the_label_of_a_renamed_class_moves_after_the_delay() {
     play(&mut world, [Event::Later(1)]);
     assert_eq!((world.view("n0").class(), having(&world, Policy)), ("two", NAMESPACES.to_vec()));
 }
+
+#[test]
+fn c66_an_edit_does_not_reach_the_namespaces_that_it_no_longer_selects() {
+    let mut world = world(Spec { selects: true, ..spec(&[Map, Policy]) });
+    play(&mut world, [Event::Select(vec!["n4"])]);
+    world.play(&Event::Write("one", spec(&[Grant, Policy])), Timing { classes_first: false, ..Timing::default() });
+    assert_eq!((having(&world, Grant), having(&world, Map)), (vec!["n0", "n1", "n2", "n3"], vec!["n4"]));
+}
