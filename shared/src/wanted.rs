@@ -34,7 +34,7 @@ use crate::plan::{
 use crate::scope::{Verdict, WatchedNamespace};
 pub use basis::Basis;
 pub use catalog::{Catalog, has_finalizer, is_starting};
-pub use label::{class_after_deletion, class_label, class_of, may_be_let_go, next_class, selecting};
+pub use label::{class_after_deletion, class_label, class_of, is_deselected, next_class, selecting};
 use own::OwnRevision;
 pub use own::last_applied;
 pub use parsed::{ParsedClass, Parts, parse_revision, spec_of_revision};
@@ -87,13 +87,7 @@ impl<'a> Wanted<'a> {
         let (target, label) = (Target::of(namespace, subject.binding.map(Arc::as_ref)), class_of(namespace));
         wanted.target = Some(target);
         if let Some(class) = label {
-            let version = match Version::of(catalog, history, settings, class, target)? {
-                Version::Whole(..) if may_be_let_go(catalog, settings, namespace) => {
-                    Version::Unusable(ClassState::Unprotected)
-                }
-                version => version,
-            };
-            wanted.requested = Some((class, version));
+            wanted.requested = Some((class, Version::of(catalog, history, settings, class, target)?));
         }
         wanted.left = target.bound().filter(|bound| Some(*bound) != label).map(|bound| version::left(catalog, bound));
         if let Some(binding) = target.binding.filter(|_| target.bound().is_some() && wanted.class().is_none()) {
@@ -140,8 +134,11 @@ impl<'a> Wanted<'a> {
                 .map_or(NamespaceState::Gone, |it| NamespaceState::Present(NamespaceFacts::of(it))),
             scope: subject.scope,
             reserved: settings.is_reserved(subject.name),
-            requested: requested
-                .map(|((class, version), target)| ((*class).to_owned(), version.state(target, lookups, settings))),
+            requested: requested.map(|((class, version), target)| {
+                let waits = self.is_about_to_leave(class, version, lookups);
+                let state = if waits { ClassState::Unprotected } else { version.state(target, lookups, settings) };
+                ((*class).to_owned(), state)
+            }),
             bound: self.left.as_ref().map(|state| lookups.unless_withdrawn(state)),
             unlicensed: None,
             suspended: subject.namespace.and_then(|it| suspension(catalog, it, subject.binding.map(Arc::as_ref))),
@@ -178,6 +175,18 @@ impl<'a> Wanted<'a> {
         let stays = subject.namespace.filter(|_| self.left.is_none());
         situation.successor = stays.and_then(|namespace| label::successor(catalog, settings, namespace));
         situation
+    }
+
+    /// Whether the class lets the namespace go as soon as its status says that this version is accepted. The namespace then waits, or it
+    /// would get an edit that is not meant for it (class.md C66).
+    fn is_about_to_leave(&self, class: &str, version: &Version, lookups: &Lookups<'_>) -> bool {
+        let Self { catalog, settings, subject, .. } = *self;
+        subject.namespace.is_some_and(|it| is_deselected(catalog, settings, it))
+            && catalog.get(class).filter(|class| !catalog.is_accepted(class)).is_some_and(|class| {
+                let last = catalog.composed(&class, &settings.guarded);
+                version.revision() == Some(last.revision)
+                    && last.errors(settings, lookups.kinds).is_ok_and(|errors| errors.is_empty())
+            })
     }
 }
 

@@ -9,6 +9,7 @@ use nsclass_shared::{
     backoff::random,
     plan::{self, Intent, Progress, Report, Requeue},
     scope::Verdict,
+    wanted::Basis,
 };
 use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
@@ -61,12 +62,15 @@ async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     if verdict == Verdict::OutOfScope {
         context.metrics.out_of_scope.inc();
     }
+    // Read before the label is chosen, so that a class that lets the namespace go in between is not applied (class.md C66).
+    let cached = observe::cached(context, name).await;
     if context.guard.may_write() && selection::assign(context, name, &mut worker).await {
         return;
     }
     let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());
     let possible_drift = context.drift.pass_begins(name);
-    match observe_and_run(context, name, &mut worker, check_all, possible_drift).await {
+    let ran = async { observe_and_run(context, name, &mut worker, cached?, check_all, possible_drift).await };
+    match ran.await {
         Ok(ran) => conclude(context, name, &worker, &ran),
         Err(why) => {
             let end = |binding: &NamespaceClassBinding| context.drift.pass_ended(name, None, binding.status.as_ref());
@@ -99,10 +103,10 @@ async fn observe_and_run(
     context: &Context,
     name: &str,
     worker: &mut Worker,
+    (cached, verdict): (Basis, Verdict),
     check_all: bool,
     drift: PossibleDrift,
 ) -> Result<Ran, ObserveError> {
-    let (cached, verdict) = observe::cached(context, name).await?;
     let situation = observe(context, name, (&cached, verdict), check_all, drift.clone()).await?;
     let (reason_before, retry_after) = (ready_reason(cached.binding.as_deref()), Duration::ZERO);
     let mut cluster = RealCluster {

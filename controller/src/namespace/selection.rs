@@ -15,7 +15,7 @@ use nsclass_shared::{
     plan::is_suspended,
     runtime::sentence,
     scope::Snapshot,
-    wanted::{Catalog, class_label, may_be_let_go, next_class, selecting},
+    wanted::{Catalog, class_label, is_deselected, next_class, selecting},
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -25,8 +25,6 @@ use crate::state::context::{Context, WatchedNamespace, class_of};
 
 /// When to try again after the API server refused to change a label.
 const RETRY: Duration = Duration::from_secs(30);
-/// How long it usually takes until the status of a class says whether an edit is accepted.
-const JUDGED_WITHIN: Duration = Duration::from_secs(2);
 
 /// Records a new version of a class, or that it was deleted. Enqueues the namespaces whose class label must change.
 pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
@@ -46,7 +44,9 @@ pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
     }
     drop(classes);
     let scope = context.scope.handle().load_full();
-    for namespace in scope.namespaces().filter(|namespace| choice(context, &scope, namespace).is_some()) {
+    // These have waited for the status of the class, also if their label stays.
+    let has_waited = |it: &WatchedNamespace| class_of(it) == name && is_deselected(&context.classes, &settings, it);
+    for namespace in scope.namespaces().filter(|it| has_waited(it) || choice(context, &scope, it).is_some()) {
         context.namespace_queue.add_to(name, &namespace.name_any());
     }
 }
@@ -56,10 +56,6 @@ pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
 pub(super) async fn assign(context: &Context, name: &str, worker: &mut Worker) -> bool {
     let scope = context.scope.handle().load_full();
     let Some(cached) = scope.namespace(name) else { return false };
-    if may_be_let_go(&context.classes, &context.settings(), cached) {
-        // If the label stays, no event ends the wait.
-        context.namespace_queue.add_at(name, Instant::now() + JUDGED_WITHIN);
-    }
     let Some(mut label) = choice(context, &scope, cached) else { return false };
     let mut namespace = &**cached;
     let live;

@@ -39,11 +39,6 @@ pub trait Catalog: Sync {
         })
     }
 
-    /// Whether it is known yet if the last version of a class is accepted.
-    fn is_judged(&self, class: &DynamicObject) -> bool {
-        class.data["status"]["observedGeneration"].as_i64() == class.metadata.generation
-    }
-
     /// Whether namespaces without a revision must wait, because the class [is starting](is_starting).
     fn is_starting(&self, class: &DynamicObject) -> bool {
         is_starting(class)

@@ -61,13 +61,11 @@ pub fn class_label<'c>(
     }
 }
 
-/// Whether the class that selected a namespace lets it go if its last edit is accepted, and that is not known yet. The namespace then
-/// waits, or it would get an edit that is not meant for it.
-pub fn may_be_let_go(catalog: &dyn Catalog, settings: &Settings, namespace: &WatchedNamespace) -> bool {
-    selected_by(namespace).and_then(|class| catalog.get(class)).is_some_and(|class| {
-        class.metadata.deletion_timestamp.is_none()
-            && !catalog.is_judged(&class)
-            && selector(catalog, settings, &class).is_none_or(|it| !it.selector.matches(namespace.labels()))
+/// Whether the class that selected a namespace no longer does.
+pub fn is_deselected(catalog: &dyn Catalog, settings: &Settings, namespace: &WatchedNamespace) -> bool {
+    let class = selected_by(namespace).and_then(|class| catalog.get(class));
+    class.is_some_and(|class| {
+        selector(catalog, settings, &class).is_none_or(|it| !it.selector.matches(namespace.labels()))
     })
 }
 

@@ -93,10 +93,6 @@ impl Catalog for ClassSnapshot {
         self.find(class).map_or_else(|| composed(self, class, guarded, "does not exist"), |it| it.composed.clone())
     }
 
-    fn is_judged(&self, _: &DynamicObject) -> bool {
-        true
-    }
-
     fn is_starting(&self, _: &DynamicObject) -> bool {
         false
     }

@@ -405,3 +405,12 @@ fn c66_an_edit_does_not_reach_the_namespaces_that_it_no_longer_selects() {
     world.play(&Event::Write("one", spec(&[Grant, Policy])), Timing { classes_first: false, ..Timing::default() });
     assert_eq!((having(&world, Grant), having(&world, Map)), (vec!["n0", "n1", "n2", "n3"], vec!["n4"]));
 }
+
+#[test]
+fn c66_an_edit_that_waited_for_an_included_class_does_not_reach_the_namespaces_that_it_no_longer_selects() {
+    let mut world = world(Spec { selects: true, ..spec(&[Map, Policy]) });
+    let edit = Event::Write("one", Spec { includes: true, ..spec(&[Map, Policy]) });
+    play(&mut world, [Event::Select(vec!["n4"]), Event::Delete("base"), edit]);
+    world.play(&Event::Write("base", spec(&[Grant])), Timing { classes_first: false, ..Timing::default() });
+    assert_eq!(having(&world, Grant), ["n0", "n1", "n2", "n3"]);
+}

@@ -89,6 +89,28 @@ async fn c66_namespaces_get_their_class_by_their_labels() -> Result<()> {
 }
 
 #[tokio::test]
+async fn c66_a_class_that_is_included_later_does_not_reach_a_namespace_that_is_no_longer_selected() -> Result<()> {
+    let world = Stage::open("c66-later").await?;
+    let mut spec = selecting(&world, "a", "dev");
+    spec["optOutDelay"] = json!("1h");
+    world.class("std", spec.clone()).await?;
+    for env in ["dev", "prod"] {
+        world.namespace(env).label(ENV, world.name(env)).create().await?;
+    }
+    world.ready("dev", "std").await?;
+
+    spec["namespaceSelector"]["matchLabels"][ENV] = json!(world.name("prod"));
+    spec["includes"] = json!([world.name("base")]);
+    world.class("std", spec).await?;
+    refused(&world, "std").await?;
+    world.class("base", json!({ "resources": [config_map("b", &json!({}))] })).await?;
+
+    gets(&world, "dev", None).await?;
+    eventually("prod has both", async || ensure_maps(&world, "prod", &["a", "b"]).await).await?;
+    ensure_maps(&world, "dev", &["a"]).await
+}
+
+#[tokio::test]
 async fn c66_a_selector_with_a_label_that_tenants_can_set_is_refused() -> Result<()> {
     let world = Stage::open("c66-tenant").await?;
     let mut class = selecting(&world, "a", "prod");
