@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt};
 use nsclass_shared::{
     plan::{Situation, damage},
-    scope::Verdict,
+    scope::{Snapshot, Verdict},
     wanted::{Basis, Lookups, Subject, Wanted},
 };
 use thiserror::Error;
@@ -37,18 +37,15 @@ pub enum ObserveError {
 ///
 /// # Errors
 /// A fact could not be determined.
-pub(super) async fn cached(context: &Context, name: &str) -> Result<(Basis, Verdict), ObserveError> {
+pub(super) async fn cached(context: &Context, snapshot: &Snapshot, name: &str) -> Result<Basis, ObserveError> {
     let binding = context.bindings.get(name)?;
-    // Take labels and verdict from the same snapshot. A namespace that leaves its class and the scope at the same time
-    // must keep its objects.
-    let snapshot = context.scope.handle().load_full();
     let namespace = match snapshot.namespace(name) {
         Some(watched) => Some(WatchedNamespace::clone(watched)),
         // A missing namespace in the cache does not prove that it was deleted.
         None if binding.is_some() => live_namespace(context, name).await?,
         None => None,
     };
-    Ok((Basis::cached(&context.classes, namespace, binding), snapshot.verdict(name)))
+    Ok(Basis::cached(&context.classes, namespace, binding))
 }
 
 /// The verdict for a namespace that was read from the API server.

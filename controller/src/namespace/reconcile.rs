@@ -57,19 +57,24 @@ pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationTok
 
 async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     let timer = context.metrics.pass_seconds.start_timer();
+    // Take labels and verdict from the same snapshot. A namespace that leaves its class and the scope at the same time
+    // must keep its objects.
+    let scope = context.scope.handle().load_full();
     // Check the scope first (scope.md S32). Out of scope, no objects are read.
-    let verdict = context.scope.handle().verdict(name);
+    let verdict = scope.verdict(name);
     if verdict == Verdict::OutOfScope {
         context.metrics.out_of_scope.inc();
     }
     // Read before the label is chosen, so that a class that lets the namespace go in between is not applied (class.md C66).
-    let cached = observe::cached(context, name).await;
-    if context.guard.may_write() && selection::assign(context, name, &mut worker).await {
+    let cached = observe::cached(context, &scope, name).await;
+    if context.guard.may_write() && selection::assign(context, &scope, name, &mut worker).await {
         return;
     }
+    drop(scope);
     let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());
     let possible_drift = context.drift.pass_begins(name);
-    let ran = async { observe_and_run(context, name, &mut worker, cached?, check_all, possible_drift).await };
+    let ran =
+        async { observe_and_run(context, name, &mut worker, (cached?, verdict), check_all, possible_drift).await };
     match ran.await {
         Ok(ran) => conclude(context, name, &worker, &ran),
         Err(why) => {

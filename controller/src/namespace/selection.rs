@@ -51,12 +51,11 @@ pub fn follow(context: &Context, name: &str, class: Option<&DynamicObject>) {
     }
 }
 
-/// Sets or removes the class label of a namespace, if the selectors say so. Returns whether it was changed; the watch
-/// then enqueues the namespace again.
-pub(super) async fn assign(context: &Context, name: &str, worker: &mut Worker) -> bool {
-    let scope = context.scope.handle().load_full();
+/// Sets or removes the class label of a namespace, if the selectors say so. Returns whether the label in `scope` is outdated
+/// now; the watch then enqueues the namespace again.
+pub(super) async fn assign(context: &Context, scope: &Snapshot, name: &str, worker: &mut Worker) -> bool {
     let Some(cached) = scope.namespace(name) else { return false };
-    let Some(mut label) = choice(context, &scope, cached) else { return false };
+    let Some(mut label) = choice(context, scope, cached) else { return false };
     let mut namespace = &**cached;
     let live;
     if !class_of(namespace).is_empty() {
@@ -66,6 +65,9 @@ pub(super) async fn assign(context: &Context, name: &str, worker: &mut Worker) -
             return false;
         };
         live = read;
+        if live.namespace.as_ref().is_some_and(|live| class_of(live) != class_of(cached)) {
+            return true;
+        }
         let verdict = observe::verdict(context, name, &live);
         let confirmed = live.class_label_at(&context.classes, &context.settings(), verdict, observe::now());
         let Some((read, class)) = live.namespace.as_ref().zip(confirmed) else { return false };
