@@ -9,3 +9,12 @@ pub mod fingerprint;
 pub mod pair;
 pub mod rotation;
 pub mod verify;
+
+/// The cryptography of every TLS connection.
+#[allow(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but kube and the licences use it too, and the build has one provider"
+)]
+pub fn tls_provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}

@@ -7,7 +7,7 @@ use std::{fmt, sync::Arc};
 use jiff::Timestamp;
 use rustls::{
     Error as TlsError, InconsistentKeys,
-    crypto::{CryptoProvider, ring},
+    crypto::CryptoProvider,
     pki_types::{CertificateDer, PrivateKeyDer, pem, pem::PemObject},
     sign::CertifiedKey,
 };
@@ -45,7 +45,7 @@ impl Pair {
             pem::Error::NoItemsFound => PairError::NoKey,
             why => PairError::Key(why.to_string()),
         })?;
-        let key = certified(chain, key, &ring::default_provider())?;
+        let key = certified(chain, key, &crate::tls_provider())?;
         if !leaf.is_for_servers {
             return Err(PairError::NotForServers);
         }

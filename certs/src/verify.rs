@@ -6,7 +6,6 @@ use jiff::Timestamp;
 use rustls::{
     RootCertStore,
     client::{WebPkiServerVerifier, danger::ServerCertVerifier},
-    crypto::ring,
     pki_types::{CertificateDer, ServerName, UnixTime},
 };
 use thiserror::Error;
@@ -43,8 +42,7 @@ pub fn verify(
     for certificate in trusted {
         roots.add(certificate.clone().into_owned())?;
     }
-    let builder =
-        WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::new(ring::default_provider())).build();
+    let builder = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::new(crate::tls_provider())).build();
     let verifier = builder.map_err(|_| VerifyError::Empty)?;
     let host = ServerName::try_from(name).map_err(|_| VerifyError::Name(name.to_owned()))?;
     let seconds = u64::try_from(at.as_second()).map_err(|_| VerifyError::Time(at))?;

@@ -11,7 +11,7 @@ use nsclass_shared::text::url_segment;
 /// Runs a future that talks to an API server.
 pub(crate) fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     // An error means that a provider is already installed.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = nsclass_certs::tls_provider().install_default();
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(work)
 }
 

@@ -14,7 +14,7 @@ fn main() -> std::process::ExitCode {
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     // An error means that the process already has a TLS provider.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = nsclass_certs::tls_provider().install_default();
     let CommandLine { args, role, .. } = CommandLine::parse();
     run_process("nsclass-controller", args, |args, settings| run_as(role, args, settings, CancellationToken::new()))
 }

@@ -36,6 +36,7 @@ pub use handshake::served_certificate;
 pub use kinds::{Listed, Scopes, ServedKinds};
 pub use latch::Latch;
 pub use listen::listen;
+pub use nsclass_certs::tls_provider;
 pub use pair::{Look, LookError, PairMetrics, PairStatus, ServingPair};
 pub use places::Places;
 pub use process::run_process;

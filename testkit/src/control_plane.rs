@@ -55,7 +55,7 @@ impl ControlPlane {
     /// of its log.
     pub async fn start(options: Options) -> Result<Self> {
         // Fails if a provider is installed already, which is fine.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = nsclass_shared::runtime::tls_provider().install_default();
         let kubernetes = tokio::task::spawn_blocking(|| assets::find(&assets::KUBERNETES)).await??;
         let etcd = tokio::task::spawn_blocking(|| assets::find(&assets::ETCD)).await??;
         let dir = ScratchDir::new("nsclass-control-plane-")?;

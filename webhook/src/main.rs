@@ -7,6 +7,6 @@ use tokio_util::sync::CancellationToken;
 
 fn main() -> std::process::ExitCode {
     // Sets the TLS provider of the process. Fails only if one is already set.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = nsclass_shared::runtime::tls_provider().install_default();
     run_process("nsclass-webhook", Args::parse(), |args, settings| run(args, settings, CancellationToken::new()))
 }

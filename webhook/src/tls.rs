@@ -13,7 +13,6 @@ use anyhow::Context;
 use nsclass_shared::runtime::Latch;
 use rustls::{
     RootCertStore, ServerConfig,
-    crypto::ring,
     pki_types::{CertificateDer, pem::PemObject},
     server::{ResolvesServerCert, WebPkiClientVerifier},
 };
@@ -35,7 +34,7 @@ impl Tls {
     /// # Errors
     /// When the file cannot be read or has an invalid certificate.
     pub fn new(pair: Arc<dyn ResolvesServerCert>, client_ca: Option<&Path>) -> anyhow::Result<Self> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(nsclass_shared::runtime::tls_provider());
         let versions = ServerConfig::builder_with_provider(provider.clone()).with_safe_default_protocol_versions()?;
         let builder = match client_ca {
             None => versions.with_no_client_auth(),

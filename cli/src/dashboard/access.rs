@@ -41,7 +41,7 @@ impl Access {
     /// Creates a random token.
     pub(super) fn new(listens: SocketAddr) -> Result<Self> {
         let mut bytes = [0; 16];
-        let random = rustls::crypto::ring::default_provider().secure_random;
+        let random = nsclass_certs::tls_provider().secure_random;
         random.fill(&mut bytes).map_err(|_| anyhow!("the operating system has no random numbers"))?;
         Ok(Self { listens, token: hex(&bytes, bytes.len()) })
     }

@@ -18,7 +18,7 @@ pub(super) fn of(path: &Path) -> Option<&str> {
 /// Follows redirects, but not from HTTPS to HTTP.
 pub(super) fn open(url: &str) -> Result<impl Read + use<>> {
     // Fails if a provider is installed already, which is fine.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = nsclass_certs::tls_provider().install_default();
     let config = Agent::config_builder()
         .tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
         .https_only(url.starts_with("https://"))

@@ -8,7 +8,7 @@ use std::{
 use rustls::{
     ClientConfig, DigitallySignedStruct, Error, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
-    crypto::{WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature},
+    crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature},
     pki_types::{CertificateDer, ServerName, UnixTime},
 };
 use tokio::net::TcpStream;
@@ -26,7 +26,7 @@ pub async fn served_certificate(
     stream: TcpStream,
     host: ServerName<'static>,
 ) -> Result<CertificateDer<'static>, io::Error> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(nsclass_certs::tls_provider());
     let algorithms = provider.signature_verification_algorithms;
     let verifier = Arc::new(AcceptAny { algorithms, proved: Mutex::default() });
     let config = ClientConfig::builder_with_provider(provider)

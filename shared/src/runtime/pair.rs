@@ -21,7 +21,6 @@ use jiff::Timestamp;
 use nsclass_certs::pair::{CHAIN_FILE, KEY_FILE, Pair, PairError};
 use rustls::{
     ServerConfig,
-    crypto::ring,
     server::{ClientHello, ResolvesServerCert},
     sign::CertifiedKey,
 };
@@ -107,7 +106,7 @@ impl ServingPair {
     /// # Errors
     /// Never, because the built-in provider supports these versions.
     pub fn server_config(self: &Arc<Self>) -> Result<ServerConfig, rustls::Error> {
-        let builder = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
+        let builder = ServerConfig::builder_with_provider(Arc::new(nsclass_certs::tls_provider()));
         let versions = builder.with_safe_default_protocol_versions()?;
         Ok(versions.with_no_client_auth().with_cert_resolver(Arc::clone(self) as Arc<dyn ResolvesServerCert>))
     }

@@ -10,7 +10,6 @@ use anyhow::Result;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, KeyPair, SanType};
-use rustls::crypto::ring;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
@@ -96,7 +95,7 @@ impl ServingFiles {
     pub fn client_config(&self) -> Result<Arc<ClientConfig>> {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(self.ca.as_bytes())?)?;
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ClientConfig::builder_with_provider(Arc::new(nsclass_shared::runtime::tls_provider()))
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots)
             .with_no_client_auth();

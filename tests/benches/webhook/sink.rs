@@ -15,7 +15,6 @@ use axum::routing::post;
 use axum::serve::Listener;
 use axum::{Router, response::IntoResponse};
 use rustls::ServerConfig;
-use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
@@ -57,7 +56,7 @@ impl Listener for Tls {
 pub(crate) async fn serve(dir: &Path) -> Result<()> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_file_iter(dir.join("tls.crt"))?.collect();
     let key = PrivateKeyDer::from_pem_file(dir.join("tls.key"))?;
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ServerConfig::builder_with_provider(Arc::new(nsclass_shared::runtime::tls_provider()))
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(chain?, key)?;

@@ -81,7 +81,10 @@ impl Replica {
         for certificate in trusted {
             roots.add(certificate.clone())?;
         }
-        let config = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+        let config = ClientConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+            .with_safe_default_protocol_versions()?
+            .with_root_certificates(roots)
+            .with_no_client_auth();
         let stream = TcpStream::connect(self.address).await?;
         let connector = TlsConnector::from(Arc::new(config));
         let stream = connector.connect(self.address.ip().into(), stream).await?;

@@ -44,10 +44,13 @@ async fn socks(mut client: TcpStream, mut server: TcpStream) -> Result<()> {
 /// Serves until the test ends, and returns the URL. For TLS, it has the certificate of the API server.
 async fn start(terminal: &Terminal, scheme: &'static str) -> Result<String> {
     let pki = terminal.cp.dir().join("pki");
-    let tls = ServerConfig::builder().with_no_client_auth().with_single_cert(
-        vec![CertificateDer::from_pem_file(pki.join("serving.crt"))?],
-        PrivateKeyDer::from_pem_file(pki.join("serving.key"))?,
-    )?;
+    let tls = ServerConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(
+            vec![CertificateDer::from_pem_file(pki.join("serving.crt"))?],
+            PrivateKeyDer::from_pem_file(pki.join("serving.key"))?,
+        )?;
     let (tls, server) = (TlsAcceptor::from(Arc::new(tls)), terminal.cp.url().replace("https://", ""));
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let url = format!("{scheme}://user:p%40ss@{}", listener.local_addr()?);

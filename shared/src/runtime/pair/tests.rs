@@ -127,7 +127,7 @@ impl rustls::time_provider::TimeProvider for At {
 fn handshake(server: &Arc<ServerConfig>, version: &'static SupportedProtocolVersion, pair: &Files) -> Option<()> {
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(&pair.chain).ok()?).ok()?;
-    let client = ClientConfig::builder_with_details(Arc::new(ring::default_provider()), Arc::new(At(NOW)))
+    let client = ClientConfig::builder_with_details(Arc::new(nsclass_certs::tls_provider()), Arc::new(At(NOW)))
         .with_protocol_versions(&[version])
         .ok()?
         .with_root_certificates(roots)

@@ -22,6 +22,6 @@ struct Args {}
 async fn main() -> Result<()> {
     Args::parse();
     // Fails if a provider is installed already, which is fine.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = nsclass_shared::runtime::tls_provider().install_default();
     steps::play(&stage::Stage::start().await?).await
 }

@@ -51,12 +51,15 @@ async fn receiver(
     shutdown: &CancellationToken,
 ) -> Result<(SocketAddr, rcgen::Certificate)> {
     // Fails if a provider is installed already, which is fine.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = nsclass_shared::runtime::tls_provider().install_default();
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let address = listener.local_addr()?;
     let CertifiedKey { cert, signing_key } = generate_simple_self_signed(vec!["127.0.0.1".to_owned()])?;
     let key = PrivateKeyDer::Pkcs8(signing_key.serialize_der().into());
-    let tls = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![cert.der().clone()], key)?;
+    let tls = ServerConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(vec![cert.der().clone()], key)?;
     let receiver = Receiver::new(audit.clone(), token.into(), WritebackMetrics::new(&prometheus::Registry::new())?);
     tokio::spawn(serve(listener, tls, Arc::new(receiver), shutdown.clone()));
     Ok((address, cert))
@@ -273,7 +276,10 @@ async fn f52_idle_connections_do_not_block_audit_events() -> Result<()> {
     let (address, cert) = receiver(&audit, "right", &shutdown).await?;
     let mut roots = RootCertStore::empty();
     roots.add(cert.der().clone())?;
-    let client = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+    let client = ClientConfig::builder_with_provider(nsclass_shared::runtime::tls_provider().into())
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
     let (connector, name) = (TlsConnector::from(Arc::new(client)), ServerName::from(address.ip()));
     let mut connections = Vec::new();
     for _ in 0..64 {
