@@ -91,6 +91,7 @@ async fn upgrade(release: &Path) -> Result<()> {
         for field in KEPT.iter().filter(|field| old.pointer(field).is_some()) {
             ensure!(old.pointer(field) == new.pointer(field), "{field} of {name} has changed:\n{old}\n{new}");
         }
+        ensure!(flagged(old) == flagged(new), "the inventory of {name} has other flags:\n{old}\n{new}");
         ensure!(announced(old) == announced(new), "the removal of {name} has another time:\n{old}\n{new}");
     }
     for (name, object) in after.iter().filter(|(name, _)| !before.contains_key(*name)) {
@@ -192,6 +193,13 @@ async fn snapshot(cp: &ControlPlane) -> Result<BTreeMap<String, Value>> {
         all.insert(format!("{kind} {}/{}", object.namespace().unwrap_or_default(), object.name_any()), json!(object));
     }
     Ok(all)
+}
+
+/// The entries of an inventory that are in another namespace, and those that wait for their role.
+fn flagged(object: &Value) -> [Vec<&Value>; 2] {
+    let entries = || object["status"]["inventory"].as_array().into_iter().flatten();
+    ["elsewhere", "awaitsRole"]
+        .map(|flag| entries().filter(|entry| entry[flag] == true).map(|entry| &entry["name"]).collect())
 }
 
 /// The times at which a binding says that its objects are removed.

@@ -51,6 +51,11 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
     if has_exceptions {
         cp.apply_yaml(include_str!("exceptions.yaml")).await?;
     }
+    let has_values = names.contains("field v1alpha1/NamespaceClass spec.values");
+    if has_values {
+        config["policy"] = json!({ "permit": ["v1/ConfigMap in tools"] });
+        cp.apply_yaml(include_str!("values.yaml")).await?;
+    }
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
     let (config, _) = run(&controller, ["--config", &file, "--print-config"])?;
@@ -79,6 +84,9 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         until(&cp, CLASS, "halted", |status| status["haltedBy"].is_array()).await?;
         expire_and_keep_claims(&cp).await?;
         until(&cp, CLASS, "production", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
+    }
+    if has_values {
+        bind_missing_role(&cp).await?;
     }
     let committed = eventually("the ConfigMap is in Git", async || {
         let files = origin.files()?;
@@ -146,6 +154,13 @@ async fn expire_and_keep_claims(cp: &ControlPlane) -> Result<()> {
         Ok(())
     })
     .await
+}
+
+async fn bind_missing_role(cp: &ControlPlane) -> Result<()> {
+    until(cp, CLASS, "regional", is_ready).await?;
+    let edit = Patch::Merge(json!({ "spec": { "values": { "roleKind": "Role", "role": "missing" } } }));
+    World::new(cp, "record").classes().patch("regional", &PatchParams::default(), &edit).await?;
+    until(cp, CLASS, "regional", |status| status["namespaces"]["failing"] == 1).await
 }
 
 async fn serve_claims(cp: &ControlPlane) -> Result<()> {
