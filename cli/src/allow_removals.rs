@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp, Unit};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::Patch;
 use kube::{Api, Client};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, OptOutDelay};
+use nsclass_shared::api::{NamespaceClassBinding, OptOutDelay, v1alpha1::NamespaceClass};
 use nsclass_shared::names::ALLOW_REMOVALS_ANNOTATION;
 use nsclass_shared::text::url_segment;
 use serde_json::{Value, json};

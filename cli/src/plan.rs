@@ -34,7 +34,7 @@ use clap::{Args as ClapArgs, ValueEnum};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use nsclass_shared::api::{ClassSpec, NamespaceClassBinding};
+use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::ClassSpec};
 use nsclass_shared::claims::is_home;
 use nsclass_shared::names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL};
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
@@ -273,8 +273,7 @@ impl Edit {
             metadata.generation = old.and_then(|old| old.generation).map(|generation| generation + 1);
             // An apply keeps the status. A spec that differs only by the defaults of the API server is no new revision.
             let mut data = classes.get(name).map(|old| old.data.clone()).unwrap_or_default();
-            let spec =
-                |data: &Value| Some((ClassSpec::deserialize(&data["spec"]).ok()?, data["spec"]["values"].clone()));
+            let spec = |data: &Value| ClassSpec::deserialize(&data["spec"]).ok();
             if spec(&data).is_none_or(|old| Some(old) != spec(&class.data)) {
                 data["spec"] = class.data["spec"].clone();
             }

@@ -12,7 +12,7 @@ use anyhow::Result;
 use clap::Args as ClapArgs;
 use kube::api::{ApiResource, DynamicObject};
 use nsclass_manifests::kinds::{KindTable, Kinds, Scope as Place};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_shared::class::ReadClass;
 use nsclass_shared::class::finding::{Finding, Reason};
 use nsclass_shared::class::render::Rendered;

@@ -14,7 +14,7 @@ use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::text::url_segment;
 use serde_json::{Value, json};

@@ -7,7 +7,7 @@ use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject, Patch};
 use kube::{Api, Client};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_shared::names::SUSPEND_ANNOTATION;
 use nsclass_shared::text::url_segment;
 use serde_json::json;

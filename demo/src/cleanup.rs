@@ -14,7 +14,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::api::{DynamicObject, ListParams};
 use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::names::{controller_lease, writeback_lease};
 use nsclass_testkit::{OPERATOR_NAMESPACE, eventually_within};
 

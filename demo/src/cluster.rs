@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::discovery::{ApiCapabilities, Scope, pinned_kind};
 use kube::{Api, Client, Resource};
-use nsclass_shared::api::{InventoryEntry, NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{InventoryEntry, NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::mutex::lock;
 use serde::de::DeserializeOwned;
 

@@ -7,7 +7,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::api::{DynamicObject, ListParams};
 use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
+use nsclass_shared::api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass};
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::OPERATOR_NAMESPACE;
 

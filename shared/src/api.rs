@@ -7,6 +7,7 @@ mod binding;
 mod branch;
 mod claim;
 mod class;
+mod compatibility;
 mod condition;
 pub mod conditions;
 mod counts;
@@ -25,14 +26,16 @@ mod ttl;
 mod watch_rule;
 mod window;
 
-pub(crate) use binding::Unknown;
+pub(crate) use binding::EntryExtras;
 pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, ObjectsGone};
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
-pub use class::{Adoption, ClassSpec, ClassStatus, Drift, Immutable, NamespaceClass, OnDelete};
+pub use class::{Adoption, ClassStatus, Drift, Immutable, OnDelete};
+pub(crate) use class::{MAX_CLASS_VALUES, MAX_VALUE_LENGTH};
+#[allow(deprecated, reason = "for programs of earlier releases")]
+pub use compatibility::{ClassSpec, NamespaceClass};
 pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;
-pub(crate) use crd::{LONGEST_VALUE, MOST_VALUES};
 pub use crd::{crds, namespace_class_binding_crd, namespace_class_crd, writeback_crds};
 pub use delay::{BadDelay, OptOutDelay};
 pub use exception::{Exception, ExceptionCounts, ExceptionState};
@@ -52,3 +55,8 @@ pub use watch_rule::{
     Author, ClusterWatchRule, ClusterWatchRuleSpec, KindRule, TargetRef, WatchRule, WatchRuleSpec, WatchRuleStatus,
 };
 pub use window::{BadWindow, CommitWindow};
+
+/// A class with every field of its CRD.
+pub mod v1alpha1 {
+    pub use super::class::{ClassSpec, NamespaceClass};
+}

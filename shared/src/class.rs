@@ -4,6 +4,7 @@
 //! ([`crate::class::render`]). Both therefore accept the same classes (admission.md A04), and a class is parsed once,
 //! not once for each of its namespaces.
 
+mod annotations;
 pub mod budget;
 mod compose;
 pub mod copy;
@@ -40,6 +41,7 @@ pub(crate) mod wait_for;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::Value;
 
+pub use annotations::is_item_annotation;
 pub use compose::{Find, compose};
 pub use item::{CompiledItem, Leaf};
 pub(crate) use item::{bad_name, too_large};

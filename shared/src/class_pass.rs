@@ -18,7 +18,7 @@ use kube::core::DynamicObject;
 use crate::api::{Assessment, ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition};
 use crate::class::CompiledClass;
 use crate::class::selection::Selecting;
-use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, status_with_remark};
+use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, updated_status};
 use crate::config::Settings;
 use crate::kinds::Kinds;
 use crate::plan::pace::Waits;
@@ -208,7 +208,7 @@ impl<'a> ClassPass<'a> {
         let unlabelled = if is_accepted { self.unlabelled(&state) } else { Vec::new() };
         let awaits_labels = !unlabelled.is_empty();
         let namespaces = [usage.namespaces.clone(), unlabelled].concat();
-        let mut status = status_with_remark(before.as_ref(), &state, &namespaces, remark.as_deref(), now);
+        let mut status = updated_status(before.as_ref(), &state, &namespaces, remark.as_deref(), now);
         status.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
         status.conditions.extend(health.and_then(|health| health.condition));
         status.halted_by = Some(halted_by).filter(|names| !names.is_empty());

@@ -63,7 +63,7 @@ impl Blue {
     /// Renders the class `standard` with these items, or returns all findings.
     pub(crate) fn render(&self, items: &[Value]) -> Result<Rendered, Vec<Finding>> {
         let class = CompiledClass::compile("standard", items);
-        let rendered = class.render(&self.variables(), None, &scope, &GuardedKeys::default());
+        let rendered = class.render_under(&Policy::default(), &self.variables(), None, &scope, &GuardedKeys::default());
         let withheld = rendered.withheld.iter().flat_map(|withheld| &withheld.findings);
         let findings: Vec<Finding> = rendered.faults.iter().chain(withheld).cloned().collect();
         if findings.is_empty() { Ok(rendered) } else { Err(findings) }

@@ -11,7 +11,7 @@ use k8s_openapi::api::rbac::v1::ClusterRole;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
+use nsclass_shared::api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass};
 use nsclass_testkit::assets::{PS, find_debian};
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::{ControlPlane, Identity, OPERATOR_NAMESPACE, Options, Program, World};

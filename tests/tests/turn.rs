@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Secret};
 use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client, Resource, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
+use nsclass_shared::api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass};
 use nsclass_shared::names::{CLASS_LABEL, MANAGED_LABEL};
 use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, eventually};
 use serde_json::json;

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::api::{ApiResource, DynamicObject, ListParams, PostParams};
 use kube::{Api, ResourceExt};
 use nsclass_certs::{bundle, certificate::Certificate, verify::verify};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_shared::config::{CertificateSource, Config};
 use nsclass_shared::names::INSTANCE_LABEL;
 use serde_json::json;

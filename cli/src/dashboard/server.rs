@@ -22,7 +22,7 @@ use kube::api::ListParams;
 use kube::api::{ApiResource, DynamicObject};
 use kube::runtime::watcher::{self, Config};
 use kube::{Api, Resource};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL};
 use nsclass_shared::runtime::{WATCH_SECONDS, watch_in_pages};
 use nsclass_shared::scope::Selector;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Api, Client};
-use nsclass_shared::api::{NamespaceClass, crds};
+use nsclass_shared::api::{crds, v1alpha1::NamespaceClass};
 use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::GROUP;
 use nsclass_shared::scope::WatchedNamespace;

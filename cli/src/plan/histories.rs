@@ -8,7 +8,7 @@ use nsclass_histories::model::{CLASS, CLASSES, GUARDRAILS, Item, Mistake, NAMESP
 use nsclass_histories::server::Server;
 use nsclass_histories::view::View;
 use nsclass_histories::{World, operator, play_random};
-use nsclass_shared::api::{Host, NamespaceClass};
+use nsclass_shared::api::{Host, v1alpha1::NamespaceClass};
 use proptest::sample::select;
 
 use super::effect::{Action, Change, Effect};

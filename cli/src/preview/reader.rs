@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::conditions;
-use nsclass_shared::api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, Revision, get_condition, v1alpha1::NamespaceClass};
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::class::{CompiledItem, ReadClass};
 use nsclass_shared::config::Settings;

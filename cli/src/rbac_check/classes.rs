@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_shared::class::{CompiledClass, ReadClass};
 use serde_json::Value;
 

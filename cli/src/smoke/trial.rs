@@ -9,7 +9,7 @@ use anyhow::Result;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::api::{ApiResource, DynamicObject, PatchParams, PostParams};
 use kube::{Api, Client, Config};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::names::CLASS_LABEL;
 use serde_json::{Value, json};
 

@@ -16,7 +16,7 @@ use kube::{
 };
 use nsclass_shared::api::conditions;
 use nsclass_shared::{
-    api::{ClassStatus, NamespaceClass, NamespaceClassBinding, Revision, get_condition},
+    api::{ClassStatus, NamespaceClassBinding, Revision, get_condition, v1alpha1::NamespaceClass},
     backoff::random,
     class_pass::status::FinalizerChange,
     class_pass::{Caches, ClassOutcome, ClassPass, KeptRevisions, Leader},

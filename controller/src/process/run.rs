@@ -10,7 +10,7 @@ use kube::{
     runtime::{WatchStreamExt, reflector::store::Writer, watcher::Config as WatchConfig},
 };
 use nsclass_shared::{
-    api::{NamespaceClass, NamespaceClassBinding},
+    api::{NamespaceClassBinding, v1alpha1::NamespaceClass},
     config::Settings,
     names,
     runtime::{
@@ -61,18 +61,19 @@ use crate::{
 /// How long tasks may take to end after SIGTERM.
 const GRACE: Duration = Duration::from_secs(25);
 
-/// Runs until `shutdown`, SIGTERM or SIGINT.
+/// [`run_as`] with all roles.
 ///
 /// # Errors
-/// The cluster cannot be used, or a task failed.
+/// As [`run_as`].
+#[deprecated(since = "0.5.0", note = "use `run_as` with `Role::All`")]
 pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
     run_as(Role::All, args, settings, shutdown).await
 }
 
-/// The same in this role.
+/// Runs in this role until `shutdown`, SIGTERM or SIGINT.
 ///
 /// # Errors
-/// As [`run`].
+/// The cluster cannot be used, or a task failed.
 pub async fn run_as(role: Role, args: Args, settings: Settings, shutdown: CancellationToken) -> anyhow::Result<()> {
     let mut tasks = Supervisor::new(shutdown.clone());
     match role {

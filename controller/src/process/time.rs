@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use kube::{Api, ResourceExt, api::ListParams};
 use nsclass_shared::{
-    api::NamespaceClass,
+    api::v1alpha1::NamespaceClass,
     runtime::{Timeline, WentBack},
 };
 

@@ -15,7 +15,7 @@ use kube::{
 };
 pub use nsclass_shared::wanted::{Target, has_finalizer as is_protected};
 use nsclass_shared::{
-    api::{Assessment, NamespaceClass},
+    api::{Assessment, v1alpha1::NamespaceClass},
     class::{CompiledClass, copy::Source, guarded::GuardedKeys},
     config::Settings,
     identity::Gvk,

@@ -7,7 +7,7 @@ use http::Request;
 use http::header::CONTENT_TYPE;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use serde_json::{Value, json};
 
 use crate::contents::{Contents, value};

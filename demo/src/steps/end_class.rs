@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 use kube::Api;
 use kube::api::DeleteParams;
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 
 use crate::contents::Contents;
 use crate::demo::{Demo, ready};

@@ -4,7 +4,7 @@ use anyhow::{Result, bail, ensure};
 use kube::Api;
 use kube::api::{DynamicObject, PostParams};
 use kube::core::ApiResource;
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use serde_json::{Value, json};
 
 use crate::demo::Demo;

@@ -1,6 +1,8 @@
 //! `NamespaceClassBinding`: the durable record of what was applied in one namespace. `kubectl explain` shows these doc
 //! comments.
 
+mod extras;
+
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
@@ -8,7 +10,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::{CustomResource, KubeSchema};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde_json::Value;
+
+pub(crate) use extras::EntryExtras;
 
 use super::condition::MAX_CONDITIONS;
 use super::{Exception, FieldEntry, Host, OnDelete, OptOutDelay, Revision};
@@ -89,7 +93,7 @@ pub struct BindingSpec {
 /// What was applied in the namespace, and what is missing. Only the controller writes it.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = add_waits_until)]
+#[schemars(transform = extras::add_to_status_schema)]
 pub struct BindingStatus {
     /// The class that the namespace requests with its label `nsclass.io/name`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -160,35 +164,10 @@ pub struct BindingStatus {
     pub unknown: Unknown,
 }
 
-/// The field of the status with the time of a removal's turn. It is kept in [`BindingStatus::unknown`], because a new public field
-/// would break programs that build the struct.
-const WAITS_UNTIL: &str = "waitsUntil";
-/// The same for an entry of the inventory.
-const ELSEWHERE: &str = "elsewhere";
-
-fn add_waits_until(schema: &mut Schema) {
-    let description = "Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time.";
-    if let Some(properties) = schema.get_mut("properties") {
-        properties[WAITS_UNTIL] = json!({ "description": description, "type": "string", "format": "date-time" });
-    }
-}
-
 impl BindingStatus {
-    /// When it is the turn of the namespace, if a large removal waits for that.
-    pub fn waits_until(&self) -> Option<Timestamp> {
-        self.unknown.get(WAITS_UNTIL)?.as_str()?.parse().ok()
-    }
-
     /// The message of the condition `AccessRemains`, if access that should be gone is not.
     pub fn remaining_access(&self) -> Option<&str> {
         super::get_condition(&self.conditions, super::conditions::ACCESS_REMAINS).map(|it| it.message.as_str())
-    }
-
-    pub(crate) fn set_waits_until(&mut self, turn: Option<Timestamp>) {
-        match turn {
-            Some(turn) => self.unknown.insert(WAITS_UNTIL.to_owned(), turn.to_string().into()),
-            None => self.unknown.remove(WAITS_UNTIL),
-        };
     }
 
     /// Whether it records fields of the `ServiceAccount` `default`.
@@ -422,19 +401,8 @@ impl InventoryEntry {
         self.namespace.is_empty()
     }
 
-    /// Whether its class has put the object into another namespace than that of the binding (class.md C26).
-    pub fn is_elsewhere(&self) -> bool {
-        self.unknown.contains_key(ELSEWHERE)
-    }
-
     /// Whether the object would outlast the namespace of the binding.
     pub fn is_outside(&self) -> bool {
         self.is_cluster_scoped() || self.is_elsewhere()
-    }
-
-    /// This new entry in the binding of the namespace `home`.
-    pub(crate) fn for_namespace(mut self, home: &str) -> Self {
-        self.unknown.extend(self.identity().elsewhere(home).map(|_| (ELSEWHERE.to_owned(), true.into())));
-        self
     }
 }

@@ -1,17 +1,24 @@
 //! `NamespaceClass`, which admins write. `kubectl explain` shows these doc comments.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector};
 use kube::{CustomResource, KubeSchema, core::DynamicObject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::condition::conditions_schema;
 use super::{
     ClaimRules, Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProgress, counts::NamespaceCounts,
 };
 
+/// The most entries of `spec.values`, and the most characters of each.
+pub(crate) const MAX_CLASS_VALUES: usize = 100;
+pub(crate) const MAX_VALUE_LENGTH: usize = 4096;
+
 /// The objects that each namespace of this class gets, and how they are managed.
-#[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq)]
+#[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[kube(
     group = "nsclass.io",
     version = "v1alpha1",
@@ -61,6 +68,7 @@ use super::{
     )
 )]
 #[serde(rename_all = "camelCase")]
+#[non_exhaustive]
 pub struct ClassSpec {
     /// Names of other classes whose `resources` and `namespaceMetadata` this class has too. An item in `resources`
     /// replaces an included one with the same group, kind and name. Included items keep the settings `adoption`,
@@ -69,8 +77,8 @@ pub struct ClassSpec {
     #[schemars(length(min = 1, max = 20), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub includes: Vec<String>,
     /// The manifests of the objects that each namespace of the class gets: at most 100 items and 1 MiB in total,
-    /// including those of `includes`. Two items cannot be the same object (group, kind and name). Their order does not
-    /// matter. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
+    /// including those of `includes`. If several items are for the same object (group, kind, namespace and name), the first
+    /// whose `nsclass.io/when` matches is used. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
     ///
     /// String values can contain variables in double braces: `.Namespace.Name`, `.Namespace.UID`,
     /// `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default for a label or
@@ -79,8 +87,15 @@ pub struct ClassSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1, max = 100), extend("x-kubernetes-list-type" = "atomic"))]
     pub resources: Vec<Item>,
+    /// Constants that the items and `namespaceMetadata` of this class use as `.Values.<key>`. At most 100, each with at most
+    /// 4096 characters.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = MAX_CLASS_VALUES))]
+    #[schemars(extend("additionalProperties" = json!({ "type": "string", "maxLength": MAX_VALUE_LENGTH })))]
+    pub values: BTreeMap<String, String>,
     /// Labels and annotations that each namespace of the class gets itself, such as
-    /// `pod-security.kubernetes.io/enforce`. Values cannot contain variables. In the namespace, only users with the verb
+    /// `pod-security.kubernetes.io/enforce`. Values can use variables that tenants cannot set.
+    /// In the namespace, only users with the verb
     /// `manage` on its binding can change these keys. They are removed with the objects of the class.
     ///
     /// If another field manager already set one of the keys to another value, that key is not set, and the binding
@@ -225,3 +240,6 @@ impl ClassStatus {
         self.rollout.is_some() && self.revision != revision
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -7,12 +7,8 @@ use kube::CustomResourceExt;
 use serde_json::json;
 
 use super::{
-    ClusterWatchRule, GitProvider, GitTarget, NamespaceClaim, NamespaceClass, NamespaceClassBinding, WatchRule,
+    ClusterWatchRule, GitProvider, GitTarget, NamespaceClaim, NamespaceClassBinding, WatchRule, class::NamespaceClass,
 };
-
-/// The most entries of `spec.values`, and the most characters of each.
-pub(crate) const MOST_VALUES: usize = 100;
-pub(crate) const LONGEST_VALUE: usize = 4096;
 
 /// All definitions, in the order in which they are installed.
 pub fn crds() -> Vec<CustomResourceDefinition> {
@@ -30,23 +26,7 @@ pub fn writeback_crds() -> Vec<CustomResourceDefinition> {
 
 /// `namespaceclasses.nsclass.io`, with the status subresource.
 pub fn namespace_class_crd() -> CustomResourceDefinition {
-    let mut crd = polished(NamespaceClass::crd());
-    // `ClassSpec` cannot get further fields, because programs of earlier releases build it.
-    let values = json!({
-        "description": format!(
-            "Constants that the items and `namespaceMetadata` of this class use as `.Values.<key>`. At most {MOST_VALUES}, \
-             each with at most {LONGEST_VALUE} characters."
-        ),
-        "type": "object",
-        "maxProperties": MOST_VALUES,
-        "additionalProperties": { "type": "string", "maxLength": LONGEST_VALUE },
-    });
-    let schemas =
-        crd.spec.versions.iter_mut().filter_map(|version| version.schema.as_mut()?.open_api_v3_schema.as_mut());
-    for fields in schemas.filter_map(|schema| schema.properties.as_mut()?.get_mut("spec")?.properties.as_mut()) {
-        fields.insert("values".to_owned(), serde_json::from_value(values.clone()).unwrap_or_default());
-    }
-    crd
+    polished(NamespaceClass::crd())
 }
 
 /// `namespaceclassbindings.nsclass.io`, without the status subresource. With it, the API server would drop a status

@@ -8,7 +8,7 @@ use super::text;
 use crate::text::first_few;
 
 /// The longest value that is shown, in bytes. It is the limit for labels.
-const LONGEST_VALUE: usize = 63;
+const MAX_VALUE_LENGTH: usize = 63;
 
 /// A field and what is wrong with it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,7 +52,7 @@ impl Complaint {
         // Schema validation repeats the field.
         let rule = rule.strip_prefix(field).and_then(|rule| rule.strip_prefix(" in body ")).unwrap_or(rule);
         let value = text::quoted(rest).map(|(value, _)| value);
-        let value = value.filter(|value| field.starts_with("metadata.") && value.len() <= LONGEST_VALUE);
+        let value = value.filter(|value| field.starts_with("metadata.") && value.len() <= MAX_VALUE_LENGTH);
         Self { field: field.to_owned(), rule: rule.to_owned(), sort: sort.to_owned(), value, changed }
     }
 

@@ -12,6 +12,7 @@ use super::{Home, Rules};
 use crate::api::Drift;
 use crate::class::CompiledClass;
 use crate::class::guarded::GuardedKeys;
+use crate::class::policy::Policy;
 use crate::class::render::RenderedObject;
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
@@ -88,7 +89,12 @@ fn smallest(class: &CompiledClass<'_>, namespace: &WatchedNamespace, guarded: &G
             && spec["scopeSelector"].is_null()
             && leaves.flat_map(|leaf| leaf.template.variables()).all(|variable| guarded.trusts(variable))
     };
-    for quota in class.render(&variables, None, &|_: &Gvk| Scope::Namespaced, guarded).objects.iter().filter(is_firm) {
+    for quota in class
+        .render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, guarded)
+        .objects
+        .iter()
+        .filter(is_firm)
+    {
         let limits = quota.manifest["spec"]["hard"].as_object().into_iter().flatten();
         for (resource, limit) in limits.filter_map(|(resource, quantity)| amount(resource, quantity)) {
             cost.entry(resource).and_modify(|least| *least = limit.min(*least)).or_insert(limit);

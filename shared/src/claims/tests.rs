@@ -4,7 +4,7 @@ use kube::core::{ApiResource, DynamicObject};
 use serde_json::json;
 
 use super::*;
-use crate::api::{ClaimSpec, NamespaceClass};
+use crate::api::{ClaimSpec, v1alpha1::NamespaceClass};
 use crate::config::Config;
 use crate::testing::{manifest, scope};
 use crate::wanted::ClassSnapshot;

@@ -268,8 +268,8 @@ pub(super) fn compile<'t>(
         findings.push(item.warning(Reason::InvalidManifest, &path, message, "remove the field"));
     }
     let is_template = metadata::is_template(&manifest);
+    let wait_for = wait_for::read(&item, &manifest, &mut findings);
     metadata::strip(&mut manifest);
-    let wait_for = wait_for::take(&item, &mut manifest, &mut findings);
     let found = if is_template { leaves::find(&item, &manifest, values, room) } else { Found::default() };
     let Found { leaves, findings: mistakes, warning, uncounted } = found;
     let (repeats, misplaced) = repeat::find(&item, gvk.as_ref().map_or("", |gvk| &gvk.group), &manifest, &leaves);

@@ -1,14 +1,11 @@
 //! Checks the metadata of an item (class.md C15).
 
+use crate::class::annotations;
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
 use crate::json::Json;
 use crate::manifest::Manifest;
-use crate::names::{
-    ALLOW_EMPTY_ANNOTATION, DOMAIN, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, ITEM_ANNOTATIONS,
-    KEYS_ANNOTATION, ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION,
-    WHEN_ANNOTATION,
-};
+use crate::names::{DOMAIN, TEMPLATE_ANNOTATION, WHEN_ANNOTATION};
 use crate::scope::Selector;
 
 /// Metadata fields that a class can set.
@@ -76,40 +73,20 @@ fn entry(item: &ItemRef, field: &str, key: &str, value: &Json<'_>) -> Option<Fin
     if !is_ours(key) {
         return None;
     }
-    let choices: &[&str] = match key {
-        TEMPLATE_ANNOTATION | EXACT_ANNOTATION if field == "annotations" => &["true", "false"],
-        ON_DELETE_ANNOTATION if field == "annotations" => &["Delete", "Orphan"],
-        WHEN_ANNOTATION if field == "annotations" => {
-            let error = text.parse::<Selector>().err()?;
-            let remedy = "write a label selector as for kubectl, such as var.nsclass.io/size in (small, large)";
-            return invalid(error.to_string(), remedy.to_owned());
-        }
-        // `copy`, `list`, `repeat` and `wait_for` check these together with the rest of the item.
-        FROM_ANNOTATION
-        | KEYS_ANNOTATION
-        | FOR_EACH_ANNOTATION
-        | ALLOW_EMPTY_ANNOTATION
-        | WAIT_FOR_ANNOTATION
-        | WAIT_TIMEOUT_ANNOTATION
-            if field == "annotations" =>
-        {
-            return None;
-        }
-        _ => {
-            let known =
-                [&ITEM_ANNOTATIONS[..], &[ALLOW_EMPTY_ANNOTATION, WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION]]
-                    .concat()
-                    .join(", ");
-            return invalid(
-                format!("keys under {DOMAIN} are reserved for the operator"),
-                format!("remove it; items can have the annotations {known}"),
-            );
-        }
+    let Some(annotation) = annotations::ALL.iter().find(|annotation| field == "annotations" && annotation.key == key)
+    else {
+        let known: Vec<_> = annotations::ALL.iter().map(|annotation| annotation.key).collect();
+        return invalid(
+            format!("keys under {DOMAIN} are reserved for the operator"),
+            format!("remove it; items can have the annotations {}", known.join(", ")),
+        );
     };
-    if choices.contains(&text.as_ref()) {
-        return None;
+    if key == WHEN_ANNOTATION {
+        let remedy = "write a label selector as for kubectl, such as var.nsclass.io/size in (small, large)";
+        return invalid(text.parse::<Selector>().err()?.to_string(), remedy.to_owned());
     }
-    invalid(format!("must be {:?} or {:?}", choices[0], choices[1]), "correct the value".to_owned())
+    let [one, other] = annotation.choices.filter(|choices| !choices.contains(&text.as_ref()))?;
+    invalid(format!("must be {one:?} or {other:?}"), "correct the value".to_owned())
 }
 
 /// Whether a key belongs to `nsclass.io` or one of its subdomains.
@@ -133,12 +110,13 @@ pub(super) fn when(resource: &Json<'_>) -> Selector {
     text.and_then(|text| text.parse().ok()).unwrap_or_default()
 }
 
-/// Removes the status, and metadata fields that are null.
+/// Removes the status, metadata fields that are null, and annotations that do not reach the object.
 pub(super) fn strip(manifest: &mut Json<'_>) {
     if let Some(fields) = manifest.as_map_mut() {
         fields.remove("status");
         if let Some(metadata) = fields.get_mut("metadata").and_then(Json::as_map_mut) {
             metadata.retain(|value| !value.is_null());
+            annotations::strip(metadata);
         }
     }
 }

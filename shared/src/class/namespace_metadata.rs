@@ -4,7 +4,7 @@ use super::CompiledClass;
 use super::metadata::is_ours;
 use super::template::{OPEN, Template, Values, Variable};
 use super::variables::Variables;
-use crate::api::{FieldId, Host, LONGEST_VALUE, NamespaceMetadata};
+use crate::api::{FieldId, Host, MAX_VALUE_LENGTH, NamespaceMetadata};
 use crate::class::finding::{Finding, Reason};
 use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
@@ -21,7 +21,7 @@ impl CompiledClass<'_> {
             let variables = self.included_keys.get(id).map_or(*variables, |(class, _)| variables.in_class(class));
             let is_label = id.field == "labels";
             let keys = if is_label { &mut metadata.labels } else { &mut metadata.annotations };
-            let value = template.evaluate(LONGEST_VALUE, |variable| variables.get(variable));
+            let value = template.evaluate(MAX_VALUE_LENGTH, |variable| variables.get(variable));
             let message = match value.as_ref().map(|value| value.as_str().unwrap_or_default()) {
                 Ok(text) if is_label && !is_label_value(text) => format!("{} is not a label value", excerpt(text)),
                 Ok(text) => {
@@ -49,9 +49,11 @@ pub(super) fn fill(metadata: &mut NamespaceMetadata, values: &Values) -> Vec<Fin
             };
             let is_one_text = |template: Template| !template.is_typed() && template.list().is_empty();
             match values.filled(value) {
-                Ok(Json::Text(text)) if text.chars().count() > LONGEST_VALUE => {
-                    findings
-                        .push(error(&format!("this has more than {LONGEST_VALUE} characters"), "shorten its values"));
+                Ok(Json::Text(text)) if text.chars().count() > MAX_VALUE_LENGTH => {
+                    findings.push(error(
+                        &format!("this has more than {MAX_VALUE_LENGTH} characters"),
+                        "shorten its values",
+                    ));
                 }
                 Ok(Json::Text(text)) if Template::parse(&text).is_ok_and(is_one_text) => *value = text.into_owned(),
                 Ok(_) => findings.push(error("this must be one string", "remove | int, | bool or | each")),

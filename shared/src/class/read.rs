@@ -8,7 +8,7 @@ use thiserror::Error;
 use super::size::Budgets;
 use super::{CompiledClass, ItemSettings, namespace_metadata};
 use crate::api::{
-    Adoption, ClaimRules, ClassSpec, Drift, Immutable, NamespaceMetadata, OnDelete, OptOutDelay, Rollout,
+    Adoption, ClaimRules, Drift, Immutable, NamespaceMetadata, OnDelete, OptOutDelay, Rollout, v1alpha1::ClassSpec,
 };
 use crate::class::budget::MAX_OBJECT_BYTES;
 use crate::class::finding::{Finding, Reason};
@@ -39,8 +39,9 @@ impl Unreadable {
 /// A decoded and compiled class.
 #[derive(Debug, Clone)]
 pub struct ReadClass<'t> {
-    /// The settings. The fields that `compiled` has are empty.
-    pub spec: ClassSpec,
+    /// The [settings](Self::settings) in the type of earlier releases.
+    #[allow(deprecated, reason = "a released field keeps its type")]
+    pub spec: crate::api::ClassSpec,
     /// The items.
     pub compiled: CompiledClass<'t>,
 }
@@ -117,6 +118,11 @@ impl<'t> ReadClass<'t> {
         Self::of(spec, |resources, values| CompiledClass::of_items(name, resources, values))
     }
 
+    /// How the objects are managed. The fields that `compiled` has are empty.
+    pub fn settings(&self) -> ClassSpec {
+        self.spec.clone().into()
+    }
+
     fn of<R>(spec: SpecOf<R>, compile: impl FnOnce(R, &Values) -> CompiledClass<'t>) -> Self {
         let SpecOf {
             includes,
@@ -154,20 +160,9 @@ impl<'t> ReadClass<'t> {
         for item in &mut compiled.items {
             item.settings = ItemSettings { adoption, drift, immutable, on_delete: None };
         }
-        let spec = ClassSpec {
-            includes: Vec::new(),
-            resources: Vec::new(),
-            namespace_metadata: NamespaceMetadata::default(),
-            namespace_selector: None,
-            adoption,
-            drift,
-            on_delete,
-            immutable,
-            opt_out_delay,
-            rollout,
-            claims,
-        };
-        Self { spec, compiled }
+        let settings =
+            ClassSpec { adoption, drift, on_delete, immutable, opt_out_delay, rollout, claims, ..ClassSpec::default() };
+        Self { spec: settings.into(), compiled }
     }
 }
 
@@ -191,7 +186,7 @@ mod tests {
     fn over_budget(resources: &str) -> String {
         let text = format!(r#"{{"resources":{resources},"drift":"Report"}}"#);
         let class = ReadClass::of_text("std", &text).unwrap();
-        assert!(class.compiled.items().is_empty() && class.spec.drift == Drift::Report);
+        assert!(class.compiled.items().is_empty() && class.settings().drift == Drift::Report);
         crate::class::finding::sentences(class.compiled.findings())
     }
 

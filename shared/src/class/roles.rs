@@ -4,6 +4,7 @@ use super::finding::{Finding, Reason};
 use super::path::{FieldPath, Step};
 use super::rights::RBAC_GROUP;
 use super::{CompiledClass, CompiledItem};
+use crate::identity::Gvk;
 use crate::json::Json;
 use crate::text::excerpt;
 
@@ -37,20 +38,20 @@ impl CompiledClass<'_> {
 
     /// The role of this kind that a role binding names without variables, unless the class has it.
     fn role_of_others(&self, item: &CompiledItem<'_>, kind: &str) -> Option<String> {
-        is_role_binding(item).then(|| item.constant(&["roleRef", "kind"]))?.filter(|named| named == kind)?;
+        is_role_binding(item.gvk()).then(|| item.constant(&["roleRef", "kind"]))?.filter(|named| named == kind)?;
         let mut own = self.items().iter().filter(|item| item.gvk().kind == kind);
         item.constant(&["roleRef", "name"])
             .filter(|name| !own.any(|it| it.constant(&["metadata", "name"]).as_ref() == Some(name)))
     }
 }
 
-pub(super) fn is_role_binding(item: &CompiledItem<'_>) -> bool {
-    item.gvk().group == RBAC_GROUP && item.gvk().kind.ends_with("RoleBinding")
+pub(super) fn is_role_binding(gvk: &Gvk) -> bool {
+    gvk.group == RBAC_GROUP && gvk.kind.ends_with("RoleBinding")
 }
 
 /// Reports kinds of roles and subjects that do not exist. The schema allows any text there.
 pub(super) fn wrong_kinds(item: &CompiledItem<'_>) -> Vec<Finding> {
-    if !is_role_binding(item) {
+    if !is_role_binding(item.gvk()) {
         return Vec::new();
     }
     let check = |path: FieldPath, reference: &Json<'_>, kinds: &[&str]| {

@@ -20,14 +20,11 @@ pub(crate) struct WaitFor {
     pub(crate) timeout: Duration,
 }
 
-/// Takes both annotations out of an item, so that an edit of them rewrites no object.
-pub(super) fn take(item: &ItemRef, manifest: &mut Json<'_>, findings: &mut Vec<Finding>) -> Option<WaitFor> {
-    let annotations = manifest.as_map_mut()?.get_mut("metadata")?.as_map_mut()?.get_mut("annotations")?.as_map_mut()?;
-    let [condition, timeout] = [WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION].map(|key| {
-        let text = annotations.get(key)?.as_text()?.to_string();
-        annotations.remove(key);
-        Some(text)
-    });
+/// Reads both annotations of an item.
+pub(super) fn read(item: &ItemRef, manifest: &Json<'_>, findings: &mut Vec<Finding>) -> Option<WaitFor> {
+    let annotations = manifest.at(&["metadata", "annotations"])?;
+    let [condition, timeout] =
+        [WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION].map(|key| Some(annotations.get(key)?.as_text()?.to_string()));
     let (key, message, remedy) = match (condition, timeout.map(|text| text.parse::<OptOutDelay>()).transpose()) {
         (None, Ok(None)) => return None,
         (_, Err(error)) => (WAIT_TIMEOUT_ANNOTATION, error.to_string(), "correct the value"),

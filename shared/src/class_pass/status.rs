@@ -46,18 +46,19 @@ pub struct Selection {
     pub refused: Option<String>,
 }
 
-/// Updates the status of a class. `namespaces` are those that request it.
+/// [`updated_status`] without a remark.
+#[deprecated(since = "0.5.0", note = "use `updated_status`")]
 pub fn class_status(
     before: Option<&ClassStatus>,
     class: &ClassNow<'_>,
     namespaces: &[NamespaceSummary],
     now: Timestamp,
 ) -> ClassStatus {
-    status_with_remark(before, class, namespaces, None, now)
+    updated_status(before, class, namespaces, None, now)
 }
 
-/// The same with a remark about the canaries, for the condition `RolledOut`.
-pub(super) fn status_with_remark(
+/// Updates the status of a class. `namespaces` are those that request it. The condition `RolledOut` gets the `remark` about the canaries.
+pub fn updated_status(
     before: Option<&ClassStatus>,
     class: &ClassNow<'_>,
     namespaces: &[NamespaceSummary],
@@ -281,11 +282,11 @@ mod tests {
     #[test]
     fn the_message_names_the_first_few_failing_namespaces_and_counts_the_rest() {
         let bindings: Vec<_> = ["e", "d", "c", "b", "a", "z"].iter().map(|n| summary(n, *n == "z")).collect();
-        let status = class_status(None, &accepted(), &bindings, Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &accepted(), &bindings, None, Timestamp::UNIX_EPOCH);
         assert_eq!(status.namespaces, NamespaceCounts { total: 6, ready: 1, failing: 5 });
         let ready = get_condition(&status.conditions, "Ready").unwrap();
         insta::assert_snapshot!(ready.message, @"5 of 6 namespaces are not ready: a (NotOwned), b (NotOwned), c (NotOwned) and 2 more");
-        let again = class_status(Some(&status), &accepted(), &bindings, Timestamp::MAX);
+        let again = updated_status(Some(&status), &accepted(), &bindings, None, Timestamp::MAX);
         assert_eq!(again, status, "nothing new writes nothing");
     }
 
@@ -310,7 +311,8 @@ mod tests {
             (ClassNow { accepted: invalid, ..class(Wait::Applying) }, has(old, true), ["False", "False", "True"]),
             (ClassNow { suspended: true, ..class(Wait::Applying) }, has(old, true), ["False", "False", "False"]),
         ] {
-            let status = class_status(None, &class, &[has(new, true), namespace.clone()], Timestamp::UNIX_EPOCH);
+            let status =
+                updated_status(None, &class, &[has(new, true), namespace.clone()], None, Timestamp::UNIX_EPOCH);
             let said = ["Ready", "Reconciling", "Stalled"]
                 .map(|kind| &get_condition(&status.conditions, kind).unwrap().status);
             assert_eq!(said, expected, "{class:?} with {namespace:?}");
@@ -320,12 +322,12 @@ mod tests {
     #[test]
     fn c47_the_condition_counts_waiting_namespaces_and_says_how_to_stop_or_speed_up() {
         let removals = Some(Waits { namespaces: 12, until: Timestamp::from_second(1_800_000_000).unwrap() });
-        let status = class_status(None, &ClassNow { removals, ..accepted() }, &[], Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &ClassNow { removals, ..accepted() }, &[], None, Timestamp::UNIX_EPOCH);
         let said = get_condition(&status.conditions, "RemovalsWaiting").unwrap();
         insta::assert_snapshot!(said.message, @"12 namespaces wait for the objects of this class to be removed; the last one is due at 2027-01-15T08:00Z. To stop this, undo the change; to speed it up, run nsclass allow-removals std --for 1h");
-        let over = class_status(Some(&status), &accepted(), &[], Timestamp::MAX);
+        let over = updated_status(Some(&status), &accepted(), &[], None, Timestamp::MAX);
         assert_eq!(get_condition(&over.conditions, "RemovalsWaiting").unwrap().status, "False");
-        let never = class_status(None, &accepted(), &[], Timestamp::UNIX_EPOCH);
+        let never = updated_status(None, &accepted(), &[], None, Timestamp::UNIX_EPOCH);
         assert!(get_condition(&never.conditions, "RemovalsWaiting").is_none());
     }
 
@@ -333,14 +335,18 @@ mod tests {
     fn s35_namespaces_of_another_instance_are_reported_in_a_condition_of_our_own() {
         let elsewhere: Vec<_> = ["d", "c", "b", "a"].map(|name| (name.to_owned(), "green".to_owned())).into();
         let overlaps = ClassNow { elsewhere: &elsewhere, ..accepted() };
-        let status = class_status(None, &overlaps, &[], Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &overlaps, &[], None, Timestamp::UNIX_EPOCH);
         let said = get_condition(&status.conditions, "OtherInstance.blue").unwrap();
         insta::assert_snapshot!(said.message, @"instance blue skips namespaces that another instance manages: a (by green), b (by green), c (by green) and 1 more; exclude them from the scope of one of the instances");
         let theirs = ClassNow { instance: "green", ..accepted() };
-        assert_eq!(class_status(Some(&status), &theirs, &[], Timestamp::MAX), status, "the other leaves it as it is");
-        let over = class_status(Some(&status), &accepted(), &[], Timestamp::MAX);
+        assert_eq!(
+            updated_status(Some(&status), &theirs, &[], None, Timestamp::MAX),
+            status,
+            "the other leaves it as it is"
+        );
+        let over = updated_status(Some(&status), &accepted(), &[], None, Timestamp::MAX);
         assert_eq!(get_condition(&over.conditions, "OtherInstance.blue").unwrap().status, "False");
-        let never = class_status(None, &accepted(), &[], Timestamp::UNIX_EPOCH);
+        let never = updated_status(None, &accepted(), &[], None, Timestamp::UNIX_EPOCH);
         assert!(get_condition(&never.conditions, "OtherInstance.blue").is_none());
     }
 
@@ -348,12 +354,12 @@ mod tests {
     fn s60_a_class_names_the_namespaces_that_wait_for_a_licence() {
         let waits = |name: &str| NamespaceSummary { reason: "LicenceRequired".into(), ..summary(name, false) };
         let waiting = [waits("b"), waits("a"), summary("c", false)];
-        let status = class_status(None, &accepted(), &waiting, Timestamp::UNIX_EPOCH);
+        let status = updated_status(None, &accepted(), &waiting, None, Timestamp::UNIX_EPOCH);
         let said = get_condition(&status.conditions, "LicenceRequired").unwrap();
         insta::assert_snapshot!(said.message, @"namespaces wait for a licence: a, b. Remedy: create a Secret with a valid licence and the label nsclass.io/licence in the operator's namespace; nsclass licence show checks it.");
-        let over = class_status(Some(&status), &accepted(), &[], Timestamp::MAX);
+        let over = updated_status(Some(&status), &accepted(), &[], None, Timestamp::MAX);
         assert_eq!(get_condition(&over.conditions, "LicenceRequired").unwrap().status, "False");
-        let never = class_status(None, &accepted(), &[], Timestamp::UNIX_EPOCH);
+        let never = updated_status(None, &accepted(), &[], None, Timestamp::UNIX_EPOCH);
         assert!(get_condition(&never.conditions, "LicenceRequired").is_none());
     }
 

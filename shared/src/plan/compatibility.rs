@@ -26,6 +26,14 @@ pub fn protection(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
     super::as_last_applied(rendered, owner)
 }
 
+impl super::ClassFacts {
+    /// See [`Self::of_spec`].
+    #[deprecated(since = "0.5.0", note = "use `ClassFacts::of_spec`")]
+    pub fn of(generation: i64, spec: &crate::api::ClassSpec) -> Self {
+        Self::of_spec(generation, &spec.clone().into())
+    }
+}
+
 /// The status and the finalizer of a class; see [`crate::class_pass::status`].
 #[deprecated(since = "0.4.0", note = "use `class_pass::status`")]
 pub mod class_status {

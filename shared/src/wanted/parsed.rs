@@ -36,9 +36,10 @@ impl ParsedClass {
         let revision = Revision::of_spec(&spec_of_revision(spec));
         match ReadClass::of_value(name, spec.clone()) {
             Err(error) => Self { facts: None, compiled: Err(error.to_string()), rollout: None, revision },
-            Ok(ReadClass { spec, compiled }) => {
-                let facts = Some(ClassFacts::of(generation, &spec));
-                Self { facts, compiled: Ok(Arc::new(compiled)), rollout: spec.rollout, revision }
+            Ok(class) => {
+                let spec = class.settings();
+                let facts = Some(ClassFacts::of_spec(generation, &spec));
+                Self { facts, compiled: Ok(Arc::new(class.compiled)), rollout: spec.rollout, revision }
             }
         }
     }

@@ -65,7 +65,7 @@ pub(crate) fn rendered(class: &str, items: &[Value], namespace: &str, uid: &str)
     let compiled = CompiledClass::compile(class, items);
     let kinds = |_: &Gvk| Scope::Namespaced;
     let variables = Variables::live(namespace, uid, &empty, &empty, class);
-    let rendered = compiled.render(&variables, None, &kinds, &GuardedKeys::default());
+    let rendered = compiled.render_under(&Policy::default(), &variables, None, &kinds, &GuardedKeys::default());
     ensure!(rendered.withheld.is_empty() && rendered.faults.is_empty(), "{rendered:?}");
     Ok(rendering(rendered, &Policy::default(), &Owner { class, namespace, uid }).desired)
 }

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::core::{ApiResource, DynamicObject};
-use nsclass_shared::api::{Host, NamespaceClass, NamespaceClassBinding, Revision};
+use nsclass_shared::api::{Host, NamespaceClassBinding, Revision, v1alpha1::NamespaceClass};
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::class::selection::Selecting;
 use nsclass_shared::class_pass::status::FinalizerChange;

@@ -15,7 +15,7 @@ use kube::api::{PostParams, Request};
 use kube::client::Body;
 use kube::core::Status;
 use kube::{Client, Resource, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, crds};
+use nsclass_shared::api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass};
 use nsclass_testkit::ControlPlane;
 use serde_json::{Value, json};
 

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{PostParams, Request};
 use kube::{Api, Client, Resource, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, crds};
+use nsclass_shared::api::{crds, v1alpha1::NamespaceClass};
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::ControlPlane;
 use serde_json::Value;

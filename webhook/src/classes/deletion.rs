@@ -1,5 +1,6 @@
 //! The warning when a class is deleted that namespaces use (class.md C47).
 
+use nsclass_shared::class::ReadClass;
 use nsclass_shared::{
     api::OnDelete,
     class::{
@@ -48,12 +49,12 @@ pub(super) fn namespaces(class: &RawValue) -> Result<Option<usize>, Failure> {
 
 /// Describes what will happen and how to prevent it.
 pub(super) fn warning(namespaces: usize, class: &State<'_>) -> Finding {
-    let spec = class.class.as_ref().map(|class| &class.spec);
-    let (done, keep) = match spec.map(|spec| spec.on_delete).unwrap_or_default() {
+    let spec = class.class.as_ref().map(ReadClass::settings).unwrap_or_default();
+    let (done, keep) = match spec.on_delete {
         OnDelete::Delete => ("deleted", "keep"),
         OnDelete::Orphan => ("orphaned", "manage"),
     };
-    let delay = spec.map(|spec| spec.opt_out_delay).unwrap_or_default();
+    let delay = spec.opt_out_delay;
     let plural = if namespaces == 1 { "" } else { "s" };
     Finding {
         severity: Severity::Warning,

@@ -37,7 +37,7 @@ pub(super) fn includes<'s>(class: &'s State<'_>) -> &'s [String] {
 }
 
 pub(super) fn has_max_ttl(class: &State<'_>) -> bool {
-    class.class.as_ref().is_ok_and(|class| class.spec.claims.is_some_and(|rules| rules.max_ttl.is_some()))
+    class.class.as_ref().is_ok_and(|class| class.settings().claims.is_some_and(|rules| rules.max_ttl.is_some()))
 }
 
 /// Refuses a class that begins to include itself. One that was stored like this can still be edited.
@@ -69,7 +69,7 @@ impl Graph {
 
     /// Warnings about a rollout that protects less than it seems to.
     fn rollout_warnings(&self, name: &str, state: &State<'_>) -> Vec<Finding> {
-        let Some(class) = state.class.as_ref().ok().filter(|class| class.spec.rollout.is_some()) else {
+        let Some(class) = state.class.as_ref().ok().filter(|class| class.settings().rollout.is_some()) else {
             return Vec::new();
         };
         let skips = |(other, outline): &(&String, &Outline)| {

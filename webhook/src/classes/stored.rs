@@ -12,7 +12,7 @@ use kube::{
     runtime::watcher::{self, Event},
 };
 use nsclass_shared::{
-    api::NamespaceClass,
+    api::v1alpha1::NamespaceClass,
     class::rights::to_suspend,
     mutex::lock,
     runtime::{WATCH_SECONDS, watch_in_pages},
@@ -83,7 +83,7 @@ fn outline(object: &TextObject) -> Outline {
         includes: includes(&class).to_vec(),
         suspended: class.suspended,
         has_max_ttl: super::includes::has_max_ttl(&class),
-        has_rollout: class.class.as_ref().is_ok_and(|class| class.spec.rollout.is_some()),
+        has_rollout: class.class.as_ref().is_ok_and(|class| class.settings().rollout.is_some()),
         waits_for_health: class.class.as_ref().is_ok_and(|class| class.compiled.waits_for_health()),
         deleting: object.meta().deletion_timestamp.is_some(),
         to_suspend: to_suspend(&class),

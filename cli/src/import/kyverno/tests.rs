@@ -1,3 +1,4 @@
+use nsclass_shared::class::policy::Policy;
 use nsclass_shared::class::variables::Variables;
 
 use super::*;
@@ -448,7 +449,13 @@ fn given(import: &Imports) -> String {
         let annotations = (name == "t-dev").then(|| ("users".to_owned(), "X,Y".to_owned())).into_iter().collect();
         if class.selector().unwrap().matches(&labels) {
             let variables = Variables::live(name, "u", &labels, &annotations, "team");
-            let rendered = class.render(&variables, None, &|gvk: &Gvk| scope(&KindTable::builtin(), gvk), &guarded);
+            let rendered = class.render_under(
+                &Policy::default(),
+                &variables,
+                None,
+                &|gvk: &Gvk| scope(&KindTable::builtin(), gvk),
+                &guarded,
+            );
             assert_eq!(rendered.withheld, []);
             all.extend(rendered.objects.iter().map(|object| format!("{name}/{}", object.name)));
         }

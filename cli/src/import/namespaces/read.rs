@@ -5,7 +5,7 @@ use kube::api::{ApiResource, DynamicObject, ObjectList, Request};
 use kube::discovery::{ApiGroup, Discovery, Scope};
 use kube::{Api, Client};
 use nsclass_manifests::kinds::{KindTable, Kinds};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_shared::class::rights::RBAC_GROUP;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::runtime::KeepManagedFields;

@@ -3,6 +3,7 @@ use std::fmt::Write;
 
 use nsclass_shared::class::ReadClass;
 use nsclass_shared::class::guarded::GuardedKeys;
+use nsclass_shared::class::policy::Policy;
 use nsclass_shared::class::variables::Variables;
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
@@ -404,7 +405,8 @@ fn c93_a_second_run_refuses_to_leave_a_key_of_the_first() {
 fn for_new_namespace(class: &Value) -> String {
     let (class, none) = (ReadClass::of_value("team", class["spec"].clone()).unwrap().compiled, BTreeMap::new());
     let variables = Variables::live("new", "", &none, &none, "team");
-    let rendered = class.render(&variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
+    let rendered =
+        class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
     json!(rendered.objects.iter().map(|object| &object.manifest).collect::<Vec<_>>()).to_string()
 }
 
@@ -528,7 +530,7 @@ proptest! {
             let keys = |map: &str| serde_json::from_value(patches[*name]["metadata"][map].clone()).unwrap_or_default();
             let (labels, annotations): (_, BTreeMap<String, String>) = (keys("labels"), keys("annotations"));
             let variables = Variables::live(name, "", &labels, &annotations, "team");
-            let rendered = class.render(&variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
+            let rendered = class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
             let exceptions: Vec<&str> = annotations.get("nsclass.io/except").iter().flat_map(|it| it.split(',')).collect();
             let is_managed = |gvk: &Gvk, name: &str| !exceptions.contains(&format!("{}/{name}", gvk.kind).as_str());
             let mut failing = rendered.withheld.iter().chain(&rendered.left_out);

@@ -3,6 +3,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::api::{Adoption, Drift, Immutable, OnDelete};
+use crate::class::policy::Policy;
 use crate::class::variables::Variables;
 use crate::class::{ItemSettings, ReadClass};
 use crate::testing::{config_map, manifest, scope};
@@ -151,7 +152,7 @@ fn c62_the_author_of_a_class_cannot_choose_the_class_name_in_included_items() {
     let all = composed(&[("team", team), ("base", json!({ "resources": map("a") }))]);
     let none = BTreeMap::new();
     let variables = Variables::live("blue", "u-1", &none, &none, "team");
-    let rendered = all.render(&variables, Some(&variables), &scope, &GuardedKeys::default());
+    let rendered = all.render_under(&Policy::default(), &variables, Some(&variables), &scope, &GuardedKeys::default());
     let classes: Vec<&Value> = rendered.objects.iter().map(|object| &object.manifest["data"]["class"]).collect();
     assert_eq!(classes, ["team", "base"]);
 }

@@ -3,6 +3,7 @@ use serde_json::json;
 use super::*;
 use crate::class::CompiledClass;
 use crate::class::guarded::GuardedKeys;
+use crate::class::policy::Policy;
 use crate::class::render::Rendered;
 use crate::testing::{Blue, config_map, group, role_binding, scope, verdict};
 
@@ -20,7 +21,13 @@ fn after(lists: &[&str]) -> Rendered {
         CompiledClass::compile("standard", &[each(ADMINS, "{{ .Item | lower }}"), config_map("about", json!({}))]);
     lists.iter().fold(Rendered::default(), |last, list| {
         let last = Variables::recorded("blue", "u-1", &last.values, "standard");
-        class.render(&Blue::annotated([(ADMINS, list)]).variables(), Some(&last), &scope, &GuardedKeys::default())
+        class.render_under(
+            &Policy::default(),
+            &Blue::annotated([(ADMINS, list)]).variables(),
+            Some(&last),
+            &scope,
+            &GuardedKeys::default(),
+        )
     })
 }
 

@@ -39,7 +39,6 @@ pub(super) struct Made {
 pub(super) fn make(
     item: &CompiledItem<'_>,
     kinds: &dyn Kinds,
-    scope: Scope,
     variables: &Variables<'_>,
     today: Option<&Variables<'_>>,
 ) -> Made {
@@ -76,10 +75,9 @@ pub(super) fn make(
         made.errors.extend(bad_name(item.item_ref(), item.gvk(), name));
         made.errors.extend(placement::check_rendered(item, &manifest, variables.namespace()));
     }
-    made.object = made
-        .errors
-        .is_empty()
-        .then(|| place(item, scope, manifest, item.target().as_deref().unwrap_or(variables.namespace())));
+    made.object = made.errors.is_empty().then(|| {
+        place(item, kinds.scope(item.gvk()), manifest, item.target().as_deref().unwrap_or(variables.namespace()))
+    });
     made
 }
 

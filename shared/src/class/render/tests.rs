@@ -202,7 +202,7 @@ fn c50_recorded_values_give_the_same_result_with_different_defaults() {
     let first = Blue::labelled([("a", "old"), ("unused", "x")]).render(&items).unwrap();
     assert_eq!(first.values, BTreeMap::from([(".Namespace.Labels.a".to_owned(), "old".to_owned())]));
     let recorded = Variables::recorded("blue", "u-1", &first.values, "standard");
-    assert_eq!(class.render(&recorded, None, &scope, &GuardedKeys::default()), first);
+    assert_eq!(class.render_under(&Policy::default(), &recorded, None, &scope, &GuardedKeys::default()), first);
 }
 
 /// Templates with one annotation each, and any text as values.
@@ -261,7 +261,7 @@ proptest! {
     fn c50_recorded_values_give_the_same_result(data in any_data(), a in any_text(), b in any_text()) {
         let class = CompiledClass::compile("standard", &[config_map("about", json!({ "data": data }))]);
         let blue = Blue::annotated([("a", &a), ("b", &b)]);
-        let render = |variables: &Variables<'_>| class.render(variables, None, &scope, &GuardedKeys::default());
+        let render = |variables: &Variables<'_>| class.render_under(&Policy::default(), variables, None, &scope, &GuardedKeys::default());
         let first = render(&blue.variables());
         let recorded = Variables::recorded("blue", "u-1", &first.values, "standard");
         prop_assert_eq!(render(&recorded), first);
@@ -293,7 +293,13 @@ fn c60_an_item_with_a_selector_is_rendered_only_where_it_matches() {
         let names: Vec<&str> = rendered.objects.iter().map(|object| object.name.as_str()).collect();
         assert_eq!(names, expected, "{labels:?}");
         let recorded = Variables::recorded("blue", "u-1", &rendered.values, "standard");
-        let again = CompiledClass::compile("standard", &items).render(&recorded, None, &scope, &GuardedKeys::default());
+        let again = CompiledClass::compile("standard", &items).render_under(
+            &Policy::default(),
+            &recorded,
+            None,
+            &scope,
+            &GuardedKeys::default(),
+        );
         assert_eq!(again, rendered, "the recorded values are enough to render it again");
     }
 }
@@ -305,7 +311,7 @@ fn c60_a_label_that_tenants_can_set_does_not_keep_an_item_away() {
     let blue = Blue::labelled([("tier", "free")]);
     let rendered = |guarded: &[&str]| {
         let guarded = GuardedKeys::new(guarded).unwrap();
-        class.render(&blue.variables(), None, &scope, &guarded).withheld
+        class.render_under(&Policy::default(), &blue.variables(), None, &scope, &guarded).withheld
     };
     let withheld = rendered(&[]);
     assert_eq!(withheld[0].name.as_deref(), Some("quota"), "its object is kept");

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::class::CompiledClass;
 use crate::class::guarded::GuardedKeys;
+use crate::class::policy::Policy;
 use crate::class::render::{Rendered, RenderedObject};
 use crate::class::variables::Variables;
 use crate::testing::{Blue, group, role_binding, scope, verdict};
@@ -40,7 +41,7 @@ fn after(item: Value, states: &[(&str, &str, bool)]) -> Rendered {
     states.iter().fold(Rendered::default(), |last, (admins, robots, has_note)| {
         let last = Variables::recorded("blue", "u-1", &last.values, "standard");
         let blue = Blue::annotated([(ADMINS, *admins), (ROBOTS, *robots), (if *has_note { "note" } else { "x" }, "")]);
-        class.render(&blue.variables(), Some(&last), &scope, &GuardedKeys::default())
+        class.render_under(&Policy::default(), &blue.variables(), Some(&last), &scope, &GuardedKeys::default())
     })
 }
 
@@ -103,7 +104,10 @@ fn c50_an_invalid_peer_is_left_out_and_keeps_no_other() {
 #[test]
 fn c50_a_grant_that_cannot_be_rendered_follows_its_keys_right_after_a_switch() {
     let (class, blue) = (CompiledClass::compile("standard", &[binding()]), Blue::annotated([(ADMINS, "a")]));
-    assert_eq!(subjects(&class.render(&blue.variables(), None, &scope, &GuardedKeys::default())), "a on-call");
+    assert_eq!(
+        subjects(&class.render_under(&Policy::default(), &blue.variables(), None, &scope, &GuardedKeys::default())),
+        "a on-call"
+    );
 }
 
 #[test]

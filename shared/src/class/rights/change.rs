@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use super::{Needed, Object, Right, Verb, WRITES, on_kind, rights_of};
-use crate::api::ClassSpec;
+use crate::api::v1alpha1::ClassSpec;
 use crate::class::{CompiledItem, ReadClass, Unreadable};
 use crate::identity::{GroupKind, Gvk};
 use crate::names::{GROUP, VERSION};
@@ -56,8 +56,8 @@ impl<'t> State<'t> {
     }
 
     /// Everything except the items that decides how objects are managed.
-    fn keeping(&self) -> (Option<&ClassSpec>, bool, bool) {
-        (self.class.as_ref().ok().map(|class| &class.spec), self.suspended, self.protected)
+    fn keeping(&self) -> (Option<ClassSpec>, bool, bool) {
+        (self.class.as_ref().ok().map(ReadClass::settings), self.suspended, self.protected)
     }
 
     fn removals_until(&self) -> Option<Timestamp> {

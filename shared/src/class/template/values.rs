@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use super::{Function, OPEN, Segment, Template, TemplateError, VariableError, parse};
-use crate::api::{LONGEST_VALUE, MOST_VALUES};
+use crate::api::{MAX_CLASS_VALUES, MAX_VALUE_LENGTH};
 use crate::class::budget::MAX_CLASS_BYTES;
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::FieldPath;
@@ -60,11 +60,11 @@ impl Values {
         let is_key = |key: &str| {
             (1..=63).contains(&key.len()) && key.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it))
         };
-        let (message, remedy) = if self.by_key.len() > MOST_VALUES
-            || self.by_key.values().any(|it| it.chars().count() > LONGEST_VALUE)
+        let (message, remedy) = if self.by_key.len() > MAX_CLASS_VALUES
+            || self.by_key.values().any(|it| it.chars().count() > MAX_VALUE_LENGTH)
         {
             (
-                format!("a class can have {MOST_VALUES} values of {LONGEST_VALUE} characters each"),
+                format!("a class can have {MAX_CLASS_VALUES} values of {MAX_VALUE_LENGTH} characters each"),
                 "use fewer or shorter ones",
             )
         } else if self.used.get() > MAX_CLASS_BYTES {
@@ -78,7 +78,7 @@ impl Values {
 
     pub(super) fn get(&self, key: &str) -> Result<String, VariableError> {
         self.by_key.get(key).map(|text| self.counted(|| Some(text.clone()))).ok_or_else(|| {
-            let meant = nearest(key, self.by_key.keys().take(MOST_VALUES).map(String::as_str));
+            let meant = nearest(key, self.by_key.keys().take(MAX_CLASS_VALUES).map(String::as_str));
             let spelled = |key: &str| format!("{}{key}", Self::PREFIX);
             VariableError::Unknown { name: excerpt(&spelled(key)), meant: meant.map(spelled) }
         })

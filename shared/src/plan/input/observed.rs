@@ -12,8 +12,8 @@ use serde_json::Value;
 use crate::plan::{Failure, ObjectRef, Search, live::host};
 use crate::{
     api::{
-        Adoption, BindingStatus, ClassSpec, Drift, FieldId, Host, NamespaceClassBinding, NamespaceMetadata, OnDelete,
-        OptOutDelay, Revision,
+        Adoption, BindingStatus, Drift, FieldId, Host, NamespaceClassBinding, NamespaceMetadata, OnDelete, OptOutDelay,
+        Revision, v1alpha1::ClassSpec,
     },
     class::{IncludedKeys, ItemSettings, finding::Finding, rank::Rank, render::gives_access},
     config::NamespaceFinalizer,
@@ -189,7 +189,7 @@ impl ClassFacts {
     }
 
     /// The settings of this generation of a class.
-    pub fn of(generation: i64, spec: &ClassSpec) -> Self {
+    pub fn of_spec(generation: i64, spec: &ClassSpec) -> Self {
         Self {
             generation,
             revision: None,

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::api::{FieldEntry, FieldId, Host};
-use crate::names::ITEM_ANNOTATIONS;
+use crate::class::is_item_annotation;
 use crate::plan::{LiveObject, ObjectRef};
 use crate::text::excerpt;
 
@@ -21,7 +21,7 @@ pub(crate) fn fields(host: Host, manifest: &Value) -> Result<Vec<(FieldId, Strin
     let mut all = Vec::new();
     for map in MAPS {
         let entries = manifest["metadata"][map].as_object().into_iter().flatten();
-        for (key, value) in entries.filter(|(key, _)| !ITEM_ANNOTATIONS.contains(&key.as_str())) {
+        for (key, value) in entries.filter(|(key, _)| !is_item_annotation(key)) {
             let value = value.as_str().ok_or_else(|| format!("the value of {} must be a string", excerpt(key)))?;
             all.push((FieldId::new(host, map, key), value.to_owned()));
         }

@@ -34,7 +34,7 @@ pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>, rank: Rank) -> Result
 /// Fails a role binding that gives nothing. A missing `Role` counts only after a change of roles, because tenants may create it later.
 async fn check_role(pass: &mut Pass<'_, impl Cluster>, desired: &Desired) -> Result<(), Stop> {
     let role = role_of(&desired.manifest);
-    let awaits = pass.records.object(&desired.identity).is_some_and(ObjectRecord::awaits_role);
+    let awaits = pass.records.object(&desired.identity).is_some_and(|record| record.extras.awaits_role);
     let is_missing = match &*role.kind {
         // A role of the class has its own failure.
         _ if pass.intent().rendering().is_some_and(|class| class.has(&role)) => false,
@@ -49,7 +49,7 @@ async fn check_role(pass: &mut Pass<'_, impl Cluster>, desired: &Desired) -> Res
         let Refusal { reason, message } = missing_role(&role);
         pass.fail(Some(&desired.identity), reason, message);
     } else if let Some(record) = pass.records.object_mut(&desired.identity) {
-        record.set_awaits_role(false);
+        record.extras.awaits_role = false;
     }
     Ok(())
 }

@@ -41,7 +41,7 @@ impl Records {
             // Without the whole class, what was released and what is released now counts.
             let was_ours = || {
                 let mut recorded =
-                    self.objects.iter().filter(|it| !it.is_elsewhere).map(|it| &it.identity).chain(&account);
+                    self.objects.iter().filter(|it| !it.extras.is_elsewhere).map(|it| &it.identity).chain(&account);
                 released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
             };
             let is_in_class = in_class.iter().any(|(kind, name)| names(entry, kind, name));

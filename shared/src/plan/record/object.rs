@@ -2,12 +2,10 @@
 
 use super::fate::Fate;
 use super::lifecycle::Lifecycle;
-use crate::api::{InventoryEntry, Unknown};
+use crate::api::{EntryExtras, InventoryEntry};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::ObjectRef;
-
-const AWAITS_ROLE: &str = "awaitsRole";
 
 /// An object of the inventory.
 #[derive(Clone, Debug)]
@@ -19,9 +17,7 @@ pub(crate) struct ObjectRecord {
     pub(crate) lifecycle: Lifecycle,
     /// It is a grant that goes whatever else is wrong. Stored as `revoked`.
     pub(crate) is_withdrawn: bool,
-    /// It is in another namespace than that of the binding. Stored among the unknown fields.
-    pub(crate) is_elsewhere: bool,
-    unknown: Unknown,
+    pub(crate) extras: EntryExtras,
 }
 
 /// What is known of the live object.
@@ -111,8 +107,7 @@ impl ObjectRecord {
             state: State::read(entry),
             lifecycle: Lifecycle::read(entry.on_delete, &entry.from, entry.going, &entry.class),
             is_withdrawn: entry.revoked,
-            is_elsewhere: entry.is_elsewhere(),
-            unknown: entry.unknown.clone(),
+            extras: entry.extras(),
         }
     }
 
@@ -128,8 +123,7 @@ impl ObjectRecord {
             going,
             class,
             revoked: self.is_withdrawn,
-            unknown: self.unknown.clone(),
-            ..InventoryEntry::reserved(&self.identity, &self.version)
+            ..InventoryEntry::reserved(&self.identity, &self.version).with_extras(&self.extras)
         }
     }
 
@@ -139,22 +133,12 @@ impl ObjectRecord {
             && entry.on_delete == self.lifecycle.retention.rule()
             && (entry.applied.is_empty() || self.state.hashes().is_some())
             && (entry.uid.is_empty() || self.state.uid().is_some())
-            && (entry.unknown.contains_key(AWAITS_ROLE) || !self.awaits_role())
-    }
-
-    /// Whether it is a role binding that was replaced for another role, and that role has not been seen yet.
-    pub(crate) fn awaits_role(&self) -> bool {
-        self.unknown.contains_key(AWAITS_ROLE)
-    }
-
-    pub(crate) fn set_awaits_role(&mut self, awaits: bool) {
-        self.unknown.remove(AWAITS_ROLE);
-        self.unknown.extend(awaits.then(|| (AWAITS_ROLE.to_owned(), true.into())));
+            && (!self.extras.awaits_role || entry.extras().awaits_role)
     }
 
     /// Whether it would outlast its namespace, so that the operator must delete it.
     pub(crate) fn is_outside(&self) -> bool {
-        self.is_elsewhere || self.identity.namespace.is_none()
+        self.extras.is_elsewhere || self.identity.namespace.is_none()
     }
 
     pub(crate) fn reference(&self) -> ObjectRef {
@@ -198,6 +182,7 @@ mod tests {
         ];
         let others = json!({
             "onDelete": "Orphan", "from": "base", "going": true, "class": "team", "revoked": true, "later": 1,
+            "elsewhere": true, "awaitsRole": true,
         });
         let others = others.as_object().unwrap();
         for (fields, state) in states {

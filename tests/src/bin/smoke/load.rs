@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail, ensure};
 use kube::api::{DynamicObject, PostParams};
 use kube::core::ApiResource;
 use kube::{Api, Client};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_testkit::{ControlPlane, Identity};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;

@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::{DeleteParams, DynamicObject, ListParams, LogParams};
 use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding, get_condition};
+use nsclass_shared::api::{NamespaceClassBinding, get_condition, v1alpha1::NamespaceClass};
 use nsclass_testkit::audit::Mark;
 use nsclass_testkit::node::Node;
 use nsclass_testkit::{ControlPlane, Identity, Screen};

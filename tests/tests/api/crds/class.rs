@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{Patch, PatchParams};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use serde_json::json;
 
 use super::{class, class_of, client, config_map, create_class, ensure_refused};

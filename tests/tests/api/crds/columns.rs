@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use http::{Request, header::ACCEPT};
 use kube::api::{Patch, PatchParams};
 use kube::{Api, Client, Resource};
-use nsclass_shared::api::{NamespaceClass, NamespaceClassBinding};
+use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
 use serde_json::{Value, json};
 
 use super::binding::binding;

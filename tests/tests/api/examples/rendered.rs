@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::discovery::{self, pinned_kind};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::NamespaceClass;
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_shared::class::CompiledClass;
 use nsclass_shared::class::finding::sentences;
 use nsclass_shared::class::guarded::GuardedKeys;
@@ -61,7 +61,13 @@ fn namespace_of(class: &str) -> Result<Namespace> {
 fn render(class: &CompiledClass<'_>, namespace: &Namespace, kinds: &Discovered) -> Result<Rendered> {
     let name = namespace.name_any();
     let variables = Variables::live(&name, "a-uid", namespace.labels(), namespace.annotations(), class.name());
-    let rendered = class.render(&variables, None, &|gvk: &Gvk| kinds.scope(gvk), &GuardedKeys::default());
+    let rendered = class.render_under(
+        &Policy::default(),
+        &variables,
+        None,
+        &|gvk: &Gvk| kinds.scope(gvk),
+        &GuardedKeys::default(),
+    );
     ensure!(rendered.withheld.is_empty() && rendered.faults.is_empty(), "{rendered:?}");
     Ok(rendered)
 }

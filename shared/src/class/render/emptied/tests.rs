@@ -8,6 +8,7 @@ use super::*;
 use crate::class::CompiledClass;
 use crate::class::finding::sentences;
 use crate::class::guarded::GuardedKeys;
+use crate::class::policy::Policy;
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
 use crate::kinds::Scope;
@@ -22,7 +23,8 @@ fn render([version, kind]: [&str; 2], mut item: Value, list: &str) -> Result<Val
     let (none, keys) = (BTreeMap::new(), BTreeMap::from([("var.nsclass.io/list".to_owned(), list.to_owned())]));
     let (class, variables) =
         (CompiledClass::compile("std", &[item]), Variables::live("pay", "uid", &none, &keys, "std"));
-    let mut rendered = class.render(&variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
+    let mut rendered =
+        class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
     rendered
         .objects
         .pop()

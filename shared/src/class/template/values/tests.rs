@@ -24,7 +24,9 @@ fn findings(class: &ReadClass<'_>) -> String {
 fn data(class: &ReadClass<'_>) -> Value {
     let labels = BTreeMap::from([("zone".to_owned(), "b".to_owned())]);
     let variables = Variables::live("pay", "uid", &labels, &labels, "std");
-    class.compiled.render(&variables, None, &scope, &GuardedKeys::default()).objects[0].manifest["data"].take()
+    class.compiled.render_under(&Policy::default(), &variables, None, &scope, &GuardedKeys::default()).objects[0]
+        .manifest["data"]
+        .take()
 }
 
 #[test]
@@ -42,7 +44,7 @@ fn c28_values_take_functions_and_types_and_a_default_takes_a_variable() {
 
 #[test]
 fn c28_mistakes_with_values_are_named() {
-    let long = json!({ "a": "x".repeat(LONGEST_VALUE) });
+    let long = json!({ "a": "x".repeat(MAX_VALUE_LENGTH) });
     for (values, data, words) in [
         (json!({ "region": "a" }), json!("{{ .Values.region }}{{ .Values.regoin }}"), "write .Values.region"),
         (json!({}), json!(r#"{{ .Values.a | default "b" }}"#), "spec.values"),
@@ -65,7 +67,8 @@ fn c28_a_value_in_a_condition_switches_an_item() {
         let spec = json!({ "values": { "a": value }, "resources": [{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata }] });
         let (class, variables) =
             (ReadClass::of_value("std", spec).unwrap(), Variables::live("pay", "uid", &labels, &labels, "std"));
-        let rendered = class.compiled.render(&variables, None, &scope, &GuardedKeys::default());
+        let rendered =
+            class.compiled.render_under(&Policy::default(), &variables, None, &scope, &GuardedKeys::default());
         assert_eq!((rendered.objects.len(), findings(&class)), (count, String::new()));
     }
 }

@@ -12,7 +12,7 @@ use crate::plan::input::exceptions::{names_object, released};
 use crate::plan::live::role_binding::is_role_binding;
 use crate::plan::live::{drift, fields};
 use crate::plan::pass::{Pass, Stop, binding};
-use crate::plan::record::object::{ObjectRecord, State};
+use crate::plan::record::object::State;
 use crate::plan::status::access::Holders;
 use crate::plan::{Cluster, Desired, Inspected, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
 use crate::reason::Reason;
@@ -117,7 +117,7 @@ pub(super) async fn apply(
         (State::Applied { .. }, Some(_)) => Attempt::Inspect,
         _ => Attempt::Read,
     };
-    let is_being_replaced = pass.records.object(identity).is_some_and(ObjectRecord::awaits_role);
+    let is_being_replaced = pass.records.object(identity).is_some_and(|record| record.extras.awaits_role);
     let is_doubtful =
         recorded.uid().is_none() && !is_being_replaced && !pass.intent().rendering().is_some_and(|it| it.has(identity));
     let mut object = Object {

@@ -72,7 +72,7 @@ impl<C: Cluster> Object<'_, '_, C> {
         self.pass.confirm().await?;
         if let Some(record) = self.pass.records.object_mut(&self.desired.identity).filter(|_| role != Role::Same) {
             record.state.doubt();
-            record.set_awaits_role(true);
+            record.extras.awaits_role = true;
             binding::write_ahead(self.pass).await?;
         }
         self.delete(live).await

@@ -1,0 +1,73 @@
+//! Stored fields that the released structs of a binding lack. Programs build those structs, so they cannot grow, and these fields
+//! travel in `unknown`. No other file reads or writes that map.
+
+use jiff::Timestamp;
+use schemars::Schema;
+use serde_json::json;
+
+use super::{BindingStatus, InventoryEntry, Unknown};
+
+const WAITS_UNTIL: &str = "waitsUntil";
+const ELSEWHERE: &str = "elsewhere";
+const AWAITS_ROLE: &str = "awaitsRole";
+
+pub(super) fn add_to_status_schema(schema: &mut Schema) {
+    let description = "Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time.";
+    if let Some(properties) = schema.get_mut("properties") {
+        properties[WAITS_UNTIL] = json!({ "description": description, "type": "string", "format": "date-time" });
+    }
+}
+
+impl BindingStatus {
+    /// When it is the turn of the namespace, if a large removal waits for that.
+    pub fn waits_until(&self) -> Option<Timestamp> {
+        self.unknown.get(WAITS_UNTIL)?.as_str()?.parse().ok()
+    }
+
+    pub(crate) fn set_waits_until(&mut self, turn: Option<Timestamp>) {
+        match turn {
+            Some(turn) => self.unknown.insert(WAITS_UNTIL.to_owned(), turn.to_string().into()),
+            None => self.unknown.remove(WAITS_UNTIL),
+        };
+    }
+}
+
+/// The further fields of an [`InventoryEntry`].
+#[derive(Clone, Debug)]
+pub(crate) struct EntryExtras {
+    /// The object is in another namespace than that of the binding.
+    pub(crate) is_elsewhere: bool,
+    /// It is a role binding that was replaced for another role, and that role has not been seen yet.
+    pub(crate) awaits_role: bool,
+    of_later_releases: Unknown,
+}
+
+impl InventoryEntry {
+    pub(crate) fn extras(&self) -> EntryExtras {
+        let mut rest = self.unknown.clone();
+        EntryExtras {
+            is_elsewhere: rest.remove(ELSEWHERE).is_some(),
+            awaits_role: rest.remove(AWAITS_ROLE).is_some(),
+            of_later_releases: rest,
+        }
+    }
+
+    pub(crate) fn with_extras(self, extras: &EntryExtras) -> Self {
+        let mut unknown = extras.of_later_releases.clone();
+        for (field, is_set) in [(ELSEWHERE, extras.is_elsewhere), (AWAITS_ROLE, extras.awaits_role)] {
+            unknown.extend(is_set.then(|| (field.to_owned(), true.into())));
+        }
+        Self { unknown, ..self }
+    }
+
+    /// Whether its class has put the object into another namespace than that of the binding (class.md C26).
+    pub fn is_elsewhere(&self) -> bool {
+        self.unknown.contains_key(ELSEWHERE)
+    }
+
+    /// This new entry in the binding of the namespace `home`.
+    pub(crate) fn for_namespace(mut self, home: &str) -> Self {
+        self.unknown.extend(self.identity().elsewhere(home).map(|_| (ELSEWHERE.to_owned(), true.into())));
+        self
+    }
+}

@@ -1,0 +1,42 @@
+//! The annotations under `nsclass.io/` that an item can have. All others are refused (class.md C15).
+
+use crate::json::{Json, Map};
+use crate::names::{
+    ALLOW_EMPTY_ANNOTATION, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, KEYS_ANNOTATION,
+    ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION, WHEN_ANNOTATION,
+};
+
+pub(super) struct ItemAnnotation {
+    pub(super) key: &'static str,
+    /// Its only values. Without them, the module that reads the annotation checks it.
+    pub(super) choices: Option<[&'static str; 2]>,
+    /// Whether the object has it too. If not, an edit of it rewrites no object.
+    reaches_object: bool,
+}
+
+pub(super) const ALL: &[ItemAnnotation] = &[
+    ItemAnnotation { key: TEMPLATE_ANNOTATION, choices: Some(["true", "false"]), reaches_object: true },
+    ItemAnnotation { key: ON_DELETE_ANNOTATION, choices: Some(["Delete", "Orphan"]), reaches_object: true },
+    ItemAnnotation { key: EXACT_ANNOTATION, choices: Some(["true", "false"]), reaches_object: true },
+    ItemAnnotation { key: WHEN_ANNOTATION, choices: None, reaches_object: true },
+    ItemAnnotation { key: FROM_ANNOTATION, choices: None, reaches_object: true },
+    ItemAnnotation { key: KEYS_ANNOTATION, choices: None, reaches_object: true },
+    ItemAnnotation { key: FOR_EACH_ANNOTATION, choices: None, reaches_object: true },
+    ItemAnnotation { key: ALLOW_EMPTY_ANNOTATION, choices: None, reaches_object: true },
+    ItemAnnotation { key: WAIT_FOR_ANNOTATION, choices: None, reaches_object: false },
+    ItemAnnotation { key: WAIT_TIMEOUT_ANNOTATION, choices: None, reaches_object: false },
+];
+
+/// Whether this is one of the annotations with which an item instructs the operator.
+pub fn is_item_annotation(key: &str) -> bool {
+    ALL.iter().any(|annotation| annotation.key == key)
+}
+
+/// Removes the annotations that do not reach the object.
+pub(super) fn strip(metadata: &mut Map<'_>) {
+    if let Some(annotations) = metadata.get_mut("annotations").and_then(Json::as_map_mut) {
+        for annotation in ALL.iter().filter(|annotation| !annotation.reaches_object) {
+            annotations.remove(annotation.key);
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! The first step of rendering: what each item gives with today's keys.
+
+use std::collections::BTreeMap;
+
+use super::lists::Room;
+use super::{NAME, RenderedObject, Renderer, Withheld, object};
+use crate::class::budget::{self, MAX_CLASS_BYTES};
+use crate::class::finding::{Finding, ItemRef, Reason, most_of};
+use crate::class::path::FieldPath;
+use crate::class::rank::Rank;
+use crate::class::{CompiledItem, duplicates, placement, trust};
+use crate::kinds::Scope;
+
+/// The result of the first step.
+#[derive(Default)]
+pub(super) struct Attempt<'a> {
+    /// The items that the namespace gets.
+    pub(super) items: Vec<&'a CompiledItem<'a>>,
+    pub(super) objects: Vec<(&'a CompiledItem<'a>, RenderedObject)>,
+    pub(super) failures: Vec<Failure<'a>>,
+    /// Objects that were rendered, but may not be applied.
+    pub(super) rejected: Vec<(RenderedObject, Rejection)>,
+    /// Objects that lack an element which is not valid.
+    pub(super) left_out: Vec<Withheld>,
+}
+
+/// An item, or one element of its list, that cannot be rendered.
+#[derive(Clone)]
+pub(super) struct Failure<'a> {
+    pub(super) item: &'a CompiledItem<'a>,
+    pub(super) element: Option<String>,
+    pub(super) cause: Cause,
+    pub(super) findings: Vec<Finding>,
+    /// Why its objects may not be in their target.
+    pub(super) refusal: Option<Finding>,
+    /// Whether a list has ended up empty that must not.
+    pub(super) is_emptied: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// The item has a mistake, or its own list cannot be used.
+    Unusable,
+    /// The item takes a tenant's value where it may not, or is misplaced.
+    NotAllowed,
+    /// The keys of the namespace do not fit the item.
+    Keys,
+}
+
+pub(super) enum Rejection {
+    Target(Finding),
+    Duplicate(Finding),
+    TooLarge(Finding),
+}
+
+impl<'a> Renderer<'a> {
+    pub(super) fn render_with_todays_keys(&self) -> Attempt<'a> {
+        let items: Vec<_> =
+            self.class.items().iter().filter(|item| trust::applies(item, &self.today, self.guarded)).collect();
+        let mut attempt = Attempt::default();
+        let mut room = None;
+        for item in &items {
+            let mut checked = self.check(item);
+            if item.list().is_empty() {
+                self.render_object(checked, &mut attempt);
+                continue;
+            }
+            match room.get_or_insert_with(|| Room::beside(&items)).take(item, &self.today) {
+                Ok(elements) if checked.cause == Cause::Keys => {
+                    for element in elements {
+                        self.render_object(Failure { element: Some(element), ..checked.clone() }, &mut attempt);
+                    }
+                }
+                elements => {
+                    checked.findings.extend(elements.err().into_iter().flatten());
+                    attempt.failures.push(Failure { cause: Cause::Unusable, ..checked });
+                }
+            }
+        }
+        attempt.keep_within_budget();
+        Attempt { items, ..attempt }
+    }
+
+    /// What is known to be wrong before the item is rendered. Usually there are no findings.
+    fn check(&self, item: &'a CompiledItem<'a>) -> Failure<'a> {
+        let scope = self.kinds.scope(item.gvk());
+        let is_elsewhere =
+            scope != Scope::ClusterScoped && item.target().is_some_and(|target| target != self.today.namespace());
+        let refusal = is_elsewhere.then(|| placement::refusal(item, self.policy)).flatten();
+        let mut findings: Vec<Finding> = self.class.errors_of(item).cloned().collect();
+        let cause = if findings.is_empty() {
+            findings.extend(trust::check(item, scope, is_elsewhere, self.guarded));
+            findings.extend(placement::check(item, scope));
+            if findings.is_empty() { Cause::Keys } else { Cause::NotAllowed }
+        } else {
+            Cause::Unusable
+        };
+        Failure { item, element: None, cause, findings, refusal, is_emptied: false }
+    }
+
+    /// Adds the object of an item or of one element, or else its failure.
+    fn render_object(&self, mut checked: Failure<'a>, attempt: &mut Attempt<'a>) {
+        if checked.cause == Cause::Unusable {
+            return attempt.failures.push(checked);
+        }
+        let item = checked.item;
+        let made = object::make(item, self.kinds, &item.variables(&self.today).at(checked.element.as_deref()), None);
+        checked.findings.extend(made.errors);
+        let (Some(object), []) = (made.object, &checked.findings[..]) else {
+            return attempt.failures.push(Failure { is_emptied: made.is_emptied, ..checked });
+        };
+        if let Some(refusal) = checked.refusal {
+            return attempt.rejected.push((object, Rejection::Target(refusal)));
+        }
+        if !made.left_out.is_empty() {
+            attempt.left_out.push(object.withheld(most_of(made.left_out)));
+        }
+        if !object.is_source() {
+            attempt.objects.push((item, object));
+        }
+    }
+}
+
+impl Attempt<'_> {
+    /// Keeps the objects that fit into the size limit, each identity once.
+    fn keep_within_budget(&mut self) {
+        // Values that a tenant sets must not displace a guardrail, or take its name.
+        self.objects.sort_by_cached_key(|(item, _)| {
+            let is_named_by_variable = item.leaves().iter().any(|leaf| leaf.path.matches(&NAME));
+            (Rank::of(&item.gvk().group, &item.gvk().kind), is_named_by_variable, item.item_ref().index)
+        });
+        let mut left = MAX_CLASS_BYTES;
+        let mut first: BTreeMap<_, ItemRef> = BTreeMap::new();
+        for (item, object) in std::mem::take(&mut self.objects) {
+            let namespace = object.manifest["metadata"]["namespace"].as_str().map(str::to_owned);
+            let key = (object.gvk.group_kind(), namespace, object.name.clone());
+            if let Some(other) = first.get(&key) {
+                self.rejected.push((object, Rejection::Duplicate(duplicates::finding(item.item_ref(), other))));
+            } else if let Some(rest) = left.checked_sub(budget::json_bytes(&object.manifest)) {
+                left = rest;
+                first.insert(key, object.item.clone());
+                self.objects.push((item, object));
+            } else {
+                let message = format!("with this object, the class would exceed its limit of {MAX_CLASS_BYTES} bytes");
+                let remedy = "shorten the values on the namespace, or split the class";
+                let finding = object.item.error(Reason::RenderFailed, &FieldPath::default(), message, remedy);
+                self.rejected.push((object, Rejection::TooLarge(finding)));
+            }
+        }
+        self.objects.sort_by_key(|(_, object)| object.item.index);
+    }
+}
