@@ -99,13 +99,17 @@ fn unseen(states: &[View], mut unseen: BTreeSet<Item>) -> BTreeSet<Item> {
     unseen
 }
 
-fn check(effect: &Effect, states: &[View], servers: [&Server; 2], everywhere: &BTreeSet<Item>) {
+fn check(world: &World, effect: &Effect, states: &[View], servers: [&Server; 2], everywhere: &BTreeSet<Item>) {
     let (old, new, name) = (&states[0], &states[states.len() - 1], servers[0].name);
     let earlier = effect.earlier_revision.as_ref();
     let earlier = earlier.filter(|earlier| states[1..].iter().any(|view| view.revision == Some(earlier.revision)));
     let unseen = unseen(states, everywhere.clone());
     for thing in THINGS.into_iter().filter(|thing| !unseen.contains(thing)) {
-        let law = |holds: bool, law: &str| assert!(holds, "{law}: {thing:?} in {name}\n{effect:?}\n{old:?}\n{new:?}");
+        let law = |holds: bool, law: &str| {
+            if !holds {
+                world.fail(name, &format!("{law}: {thing:?}, with the plan {effect:?}"))
+            }
+        };
         let (all, direct) = (planned(effect.all_changes(), thing), planned(&effect.changes, thing));
         for (before, after) in states.iter().zip(&states[1..]) {
             let (was, is) = (before.things.get(&thing), after.things.get(&thing));
@@ -150,7 +154,7 @@ fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Tim
     for (name, states) in NAMESPACES.into_iter().zip(&states) {
         let group = report.groups.iter().find(|group| group.namespaces.iter().any(|it| it == name));
         let effect = group.map(|group| group.effect.clone()).unwrap_or_default();
-        check(&effect, states, [&before.servers[name], &world.operator.servers[name]], &everywhere);
+        check(&world, &effect, states, [&before.servers[name], &world.operator.servers[name]], &everywhere);
     }
     report
 }

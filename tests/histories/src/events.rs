@@ -56,7 +56,7 @@ pub enum Event {
 }
 
 /// How the operator meets an event.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Timing {
     /// Whether classes are reconciled before namespaces.
     pub classes_first: bool,

@@ -71,8 +71,9 @@ struct Reconcile<'a> {
 impl Reconcile<'_> {
     #[track_caller]
     fn law(&self, holds: bool, law: &str) {
-        let Self { name, before, after, .. } = self;
-        assert!(holds, "{law}: {name}\nwas {before:?}\nand is {after:?}");
+        if !holds {
+            self.world.fail(self.name, law);
+        }
     }
 
     fn lost(&self) -> impl Iterator<Item = Item> {

@@ -11,12 +11,14 @@
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::panic,
+    clippy::print_stdout,
     missing_docs,
     reason = "helpers of tests fail as tests do"
 )]
 
 mod claims;
 pub mod events;
+mod journal;
 mod laws;
 pub mod model;
 pub mod operator;
@@ -26,11 +28,12 @@ mod world;
 
 use std::env;
 use std::fmt::Debug;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
 use proptest::strategy::Strategy;
-use proptest::test_runner::{Config, RngSeed, TestRunner};
+use proptest::test_runner::{Config, RngSeed, TestError, TestRunner};
 
 pub use world::World;
 
@@ -50,12 +53,23 @@ pub fn play_random<T: Debug>(count: u32, histories: &impl Strategy<Value = T>, p
         env::var("HISTORY_SEED").or_else(|_| env::var("PROPTEST_RNG_SEED")).map_or(1, |seed| seed.parse().unwrap());
     let (rng_seed, max_shrink_time) = (RngSeed::Fixed(seed), 8_000);
     let config = Config { cases, rng_seed, max_shrink_time, failure_persistence: None, ..Config::default() };
-    let result = TestRunner::new(config).run(histories, |history| {
-        play(history);
-        Ok(())
+    let result = journal::quietly(|| {
+        TestRunner::new(config).run(histories, |history| {
+            play(history);
+            Ok(())
+        })
     });
-    if let Err(proptest::test_runner::TestError::Fail(why, history)) = &result {
-        panic!("{why}\n\nwith HISTORY_SEED={seed}, in this history:\n{history:?}");
+    if let Err(TestError::Fail(why, shortest)) = result {
+        println!("A history fails with HISTORY_SEED={seed}.");
+        let input = format!("{shortest:?}");
+        // This time, a broken law prints its journal. Other checks have none, so the input takes its place.
+        let failure = catch_unwind(AssertUnwindSafe(|| play(shortest))).err();
+        let message = failure.as_ref().and_then(|failure| failure.downcast_ref::<String>());
+        assert!(
+            message.is_some_and(|message| message.contains(journal::HEADING)),
+            "{why}\n\nin this history:\n{input}"
+        );
+        panic!("{why}");
     }
     result.unwrap();
 }

@@ -1,6 +1,7 @@
 //! What the manual says that a namespace gets. This file uses no decision of the product.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use nsclass_shared::api::Revision;
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
@@ -166,7 +167,7 @@ pub enum Mistake {
 }
 
 /// A class. The default is that of the product.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "one for each feature")]
 pub struct Spec {
     pub items: Vec<Item>,
@@ -177,6 +178,28 @@ pub struct Spec {
     pub selects: bool,
     pub rollout: Rollout,
     pub mistake: Option<(Item, Mistake)>,
+}
+
+/// Leaves out the defaults.
+impl fmt::Debug for Spec {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { items, value, includes, adopts, orphans, selects, rollout, mistake } = self;
+        let mut spec = formatter.debug_struct("Spec");
+        let mut show = |is_set: bool, name: &str, value: &dyn fmt::Debug| {
+            if is_set {
+                spec.field(name, value);
+            }
+        };
+        show(true, "items", items);
+        show(*value != 0, "value", value);
+        show(*includes, "includes", includes);
+        show(*adopts, "adopts", adopts);
+        show(*orphans, "orphans", orphans);
+        show(*selects, "selects", selects);
+        show(self.rolls(), "rollout", rollout);
+        show(mistake.is_some(), "mistake", mistake);
+        spec.finish_non_exhaustive()
+    }
 }
 
 impl Spec {

@@ -6,6 +6,7 @@ use nsclass_shared::api::{ExceptionState, Host, OnDelete, Revision, get_conditio
 use nsclass_shared::names::SELECTED_ANNOTATION;
 use serde_json::Value;
 
+use crate::journal::Facts;
 use crate::model::{CLASS, ENFORCE, EXCEPT, Item, OUTSIDE, THINGS, Things};
 use crate::server::Server;
 
@@ -106,6 +107,22 @@ impl View {
             view.waiting.extend(class.filter(|class| !class.is_empty()).map(|class| (thing, class.clone())));
         }
         view
+    }
+
+    pub(crate) fn facts(&self) -> Facts {
+        let labels = self.labels.as_object().into_iter().flatten().filter(|(key, _)| *key != ENFORCE);
+        let mut facts: Facts = labels.map(|(key, value)| (key.clone(), value.to_string())).collect();
+        for (thing, content) in &self.things {
+            let unmanaged = if self.has_unmanaged(*thing) { " (not managed)" } else { "" };
+            let waits = if self.waiting.contains_key(thing) { " (waits)" } else { "" };
+            facts.insert(format!("{thing:?}"), format!("{content}{unmanaged}{waits}"));
+        }
+        facts.extend(self.conditions.iter().map(|condition| (condition.type_.clone(), condition.reason.clone())));
+        facts.extend(self.waits_until().map(|time| ("waitsUntil".into(), time.to_string())));
+        facts.extend(self.revision.map(|revision| ("revision".into(), revision.to_string())));
+        facts.extend([("className".into(), self.bound.clone()), ("uid".into(), self.uid.clone())]);
+        facts.retain(|_, value| !value.is_empty());
+        facts
     }
 
     /// The class in its label.

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use crate::claims::Team;
 use crate::events::{Event, History, Timing};
+use crate::journal::{Journal, facts_of_class};
 use crate::laws::Laws;
 use crate::model::{
     CLASS, CLASSES, ENFORCE, EXCEPT, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, THINGS, USERS,
@@ -25,6 +26,7 @@ pub struct World {
     pub operator: Operator,
     pub model: Model,
     laws: Laws,
+    journal: Journal,
     backup: Option<(Operator, Model, Laws)>,
     /// Whether each namespace waits for a time.
     waits: BTreeMap<&'static str, bool>,
@@ -36,12 +38,13 @@ impl World {
     /// All namespaces have the class `one`.
     pub fn new(first: [Spec; 3]) -> Self {
         let (operator, model, laws) = (Operator::new(), Model::default(), Laws::default());
-        let mut world = Self { operator, model, laws, backup: None, waits: BTreeMap::new(), inputs: BTreeMap::new() };
+        let (journal, waits, inputs) = Default::default();
+        let mut world = Self { operator, model, laws, journal, backup: None, waits, inputs };
         for (class, spec) in CLASSES.into_iter().zip(first) {
-            world.happen(&Event::Write(class, spec));
+            world.prepare(&Event::Write(class, spec));
         }
         world.play(&Event::Create(NAMESPACES.to_vec(), "one"), Timing::default());
-        world.happen(&Event::Backup);
+        world.prepare(&Event::Backup);
         world
     }
 
@@ -52,8 +55,8 @@ impl World {
             world.play(event, *timing);
             team.play(of_team, &world, timing.cut);
         }
-        for class in CLASSES {
-            world.happen(&Event::Suspend(class, false));
+        for (class, _) in world.model.suspended.clone() {
+            world.prepare(&Event::Suspend(class, false));
         }
         world.play(&Event::Label(NAMESPACES.to_vec(), OUTSIDE, None), Timing::default());
         world.rest();
@@ -92,8 +95,25 @@ impl World {
         self.laws.take_trace(namespace)
     }
 
+    /// Fails the test with the events so far, and with what they changed in this namespace or class.
+    #[track_caller]
+    pub fn fail(&self, subject: &str, why: &str) -> ! {
+        self.journal.fail(subject, why)
+    }
+
+    fn note_changes(&mut self, name: &'static str, cause: &str) {
+        self.journal.note_state(name, cause, || View::of(&self.operator.servers[name]).facts());
+    }
+
+    /// Lets the event happen. The operator sees it together with the next one.
+    fn prepare(&mut self, event: &Event) {
+        self.journal.note_event(event, Timing::default());
+        self.happen(event);
+    }
+
     /// Lets the event happen, and the operator work until nothing changes.
     pub fn play(&mut self, event: &Event, timing: Timing) {
+        self.journal.note_event(event, timing);
         match event {
             Event::Unseen(event, minutes) => self.behind_the_caches(*minutes, |world| world.happen(event)),
             Event::Rewind(minutes) => {
@@ -147,7 +167,7 @@ impl World {
     /// Lets the rollouts of these classes go on, whatever fails, and the operator come to rest.
     pub fn finish(&mut self, classes: impl IntoIterator<Item = &'static str>) {
         for class in classes {
-            self.happen(&Event::GoOn(class));
+            self.prepare(&Event::GoOn(class));
         }
         self.play(&Event::Later(0), Timing::default());
         self.rest();
@@ -186,6 +206,7 @@ impl World {
         self.operator.now += SignedDuration::from_mins(minutes);
         for name in NAMESPACES {
             self.operator.reconcile_namespace(name, usize::MAX, Some(&cached));
+            self.note_changes(name, "reconcile with old caches");
             let mut laws = std::mem::take(&mut self.laws);
             laws.check_outdated_reconcile(self, name);
             self.laws = laws;
@@ -199,6 +220,7 @@ impl World {
             return;
         }
         let pass = self.operator.reconcile_namespace(name, requests, None);
+        self.note_changes(name, if pass.has_ended() { "reconcile" } else { "interrupted reconcile" });
         if !pass.has_ended() || pass.report().lost {
             self.inputs.remove(name);
         }
@@ -215,6 +237,8 @@ impl World {
         for class in CLASSES {
             let before = self.status(class);
             self.operator.reconcile_class(class, &scope);
+            let status = || ClassStatus::of(self.operator.classes.objects.get(class)?);
+            self.journal.note_state(class, "reconcile", || status().map(facts_of_class).unwrap_or_default());
             let mut laws = std::mem::take(&mut self.laws);
             laws.check_class(self, class, before.as_ref());
             self.laws = laws;
@@ -296,6 +320,9 @@ impl World {
             Event::Unseen(event, _) => self.happen(event),
             Event::NewLeader => self.change_leader(),
             Event::Later(minutes) => self.operator.now += SignedDuration::from_mins(*minutes),
+        }
+        for name in NAMESPACES {
+            self.note_changes(name, "event");
         }
         self.laws.note_event(&self.operator);
     }

@@ -44,7 +44,11 @@ pub(super) fn check_class(
 ) {
     let model = &world.model;
     let Some((spec, after)) = model.classes.get(class).zip(world.status(class)) else { return };
-    let law = |holds: bool, law: &str| assert!(holds, "{law}: {class}\nwas {before:?}\nand is {after:?}");
+    let law = |holds: bool, law: &str| {
+        if !holds {
+            world.fail(class, law)
+        }
+    };
     let is_whole = parts(&model.classes, class).is_some();
     let is_accepted = get_condition(&after.conditions, "Accepted").is_some_and(|it| it.status == "True");
     law(is_accepted == is_whole, "a class is accepted if what it includes exists (C61)");
