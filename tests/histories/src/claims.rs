@@ -14,6 +14,7 @@ use proptest::sample::select;
 use serde_json::{Value, json};
 
 use crate::World;
+use crate::laws::list::Law;
 use crate::model::{CLASS, Item, Model, OUTSIDE, SIZE, gives};
 use crate::server::merge;
 
@@ -206,11 +207,9 @@ impl Team {
                 let created = *self.starts.get(name).expect("no namespace without a ttl is ever deleted");
                 let renewed = self.home.claims.get(name).map_or(created, |claim| claim.spec.renewal.parse().unwrap());
                 let is_set_by_admin = self.home.members[name].annotations()[EXPIRES] == "1970-01-01T02:00:00Z";
-                assert!(is_set_by_admin || created.max(renewed) + TTL <= self.now, "{name} is deleted early");
-                assert!(
-                    self.announced.get(name).is_none_or(|at| *at <= self.now),
-                    "{name} is deleted earlier than was announced"
-                );
+                Law::ExpiryAfterTtl.assert(name, !is_set_by_admin, created.max(renewed) + TTL <= self.now);
+                let announced = self.announced.get(name);
+                Law::ExpiryAsAnnounced.assert(name, announced.is_some(), announced <= Some(&self.now));
                 self.home.members.get_mut(name).unwrap().metadata.deletion_timestamp = Some(Time(self.now));
             }
             Write::Forget => panic!("no history lasts a week"),
@@ -229,9 +228,11 @@ impl Team {
     /// One leader never admits more than a limit allows.
     fn check_limits(&self, home: &Value, class: &str, model: &Model) {
         let limit = home["labels"][format!("claims.nsclass.io/{class}")].as_str().unwrap().parse().unwrap();
-        assert!(self.home.members.values().filter(|it| it.labels()[CLASS] == class).count() <= limit);
+        let count = self.home.members.values().filter(|member| member.labels()[CLASS] == class).count();
+        Law::ClaimCount.assert(&self.home.name, true, count <= limit);
         let Some(budget) = home["annotations"][BUDGET].as_str() else { return };
-        assert!(self.pods(model).unwrap() <= budget.strip_prefix("pods=").unwrap().parse().unwrap());
+        let budget = budget.strip_prefix("pods=").unwrap().parse().unwrap();
+        Law::ClaimBudget.assert(&self.home.name, true, self.pods(model).unwrap() <= budget);
     }
 
     /// The quotas of a home never exceed its budget unreported.
@@ -239,7 +240,8 @@ impl Team {
         let budget = self.home.namespace.as_ref().and_then(|it| it.annotations().get(BUDGET)?.strip_prefix("pods="));
         if budget.zip(self.pods(model)).is_some_and(|(budget, pods)| pods > budget.parse().unwrap()) {
             let usage = Usage::of(&self.home, rules);
-            assert!(!usage.over_budget().is_empty() || !usage.unknown().is_empty(), "{:?}", usage.lines());
+            let is_reported = !usage.over_budget().is_empty() || !usage.unknown().is_empty();
+            Law::OverBudgetIsReported.assert(&self.home.name, true, is_reported);
         }
     }
 

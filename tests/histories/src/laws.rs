@@ -5,10 +5,12 @@
 mod access;
 mod contents;
 mod exceptions;
+pub(crate) mod list;
 mod removals;
 mod rollouts;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
 
 use jiff::Timestamp;
 use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
@@ -18,6 +20,7 @@ use crate::World;
 use crate::model::{GRANTS, Item, Model, NAMESPACES, ROLE, SIZE, USERS};
 use crate::operator::Operator;
 use crate::view::View;
+use list::Law;
 
 /// What the laws remember.
 #[derive(Clone, Default)]
@@ -70,9 +73,15 @@ struct Reconcile<'a> {
 
 impl Reconcile<'_> {
     #[track_caller]
-    fn law(&self, holds: bool, law: &str) {
-        if !holds {
-            self.world.fail(self.name, law);
+    fn law(&self, law: Law, premise: bool, conclusion: bool) {
+        law.check(self.world, self.name, premise, conclusion);
+    }
+
+    /// The same, with a detail for the message.
+    #[track_caller]
+    fn law_about(&self, detail: &dyn Debug, law: Law, premise: bool, conclusion: bool) {
+        if law.is_broken(premise, conclusion) {
+            self.world.fail(self.name, &format!("{}: {detail:?}", law.text()));
         }
     }
 
@@ -154,13 +163,10 @@ impl Laws {
         let applies = matches!(ended.intent(), Intent::Converge(_));
         let got_other_keys = self.with_other_keys.contains(name);
         let reconcile = Reconcile { world, model, name, before: &before, after: &after, applies, got_other_keys };
-        if model.is_suspended(before.class()) || !before.is_in_scope() {
-            let is_same = (&before.things, &before.labels) == (&after.things, &after.labels);
-            reconcile.law(is_same, "nothing changes while suspended or out of scope (C08, C39)");
-        }
-        if model.is_suspended(&before.bound) {
-            reconcile.law(before.things == after.things, "the objects of a suspended class stay as they are (C39)");
-        }
+        let is_stopped = model.is_suspended(before.class()) || !before.is_in_scope();
+        let is_same = (&before.things, &before.labels) == (&after.things, &after.labels);
+        reconcile.law(Law::Stopped, is_stopped, is_same);
+        reconcile.law(Law::SuspendedObjects, model.is_suspended(&before.bound), before.things == after.things);
         exceptions::check(&reconcile);
         removals::check(&reconcile, past);
         contents::check(&reconcile, past);
@@ -175,8 +181,8 @@ impl Laws {
             let times = self.large_removals.entry((leader, class.to_owned())).or_default();
             times.push(world.operator.now);
             removals::check_pace(&reconcile, times);
-            let is_due = is_undone || before.waits_until().is_none_or(|until| until <= world.operator.now);
-            reconcile.law(is_due, "no namespace goes before the time that was announced, under any leader (C47)");
+            let is_due = before.waits_until() <= Some(world.operator.now);
+            reconcile.law(Law::AnnouncedTime, !is_undone && before.waits_until().is_some(), is_due);
         }
         past.follows_class = applies;
         past.applied = applies.then(|| after.clone()).or(past.applied.take());

@@ -45,12 +45,30 @@ pub fn at_once<T>(future: impl Future<Output = T>) -> Option<T> {
     }
 }
 
+const DEFAULT_SEED: u64 = 1;
+
+fn seed() -> u64 {
+    let seed = env::var("HISTORY_SEED").or_else(|_| env::var("PROPTEST_RNG_SEED"));
+    seed.map_or(DEFAULT_SEED, |seed| seed.parse().unwrap())
+}
+
+/// Prints how often the premise of each law has held in this test. The default run fails if one never has. Runs with another seed
+/// or number of histories do not, because they can miss a rare premise by chance.
+pub fn check_premises() {
+    let is_default_run = seed() == DEFAULT_SEED && env::var_os("HISTORIES").is_none();
+    let counts = laws::list::counts();
+    for (count, law) in &counts {
+        println!("{count:>7}  {law}");
+    }
+    let unused: Vec<_> = counts.iter().filter(|(count, _)| *count == 0).map(|(_, law)| law).collect();
+    assert!(!is_default_run || unused.is_empty(), "no history meets the premises of these laws: {unused:#?}");
+}
+
 /// Plays random histories. `HISTORIES` sets how many, instead of `count`. The seed is `HISTORY_SEED`, or else that of all
 /// property tests, `PROPTEST_RNG_SEED`.
 pub fn play_random<T: Debug>(count: u32, histories: &impl Strategy<Value = T>, play: impl Fn(T)) {
     let cases = env::var("HISTORIES").map_or(count, |count| count.parse().unwrap());
-    let seed =
-        env::var("HISTORY_SEED").or_else(|_| env::var("PROPTEST_RNG_SEED")).map_or(1, |seed| seed.parse().unwrap());
+    let seed = seed();
     let (rng_seed, max_shrink_time) = (RngSeed::Fixed(seed), 8_000);
     let config = Config { cases, rng_seed, max_shrink_time, failure_persistence: None, ..Config::default() };
     let result = journal::quietly(|| {

@@ -14,6 +14,7 @@ use crate::claims::Team;
 use crate::events::{Event, History, Timing};
 use crate::journal::{Journal, facts_of_class};
 use crate::laws::Laws;
+use crate::laws::list::Law;
 use crate::model::{
     CLASS, CLASSES, ENFORCE, EXCEPT, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, THINGS, USERS,
 };
@@ -194,7 +195,12 @@ impl World {
                 );
                 let mut new = objects(self, name);
                 new.retain(|thing, _| !thing.is_excepted(&old.labels));
-                assert_eq!(had, new, "a namespace at rest equals a new one with the same keys (C05): {name}");
+                for thing in THINGS {
+                    let (law, had, new) = (Law::HistoryDoesNotMatter, json!(had.get(&thing)), json!(new.get(&thing)));
+                    if law.is_broken(!had.is_null() || !new.is_null(), had == new) {
+                        self.fail(name, &format!("{}: {thing:?} was {had}, and is {new}", law.text()));
+                    }
+                }
             }
         }
     }

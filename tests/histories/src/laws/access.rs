@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::Reconcile;
+use super::{Law, Reconcile};
 use crate::model::{CLASS, GRANTS, Item, ROLE, Things, crew, gives};
 use crate::view::View;
 
@@ -85,19 +85,18 @@ pub(super) fn check(change: &Reconcile<'_>) {
     let Reconcile { before, after, .. } = change;
     let (named, has) = (change.named(after), holders(&after.managed));
     for holder in has.difference(&named) {
-        change.law(
-            change.says_why(holder),
-            &format!("a role is only for those named, or the binding says why not (C50): {holder:?}"),
-        );
+        change.law_about(&holder, Law::OnlyNamedSubjects, true, change.says_why(holder));
     }
     // The promise has two exceptions, which no history has: a creation that fails after its dry run, and a renamed item.
     let (was_named, had) = (change.named(before), holders(&before.managed));
     for holder in
         had.iter().filter(|it| before.uid == after.uid && it.has_any_role_in(&was_named) && it.has_any_role_in(&named))
     {
-        change.law(
+        change.law_about(
+            &holder,
+            Law::NamedSubjectsStay,
+            before.things != after.things,
             holder.has_any_role_in(&holders(&after.things)),
-            &format!("a subject that stays named keeps a role binding (C50): {holder:?}"),
         );
     }
 }

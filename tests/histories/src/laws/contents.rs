@@ -2,7 +2,7 @@
 
 use nsclass_shared::api::get_condition;
 
-use super::{Past, Reconcile};
+use super::{Law, Past, Reconcile};
 use crate::model::{
     Classes, Definition, GRANTS, GUARDRAILS, Item, ROLE, SIZE, TARGET, Things, crew, defines, gives, has_unknown_kind,
     misnames, parts,
@@ -13,7 +13,11 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
     let classes = model.revision(after.class(), after.revision).filter(|_| reconcile.applies);
     if parts(&model.classes, after.class()).is_none() {
         let is_old_or_guardrail = |thing| before.things.contains_key(thing) || GUARDRAILS.contains(thing);
-        reconcile.law(after.things.keys().all(is_old_or_guardrail), "a broken class gives only guardrails (C61)");
+        reconcile.law(
+            Law::BrokenClassGivesGuardrails,
+            !after.things.is_empty(),
+            after.things.keys().all(is_old_or_guardrail),
+        );
     }
     let Some(defined) = classes.and_then(|classes| defines(classes, name, &after.labels)) else { return };
     for thing in before.things.keys().filter(|thing| before.has_unmanaged(**thing)) {
@@ -28,15 +32,14 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
             && object.is_some_and(crate::server::Object::is_marked)
             && before.things[thing] != "theirs";
         let is_same = after.things.get(thing) == before.things.get(thing);
-        reconcile.law(is_same || adopts || is_ours, "what others made is not taken over (C33, C56)");
+        reconcile.law(Law::NoTakeover, !adopts && !is_ours, is_same);
     }
     check_whole(reconcile);
     // If the API server refuses the manifest, or its role is missing, subjects are only withdrawn. Another law checks that (C50).
     let is_applied = |it: &Definition<'_>| it.content.is_some() && it.spec.mistake_in(Item::Crew).is_none();
     if let Some(subjects) = after.managed.get(&Item::Crew).filter(|_| defined.get(&Item::Crew).is_some_and(is_applied))
     {
-        reconcile
-            .law(subjects.ends_with(&format!(":{}", crew(&after.labels))), "subjects follow their list at once (C76)");
+        reconcile.law(Law::SubjectsFollowList, true, subjects.ends_with(&format!(":{}", crew(&after.labels))));
     }
 
     // A key that changes together with the class is part of the switch (C04).
@@ -47,13 +50,12 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
         // An exception is never revoked (C77).
         let was_given =
             was_given && !thing.is_excepted(&after.labels) && !reconcile.waits_without_revision(last, *thing);
-        reconcile
-            .law(!was_given || !after.things.contains_key(thing), "a grant goes with its key or element (C50, C69)");
+        reconcile.law(Law::GrantGoesWithKey, was_given, !after.things.contains_key(thing));
     }
     let had_role = before.managed.contains_key(&Item::Grant) && before.role() == last.labels[ROLE].as_str();
     let has_item = defined.contains_key(&Item::Grant) && !Item::Grant.is_excepted(&after.labels);
     if had_role && has_item {
-        reconcile.law(after.role() == after.labels[ROLE].as_str(), "a grant follows its guarded key at once (C50)");
+        reconcile.law(Law::GrantFollowsKey, true, after.role() == after.labels[ROLE].as_str());
     }
 }
 
@@ -66,7 +68,7 @@ fn check_whole(reconcile: &Reconcile<'_>) {
         if let Some(wanted) = wanted.as_ref().filter(|_| after.says("RemovalsWaiting", "True")) {
             has.retain(|thing, _| wanted.contains_key(thing));
         }
-        reconcile.law(wanted == Some(has), "a ready namespace has one whole revision (C70)");
+        reconcile.law(Law::ReadyIsWhole, true, wanted == Some(has));
     }
 }
 
@@ -74,10 +76,8 @@ pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
     let Reconcile { world, model, name, after, .. } = reconcile;
     let server = &world.operator.servers[name];
     let is_held = server.namespace().is_some() && !server.is_active();
-    reconcile.law(
-        !is_held && !server.is_left_over(&Item::Project.identity(name)),
-        "an object elsewhere goes with its namespace (C42)",
-    );
+    let is_left_over = server.is_left_over(&Item::Project.identity(name));
+    reconcile.law(Law::NothingLeftElsewhere, !server.is_active() || is_left_over, !is_held && !is_left_over);
     if !after.is_in_scope() {
         return;
     }
@@ -87,7 +87,7 @@ pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
     };
     if get_condition(&status.conditions, "Ready").is_some_and(|ready| ready.status == "True") {
         let has_last = after.says("Ready", "True") && after.revision == world.last_revision(after.class());
-        reconcile.law(has_last, "a ready class is in all its namespaces (C75)");
+        reconcile.law(Law::ReadyClass, true, has_last);
     }
     let is_new = after.revision.is_none() && ["", after.class()].contains(&&*after.bound);
     let is_held = [after.class(), &after.losing].iter().any(|class| model.is_suspended(class));
@@ -97,14 +97,10 @@ pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
         let mut accepted = status.rollout.map(|progress| progress.previous).into_iter().chain(status.revision);
         let accepted = accepted.find(|revision| stored.is_some_and(|stored| stored.contains_key(revision)));
         let Some(classes) = model.revision(after.class(), accepted) else { return };
-        let wanted = gives(classes, name, &after.labels).unwrap().into_iter();
-        let mut guardrails =
-            wanted.filter(|(thing, _)| GUARDRAILS.contains(thing) && !is_blocked(reconcile, classes, *thing));
-        let has_all = guardrails.all(|(thing, content)| after.managed.get(&thing) == Some(&content));
-        reconcile.law(
-            has_all,
-            "a new namespace gets guardrails, also if its class is broken or lacks a revision (C61, C71)",
-        );
+        let mut guardrails = gives(classes, name, &after.labels).unwrap();
+        guardrails.retain(|thing, _| GUARDRAILS.contains(thing) && !is_blocked(reconcile, classes, *thing));
+        let has_all = guardrails.iter().all(|(thing, content)| after.managed.get(thing) == Some(content));
+        reconcile.law(Law::NewNamespaceIsGuarded, !guardrails.is_empty(), has_all);
     }
 }
 
@@ -129,20 +125,19 @@ fn is_blocked(Reconcile { world, name, after, .. }: &Reconcile<'_>, classes: &Cl
 /// In the end, every namespace has what its class says, and nothing else.
 pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
     let Reconcile { world, model, name, after, .. } = reconcile;
+    let selects = |class: &&str| parts(&model.classes, class).is_some_and(|parts| parts[0].1.selects);
+    let is_selected = after.labels[SIZE] == "big" && ["one", "two"].iter().any(selects);
+    reconcile.law(Law::SelectedGetsClass, is_selected, !after.class().is_empty());
     if after.class().is_empty() {
-        let selects = |class: &&str| parts(&model.classes, class).is_some_and(|parts| parts[0].1.selects);
-        let is_selected = after.labels[SIZE] == "big" && ["one", "two"].iter().any(selects);
-        reconcile.law(!is_selected, "a selected namespace gets a class (C66)");
         // Without a binding, a restored label stays locked (C45).
         let is_unrecorded = after.bound.is_empty() && after.managed.keys().eq([&Item::Level]);
-        return reconcile
-            .law(after.managed.is_empty() || is_unrecorded, "a namespace without a class has nothing (C01)");
+        return reconcile.law(Law::NoClassNoObjects, after.is_in_scope() && !is_unrecorded, after.managed.is_empty());
     }
     if parts(&model.classes, after.class()).is_none() {
         return;
     }
     let has_last = after.revision == world.last_revision(after.class());
-    reconcile.law(has_last || world.is_halted(after.class()), "only a halted rollout keeps an edit back (C05, C72)");
+    reconcile.law(Law::EditArrives, !has_last, world.is_halted(after.class()));
     // Without its revision, a namespace keeps what it has until the rollout arrives (C71).
     if world.lacks_revision(after) {
         return;
@@ -150,7 +145,7 @@ pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
     let classes = model.revision(after.class(), after.revision).unwrap();
     let (mut wanted, mut has): (Things, _) = (gives(classes, name, &after.labels).unwrap(), after.managed.clone());
     let blocked: Vec<Item> = wanted.keys().copied().filter(|thing| is_blocked(reconcile, classes, *thing)).collect();
-    reconcile.law(blocked.is_empty() || after.says("Ready", "False"), "what cannot be applied is reported (C37)");
+    reconcile.law(Law::FailureIsReported, !blocked.is_empty(), after.says("Ready", "False"));
     // Only grants go while a kind is unknown, and old guardrails stay until the new ones are there (C36).
     if has_unknown_kind(classes, &after.labels) {
         has.retain(|thing, _| wanted.contains_key(thing) || GRANTS.contains(thing));
@@ -162,5 +157,5 @@ pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
     }
     wanted.retain(|thing, _| !blocked.contains(thing));
     has.retain(|thing, _| !blocked.contains(thing));
-    reconcile.law(has == wanted, &format!("it has what its class says (C05), which is {wanted:?}"));
+    reconcile.law_about(&wanted, Law::HasItsClass, true, has == wanted);
 }

@@ -1,14 +1,18 @@
 //! What happens to exceptions (C77).
 
-use super::Reconcile;
+use super::{Law, Reconcile};
 use crate::model::{Item, Mistake, THINGS, defines};
 
 pub(super) fn check(reconcile: &Reconcile<'_>) {
     let Reconcile { world, model, name, before, after, .. } = reconcile;
     for thing in THINGS.into_iter().filter(|thing| thing.is_excepted(&after.labels)) {
         let is_same = before.things.get(&thing) == after.things.get(&thing);
-        reconcile.law(is_same, "an exception is not created, changed or deleted (C77)");
-        reconcile.law(!reconcile.applies || !after.managed.contains_key(&thing), "an exception is unlocked (C77)");
+        reconcile.law(Law::ExceptionUntouched, true, is_same);
+        reconcile.law(
+            Law::ExceptionUnlocked,
+            reconcile.applies && after.things.contains_key(&thing),
+            after.has_unmanaged(thing),
+        );
     }
     let classes = model.revision(after.class(), after.revision).filter(|_| reconcile.applies);
     for (thing, definition) in classes.and_then(|it| defines(it, name, &after.labels)).unwrap_or_default() {
@@ -18,7 +22,7 @@ pub(super) fn check(reconcile: &Reconcile<'_>) {
                 && !world.operator.sources().keys().any(|it| it.namespace == definition.spec.source()));
         if before.released.contains(&thing.exception()) && definition.content.is_some() && !is_blocked {
             let is_back = after.managed.get(&thing) == definition.content.as_ref();
-            reconcile.law(is_back, "when an exception ends, the object is taken back (C77)");
+            reconcile.law(Law::ExceptionTakenBack, true, is_back);
         }
     }
 }
@@ -29,6 +33,6 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
     for (thing, content) in before.things.iter().filter(|(thing, _)| thing.is_excepted(&after.labels)) {
         let is_released = before.released.contains(&thing.exception()) && before.has_unmanaged(*thing);
         let stays = after.things.get(thing).is_some_and(|now| now == content || !is_released);
-        reconcile.law(stays, "only the API server can end an exception (C53, C77)");
+        reconcile.law(Law::ExceptionConfirmed, true, stays);
     }
 }

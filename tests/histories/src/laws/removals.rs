@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Past, Reconcile};
+use super::{Law, Past, Reconcile};
 use crate::model::{GRANTS, GUARDRAILS, Item, SIZE, defines, gives, has_unknown_kind, misnames, parts};
 
 /// The class that defined a thing.
@@ -31,9 +31,9 @@ impl Reconcile<'_> {
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
     let is_ours = |thing| before.managed.contains_key(&thing);
-    reconcile.law(reconcile.lost().all(is_ours), "it deletes only what it manages (C40)");
-    let has_lost = reconcile.removed().next().is_some();
-    reconcile.law(!has_lost || !after.says("RemovalsWaiting", "True"), "a namespace that waits has lost nothing (C47)");
+    reconcile.law(Law::DeletesOnlyItsOwn, before.things != before.managed, reconcile.lost().all(is_ours));
+    let keeps_all = reconcile.removed().next().is_none();
+    reconcile.law(Law::WaitingLosesNothing, after.says("RemovalsWaiting", "True"), keeps_all);
 
     let lacks_class = parts(&model.classes, after.class()).is_none();
     let leaves =
@@ -44,26 +44,31 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let is_delayed = is_delayed || (past.leaves_since.is_some() && after.has_reason("OptingOut"));
     past.leaves_since = is_delayed.then(|| past.leaves_since.unwrap_or(world.operator.now));
     let is_due = past.leaves_since.is_some_and(|since| since + SignedDuration::from_mins(1) <= world.operator.now);
-    let keeps_all = !has_lost;
-    reconcile.law(keeps_all || !leaves || is_due, "leaving a class is delayed (C01, C03)");
-    reconcile.law(keeps_all || leaves || !lacks_class, "a missing or broken class takes nothing away (C02, C61)");
+    reconcile.law(Law::LeavingIsDelayed, leaves && !keeps_all, is_due);
+    reconcile.law(Law::BrokenClassTakesNothing, lacks_class && !leaves, keeps_all);
 
-    for thing in reconcile.removed() {
-        reconcile.law(!must_stay(reconcile, thing, past.origins.get(&thing)), "orphans and sources stay (C51)");
+    for thing in before.managed.keys().filter(|thing| !after.managed.contains_key(thing)) {
+        reconcile.law_about(
+            thing,
+            Law::OrphansStay,
+            must_stay(reconcile, *thing, past.origins.get(thing)),
+            !reconcile.removed().any(|removed| removed == *thing),
+        );
     }
     if let Some(classes) = model.revision(after.class(), after.revision).filter(|_| reconcile.applies) {
         let is_understood = |thing| !misnames(classes, after.class(), thing);
-        reconcile.law(reconcile.removed().all(is_understood), "what is not understood replaces nothing (C36)");
-        let is_unknown = has_unknown_kind(classes, &after.labels);
         reconcile.law(
-            !is_unknown || reconcile.lost().all(|it| GRANTS.contains(&it)),
-            "an unknown kind lets only grants go (C36)",
+            Law::TypoReplacesNothing,
+            !before.things.keys().copied().all(is_understood),
+            reconcile.removed().all(is_understood),
         );
+        let is_unknown = has_unknown_kind(classes, &after.labels);
+        reconcile.law(Law::UnknownKind, is_unknown, reconcile.lost().all(|thing| GRANTS.contains(&thing)));
     }
     let is_selected =
         |class: &&str| model.classes.get(class).is_some_and(|it| it.selects) && after.labels[SIZE] == "big";
     let has_successor = after.is_selected && ["one", "two"].iter().any(is_selected);
-    reconcile.law(keeps_all || !(leaves && has_successor), "a renamed class with a selector takes nothing away (C66)");
+    reconcile.law(Law::RenameTakesNothing, leaves && has_successor, keeps_all);
     note_origins(reconcile, &mut past.origins);
 }
 
@@ -86,7 +91,7 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
         // The binding of an earlier namespace with this name goes, also if the namespace is out of scope (C44).
         let is_forgotten = after.bound.is_empty() && after.things.contains_key(thing);
         let is_wanted = is_wanted && !thing.is_withdrawn(&after.labels);
-        reconcile.law(is_forgotten || !(is_held || is_wanted), "only the API server can justify a removal (C53)");
+        reconcile.law(Law::RemovalConfirmed, !is_forgotten, !is_held && !is_wanted);
     }
 }
 
@@ -147,6 +152,6 @@ pub(super) fn is_large(reconcile: &Reconcile<'_>) -> bool {
 pub(super) fn check_pace(reconcile: &Reconcile<'_>, times: &[Timestamp]) {
     for (earlier, at) in (0..).zip(times.iter().rev()) {
         let allowed = 3 + reconcile.world.operator.now.duration_since(*at).as_secs() / 200;
-        reconcile.law(earlier < allowed, &format!("large removals are paced (C47), but there were some at {times:?}"));
+        reconcile.law_about(&times, Law::Pace, earlier >= 3, earlier < allowed);
     }
 }

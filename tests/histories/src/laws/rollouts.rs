@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use nsclass_shared::api::{ClassStatus, Revision, get_condition};
 
-use super::{Past, Reconcile};
+use super::{Law, Past, Reconcile};
 use crate::World;
 use crate::model::{Rollout, parts};
 use crate::view::View;
@@ -21,14 +21,15 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     };
     // Only guardrails were applied, because the revision was deleted (C71).
     if after.revision.is_none() {
-        return reconcile.law(world.lacks_revision(after), "a namespace gets a whole revision (C70)");
+        return reconcile.law(Law::WholeRevision, true, world.lacks_revision(after));
     }
     let is_last = after.revision == world.last_revision(after.class());
-    reconcile.law(is_last || spec.rolls(), "without a rollout, an edit reaches all namespaces at once (C73)");
-    if before.bound == after.bound && before.revision.is_some() && before.revision != after.revision {
-        reconcile.law(is_last, "a namespace keeps its revision until it gets the last one (C70)");
+    reconcile.law(Law::EditAtOnce, !spec.rolls(), is_last);
+    if before.bound == after.bound && before.revision.is_some() {
+        let has_moved = before.revision != after.revision;
+        reconcile.law(Law::NoRevisionInBetween, has_moved, is_last);
         let is_halted = spec.rollout == Rollout::Halts && world.is_halted(after.class());
-        reconcile.law(!is_halted || !past.follows_class, "a halted rollout reaches no further namespace (C72)");
+        reconcile.law(Law::HaltReachesNoMore, is_halted && past.follows_class, !has_moved);
     }
 }
 
@@ -44,27 +45,23 @@ pub(super) fn check_class(
 ) {
     let model = &world.model;
     let Some((spec, after)) = model.classes.get(class).zip(world.status(class)) else { return };
-    let law = |holds: bool, law: &str| {
-        if !holds {
-            world.fail(class, law)
-        }
-    };
+    let law = |law: Law, premise, conclusion| law.check(world, class, premise, conclusion);
     let is_whole = parts(&model.classes, class).is_some();
     let is_accepted = get_condition(&after.conditions, "Accepted").is_some_and(|it| it.status == "True");
-    law(is_accepted == is_whole, "a class is accepted if what it includes exists (C61)");
+    law(Law::Accepted, true, is_accepted == is_whole);
     let step = |status: &ClassStatus| (status.revision, status.rollout.as_ref().map(|it| (it.step, it.below)));
     if !is_whole || (spec.rolls() && model.is_suspended(class)) {
-        law(step(&after) == before.map(step).unwrap_or_default(), "a suspended or broken class takes no step (C39)");
+        law(Law::StoppedClassTakesNoStep, true, step(&after) == before.map(step).unwrap_or_default());
         return;
     }
-    law(after.revision == world.last_revision(class), "the status names the last revision (C71)");
+    law(Law::LastRevision, true, after.revision == world.last_revision(class));
 
     let halt =
         halts.remove(class).filter(|(revision, _)| *revision == after.revision && spec.rollout == Rollout::Halts);
     let mut failed = halt.map(|(_, failed)| failed).unwrap_or_default();
     let has_it = |view: &View| view.bound == class && view.revision == after.revision;
     failed.retain(|name| !(has_it(&pasts[name].view) && pasts[name].view.says("Ready", "True")));
-    law(failed.is_empty() || world.is_halted(class), "a rollout stays halted when its namespaces disappear (C72)");
+    law(Law::HaltStays, !failed.is_empty(), world.is_halted(class));
     if world.is_halted(class) {
         let fails = |past: &Past| past.follows_class && has_it(&past.view) && past.fails_since == after.revision;
         failed.extend(pasts.iter().filter(|(_, past)| fails(past)).map(|(name, _)| *name));
@@ -75,6 +72,6 @@ pub(super) fn check_class(
     let members = || pasts.values().filter(|past| past.view.is_in_scope() && past.view.class() == class);
     let fails = |past: &Past| past.follows_class && past.view.bound == class && past.fails_since == after.revision;
     if spec.rollout == Rollout::Halts && members().any(|past| past.view.revision == after.revision && fails(past)) {
-        law(step(before) == step(&after), "there is no further step while namespaces fail (C72)");
+        law(Law::FailureHalts, true, step(before) == step(&after));
     }
 }

@@ -8,7 +8,7 @@ mod one_namespace;
 
 use nsclass_histories::events::{Event, Timing, history};
 use nsclass_histories::model::CLASSES;
-use nsclass_histories::{World, play_random};
+use nsclass_histories::{World, check_premises, play_random};
 
 /// Histories spend a fifth of their time in the allocator of glibc.
 #[global_allocator]
@@ -24,4 +24,5 @@ fn c36_c47_c51_c53_c61_c70_c72_c113_c114_the_promises_hold_in_every_history() {
         world.play(&Event::Delete("base"), Timing::default());
         world.play(&Event::Recreate { namespace: "n4", from_backup: false, with_binding: false }, Timing::default());
     });
+    check_premises();
 }
