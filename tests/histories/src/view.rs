@@ -17,6 +17,8 @@ pub struct View {
     pub things: Things,
     /// Those that the operator manages.
     pub managed: Things,
+    /// The objects that have our marks, whatever the binding says.
+    pub(crate) marked: Vec<Item>,
     /// What is still recorded for an earlier namespace with this name. It is not among the things.
     pub(crate) left_over: Things,
     /// Those for which the binding says `Orphan`.
@@ -93,6 +95,7 @@ impl View {
                 view.left_over.insert(thing, content);
                 continue;
             }
+            view.marked.extend((!thing.is_field() && object.is_marked()).then_some(thing));
             view.managed.extend(is_managed.then(|| (thing, content.clone())));
             let on_delete = server.entry(&identity).map(|entry| entry.on_delete.unwrap_or(view.on_delete));
             view.orphans.extend((on_delete == Some(OnDelete::Orphan)).then_some(thing));

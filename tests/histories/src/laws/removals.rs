@@ -6,6 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{Law, Past, Reconcile};
 use crate::model::{GRANTS, GUARDRAILS, Item, SIZE, defines, gives, has_unknown_kind, misnames, parts};
+use crate::view::View;
 
 /// The class that defined a thing.
 #[derive(Clone)]
@@ -72,10 +73,11 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     note_origins(reconcile, &mut past.origins);
 }
 
-/// What it no longer has, or no longer manages, is what it would lose with caches that are right.
+/// What was deleted or released is what it would lose with caches that are right.
 pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
     let Reconcile { model, name, before, after, .. } = reconcile;
-    for thing in before.managed.keys().filter(|thing| !after.managed.contains_key(thing)) {
+    let is_ours = |view: &View, thing: &Item| view.marked.contains(thing) || view.managed.contains_key(thing);
+    for thing in before.things.keys().filter(|thing| is_ours(before, thing) && !is_ours(after, thing)) {
         let is_held = model.is_suspended(before.class()) || model.is_suspended(&before.bound) || !before.is_in_scope();
         let is_wanted = match parts(&model.classes, after.class()) {
             Some(parts) => {
@@ -88,10 +90,10 @@ pub(super) fn check_confirmed(reconcile: &Reconcile<'_>) {
             }
             None => !after.class().is_empty() && model.classes.contains_key(&*before.bound),
         };
-        // The binding of an earlier namespace with this name goes, also if the namespace is out of scope (C44).
-        let is_forgotten = after.bound.is_empty() && after.things.contains_key(thing);
+        // A field has no marks, and the binding of an earlier namespace with this name goes also outside the scope (C44, C59).
+        let is_forgotten = thing.is_field() && after.bound.is_empty() && after.things.contains_key(thing);
         let is_wanted = is_wanted && !thing.is_withdrawn(&after.labels);
-        reconcile.law(Law::RemovalConfirmed, !is_forgotten, !is_held && !is_wanted);
+        reconcile.law_about(thing, Law::RemovalConfirmed, !is_forgotten, !is_held && !is_wanted);
     }
 }
 

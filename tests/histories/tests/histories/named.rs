@@ -414,3 +414,11 @@ fn c66_an_edit_that_waited_for_an_included_class_does_not_reach_the_namespaces_t
     world.play(&Event::Write("base", spec(&[Grant])), Timing { classes_first: false, ..Timing::default() });
     assert_eq!(having(&world, Grant), ["n0", "n1", "n2", "n3"]);
 }
+
+#[test]
+fn c44_c53_a_restored_object_elsewhere_stays_when_the_turn_of_the_earlier_namespace_comes() {
+    let mut world = world(spec(&[Level]));
+    let restore = Event::Recreate { namespace: "n3", from_backup: true, with_binding: true };
+    play(&mut world, [Event::Write("one", spec(&[Project])), Event::Unseen(restore.into(), 15)]);
+    assert_eq!(having(&world, Project), NAMESPACES);
+}
