@@ -5,11 +5,12 @@
 mod access;
 mod contents;
 mod exceptions;
+mod keys;
 pub(crate) mod list;
 mod removals;
 mod rollouts;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use jiff::Timestamp;
@@ -17,7 +18,7 @@ use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
 use nsclass_shared::plan::{Intent, Progress};
 
 use crate::World;
-use crate::model::{GRANTS, Item, Model, NAMESPACES, ROLE, SIZE, USERS};
+use crate::model::{GRANTS, Item, Model, NAMESPACES, parts};
 use crate::operator::Operator;
 use crate::view::View;
 use list::Law;
@@ -29,10 +30,7 @@ pub(crate) struct Laws {
     halts: BTreeMap<String, rollouts::Halt>,
     /// Each namespace when the operator last had nothing to do.
     settled: BTreeMap<&'static str, View>,
-    /// The labels of each namespace after the last event.
-    labels: BTreeMap<&'static str, serde_json::Value>,
-    /// The namespaces whose guarded keys were changed since they were last ready, also by a restore.
-    with_other_keys: BTreeSet<&'static str>,
+    keys: BTreeMap<&'static str, keys::Keys>,
     leader: usize,
     /// When large removals began, for each leader and class.
     large_removals: BTreeMap<(usize, String), Vec<Timestamp>>,
@@ -67,7 +65,7 @@ struct Reconcile<'a> {
     after: &'a View,
     /// Whether it applied a class.
     applies: bool,
-    /// Whether its guarded keys were changed since it was last ready.
+    /// Whether its guarded keys count as changed (C47).
     got_other_keys: bool,
 }
 
@@ -85,6 +83,23 @@ impl Reconcile<'_> {
         }
     }
 
+    /// Whether it is out of scope, or a class that it asks for or has objects of is suspended (C08, C39).
+    fn is_stopped(&self) -> bool {
+        let Self { model, after, .. } = self;
+        let mut classes =
+            after.waiting.values().map(String::as_str).chain([after.class(), &after.bound, &after.losing]);
+        !after.is_in_scope() || classes.any(|class| model.is_suspended(class))
+    }
+
+    /// Whether the class that it asks for exists, with what it includes and with the revision that is due (C02, C61, C71).
+    fn has_usable_class(&self) -> bool {
+        parts(&self.model.classes, self.after.class()).is_some() && !self.world.lacks_revision(self.after)
+    }
+
+    fn can_apply(&self) -> bool {
+        self.has_usable_class() && !self.is_stopped()
+    }
+
     fn lost(&self) -> impl Iterator<Item = Item> {
         self.before.things.keys().copied().filter(|thing| !self.after.things.contains_key(thing))
     }
@@ -94,9 +109,7 @@ impl Laws {
     pub(crate) fn note_event(&mut self, operator: &Operator) {
         for (name, server) in &operator.servers {
             let now = View::of(server);
-            let had = self.labels.insert(name, now.labels.clone()).unwrap_or_default();
-            let differs = [ROLE, SIZE, USERS].iter().any(|key| !had[key].is_null() && had[key] != now.labels[key]);
-            self.with_other_keys.extend(differs.then_some(*name));
+            self.keys.entry(name).or_default().note_labels(&now.labels);
             self.pasts.entry(name).or_default().view = now;
         }
     }
@@ -107,9 +120,11 @@ impl Laws {
 
     /// The cluster is as it was when the laws were `earlier`.
     pub(crate) fn rewind(&mut self, earlier: Self) {
-        let Self { leader, labels, with_other_keys, .. } = std::mem::take(self);
-        let with_other_keys = &with_other_keys | &earlier.with_other_keys;
-        *self = Self { leader: leader + 1, labels, with_other_keys, ..earlier };
+        let Self { leader, mut keys, .. } = std::mem::take(self);
+        for (name, keys) in &mut keys {
+            keys.rewind(&earlier.keys[name]);
+        }
+        *self = Self { leader: leader + 1, keys, ..earlier };
     }
 
     /// Nothing stores any more that a rollout was halted.
@@ -129,7 +144,7 @@ impl Laws {
             before: &before.view,
             after: &after,
             applies: false,
-            got_other_keys: self.with_other_keys.contains(name),
+            got_other_keys: self.keys[name].have_changed(),
         };
         removals::check_confirmed(&reconcile);
         exceptions::check_confirmed(&reconcile);
@@ -161,7 +176,7 @@ impl Laws {
             (past.applied, past.origins, past.fails_since) = Default::default();
         }
         let applies = matches!(ended.intent(), Intent::Converge(_));
-        let got_other_keys = self.with_other_keys.contains(name);
+        let got_other_keys = self.keys[name].have_changed();
         let reconcile = Reconcile { world, model, name, before: &before, after: &after, applies, got_other_keys };
         let is_stopped = model.is_suspended(before.class()) || !before.is_in_scope();
         let is_same = (&before.things, &before.labels) == (&after.things, &after.labels);
@@ -200,8 +215,10 @@ impl Laws {
             let before = self.settled.insert(name, self.pasts[name].view.clone()).unwrap_or_default();
             contents::check_settled(&self.at_rest(world, name));
             access::check(&Reconcile { before: &before, ..self.at_rest(world, name) });
-            if self.pasts[name].view.says("Ready", "True") {
-                self.with_other_keys.remove(name);
+            let view = &self.pasts[name].view;
+            let applied = world.model.revision(view.class(), view.revision);
+            if let Some(classes) = applied.filter(|_| self.at_rest(world, name).can_apply()) {
+                self.keys.get_mut(name).unwrap().note_applied(classes, view.class());
             }
         }
     }
@@ -222,7 +239,7 @@ impl Laws {
             before: view,
             after: view,
             applies: *follows_class,
-            got_other_keys: self.with_other_keys.contains(name),
+            got_other_keys: self.keys[name].have_changed(),
         }
     }
 }

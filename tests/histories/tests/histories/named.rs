@@ -5,7 +5,7 @@ use nsclass_histories::events::{Event, Timing};
 use nsclass_histories::model::Item::{
     Account, Crew, Data, Early, Grant, Level, Map, Policy, Project, Quota, UserA, UserB,
 };
-use nsclass_histories::model::{CLASS, Item, Mistake, NAMESPACES, Rollout, SIZE, Spec, USERS};
+use nsclass_histories::model::{CLASS, Item, Mistake, NAMESPACES, ROLE, Rollout, SIZE, Spec, USERS};
 
 fn spec(items: &[Item]) -> Spec {
     Spec { items: items.to_vec(), ..Spec::default() }
@@ -421,4 +421,13 @@ fn c44_c53_a_restored_object_elsewhere_stays_when_the_turn_of_the_earlier_namesp
     let restore = Event::Recreate { namespace: "n3", from_backup: true, with_binding: true };
     play(&mut world, [Event::Write("one", spec(&[Project])), Event::Unseen(restore.into(), 15)]);
     assert_eq!(having(&world, Project), NAMESPACES);
+}
+
+#[test]
+fn c47_a_removed_key_counts_as_changed_although_an_exception_makes_the_namespace_ready() {
+    let mut world = world(spec(&[Grant, Level, UserA]));
+    play(&mut world, [Event::Label(vec!["n4"], ROLE, None), Event::Except(vec!["n4"], vec![Grant])]);
+    assert!(world.view("n4").says("Ready", "True"));
+    play(&mut world, [Event::Label(NAMESPACES.to_vec(), CLASS, Some("two"))]);
+    assert_eq!((having(&world, Level), having(&world, UserA)), (vec!["n3", "n4"], vec!["n3"]));
 }
