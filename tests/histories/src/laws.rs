@@ -1,6 +1,9 @@
 //! The promises of `docs/promises/class.md`, as checks of what a user can see.
 //!
 //! Each law and each exception names its promise. Loosen one only if a promise allows that. The server checks single requests.
+//!
+//! An exception needs a cause in the model: an event, a class or a key. Otherwise a wrong status would excuse a wrong decision.
+//! The status alone is enough only where the promise is "or it says so".
 
 mod access;
 mod contents;
@@ -96,6 +99,12 @@ impl Reconcile<'_> {
         parts(&self.model.classes, self.after.class()).is_some() && !self.world.lacks_revision(self.after)
     }
 
+    /// Whether it has lost its label, or still asks for its class `bound`, which is deleted (C01, C03).
+    fn leaves(&self, bound: &str) -> bool {
+        let class = self.after.class();
+        class.is_empty() || (class == bound && !self.model.classes.contains_key(bound))
+    }
+
     fn can_apply(&self) -> bool {
         self.has_usable_class() && !self.is_stopped()
     }
@@ -148,7 +157,7 @@ impl Laws {
         };
         removals::check_confirmed(&reconcile);
         exceptions::check_confirmed(&reconcile);
-        let leaves_since = after.leaves_since.or(before.leaves_since);
+        let leaves_since = before.leaves_since;
         let removal_begun_by = after.is_removing.then(|| before.removal_begun_by.unwrap_or(self.leader));
         let fails_since = after.fails_since;
         *past = Past { fails_since, view: after, leaves_since, removal_begun_by, ..Past::default() };

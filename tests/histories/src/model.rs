@@ -1,6 +1,6 @@
 //! What the manual says that a namespace gets. This file uses no decision of the product.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use nsclass_shared::api::Revision;
@@ -322,6 +322,8 @@ pub struct Model {
     /// The classes as they were when a class had this revision.
     pub(crate) revisions: BTreeMap<(&'static str, Revision), Classes>,
     pub(crate) suspended: BTreeMap<&'static str, bool>,
+    /// The classes that have ever said `Orphan`.
+    pub(crate) orphaning: BTreeSet<&'static str>,
 }
 
 impl Model {

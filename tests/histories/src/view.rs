@@ -33,7 +33,6 @@ pub struct View {
     pub(crate) waiting: Things,
     /// The exceptions that the binding shows as active or ending.
     pub(crate) released: Vec<String>,
-    pub(crate) leaves_since: Option<Timestamp>,
     /// Whether the controller has set its class label.
     pub(crate) is_selected: bool,
     pub(crate) on_delete: OnDelete,
@@ -69,8 +68,7 @@ impl View {
                 .iter()
                 .filter(|it| matches!(it.state, ExceptionState::Active | ExceptionState::Ending));
             view.released = released.map(|exception| exception.object.clone()).collect();
-            (view.leaves_since, view.fails_since) =
-                (status.objects_go.as_ref().map(|it| it.since.0), status.failing_since);
+            view.fails_since = status.failing_since;
         }
         let is_recorded = |key: &str| server.status().is_some_and(|it| it.fields.iter().any(|it| it.id.key == key));
         for thing in THINGS.into_iter().filter(|_| server.is_active()) {

@@ -339,6 +339,7 @@ impl World {
         let is_going = old.is_none() && self.operator.classes.objects.contains_key(class);
         let Some(spec) = edit(old).filter(|_| !is_going) else { return };
         self.operator.classes.write(class, spec.manifest(class), self.operator.now);
+        self.model.orphaning.extend(spec.orphans.then_some(class));
         self.model.written.insert(class, spec.clone());
         self.model.classes.insert(class, spec);
         for class in CLASSES.into_iter().filter(|class| crate::model::parts(&self.model.classes, class).is_some()) {

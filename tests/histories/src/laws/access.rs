@@ -3,8 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::Value;
+
 use super::{Law, Reconcile};
-use crate::model::{CLASS, GRANTS, Item, ROLE, Things, crew, gives};
+use crate::model::{CLASS, GRANTS, Item, ROLE, Things, crew, gives, misnames};
 use crate::view::View;
 
 /// A subject that has a role through a role binding.
@@ -43,17 +45,17 @@ impl Holder {
 }
 
 impl Reconcile<'_> {
-    /// Whom the revision in the binding names, with the keys of the namespace.
-    fn named(&self, view: &View) -> BTreeSet<Holder> {
-        let mut labels = view.labels.clone();
+    /// What the revision in the binding gives to a namespace with these labels.
+    pub(super) fn given(&self, view: &View, labels: &Value) -> Things {
+        let mut labels = labels.clone();
         labels[CLASS] = view.bound.clone().into();
-        holders(
-            &self
-                .model
-                .revision(&view.bound, view.revision)
-                .and_then(|it| gives(it, self.name, &labels))
-                .unwrap_or_default(),
-        )
+        let classes = self.model.revision(&view.bound, view.revision);
+        classes.and_then(|classes| gives(classes, self.name, &labels)).unwrap_or_default()
+    }
+
+    /// Whom that revision names, with the keys of the namespace.
+    fn named(&self, view: &View) -> BTreeSet<Holder> {
+        holders(&self.given(view, &view.labels))
     }
 
     /// Without the revision, it is not known which keys a grant was built from (the limit of C50).
@@ -65,19 +67,30 @@ impl Reconcile<'_> {
         self.after.waiting.contains_key(&grant) && !self.has_revision(applied)
     }
 
-    /// Whether the binding says why a subject that is not named has its role.
-    fn says_why(&self, holder: &Holder) -> bool {
+    /// Whether the binding has recorded `Orphan` for a grant (C51), and a class that it can be from has said so.
+    fn is_orphan(&self, grant: Item) -> bool {
+        let Self { model, after, .. } = self;
+        let author = after.things[&grant].split('-').next().unwrap();
+        let has_said_so = [author, &after.bound, &after.losing].iter().any(|class| model.orphaning.contains(class));
+        has_said_so && after.orphans.contains(&grant)
+    }
+
+    /// Whether a subject that is not named may still have its role.
+    fn may_remain(&self, holder: &Holder) -> bool {
         let (after, grant) = (self.after, holder.grant);
+        // For these two, the promise is that the binding says so (C47, C50).
         let waits = after.waiting.contains_key(&grant);
-        let has_no_class = ["ClassInvalid", "ClassNotFound", "OptingOut"].iter().any(|it| after.has_reason(it));
-        let is_stopped = after.has_reason("Suspended") || after.has_reason("OutOfScope");
-        let is_orphaned = (waits || after.has_reason("OptingOut")) && after.orphans.contains(&grant);
         let is_reported = after.mentions("AccessRemains", &format!("{:?}", holder.subject));
-        let is_mistyped = grant == Item::Crew && after.mentions("Ready", "does not serve");
+
+        let has_no_class = !self.has_usable_class() && !after.says("Ready", "True");
+        let is_orphaned = (waits || self.leaves(&after.bound)) && self.is_orphan(grant);
+        let classes = self.model.revision(&after.bound, after.revision);
+        let is_mistyped = classes.is_some_and(|classes| misnames(classes, &after.bound, grant))
+            && after.mentions("Ready", "does not serve");
         // These reasons delay an edit of the class, but no change of a key.
         let delays_edit = waits || has_no_class || is_reported || is_mistyped;
         let is_key_removed = holder.lacks_key(after) && !holder.lacks_key(self.before);
-        is_stopped || is_orphaned || (delays_edit && !(is_key_removed && self.has_revision(self.before)))
+        self.is_stopped() || is_orphaned || (delays_edit && !(is_key_removed && self.has_revision(self.before)))
     }
 }
 
@@ -85,7 +98,7 @@ pub(super) fn check(change: &Reconcile<'_>) {
     let Reconcile { before, after, .. } = change;
     let (named, has) = (change.named(after), holders(&after.managed));
     for holder in has.difference(&named) {
-        change.law_about(&holder, Law::OnlyNamedSubjects, true, change.says_why(holder));
+        change.law_about(&holder, Law::OnlyNamedSubjects, true, change.may_remain(holder));
     }
     // The promise has two exceptions, which no history has: a creation that fails after its dry run, and a renamed item.
     let (was_named, had) = (change.named(before), holders(&before.managed));

@@ -4,8 +4,8 @@ use nsclass_shared::api::get_condition;
 
 use super::{Law, Past, Reconcile};
 use crate::model::{
-    Classes, Definition, GRANTS, GUARDRAILS, Item, ROLE, SIZE, TARGET, Things, crew, defines, gives, has_unknown_kind,
-    misnames, parts,
+    Classes, Definition, GRANTS, GUARDRAILS, Item, ROLE, Rollout, SIZE, TARGET, Things, crew, defines, gives,
+    has_unknown_kind, misnames, parts,
 };
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &Past) {
@@ -81,6 +81,8 @@ pub(super) fn check_settled(reconcile: &Reconcile<'_>) {
     if !after.is_in_scope() {
         return;
     }
+    // Many laws hold only for a reconcile that applies a class. The operator must not escape them by applying none.
+    reconcile.law(Law::ClassTakesEffect, reconcile.can_apply(), reconcile.applies && after.bound == after.class());
     check_whole(reconcile);
     let Some(status) = world.status(after.class()).filter(|_| model.classes.contains_key(after.class())) else {
         return;
@@ -137,7 +139,8 @@ pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
         return;
     }
     let has_last = after.revision == world.last_revision(after.class());
-    reconcile.law(Law::EditArrives, !has_last, world.is_halted(after.class()));
+    let may_halt = model.classes[after.class()].rollout == Rollout::Halts;
+    reconcile.law(Law::EditArrives, !has_last, may_halt && world.is_halted(after.class()));
     // Without its revision, a namespace keeps what it has until the rollout arrives (C71).
     if world.lacks_revision(after) {
         return;

@@ -29,6 +29,7 @@ laws! {
     GrantFollowsKey: "a grant follows its guarded key at once (C50)",
     ReadyIsWhole: "a ready namespace has one whole revision (C70)",
     NothingLeftElsewhere: "an object elsewhere goes with its namespace (C42)",
+    ClassTakesEffect: "a class takes effect as soon as it can (C02)",
     ReadyClass: "a ready class is in all its namespaces (C75)",
     NewNamespaceIsGuarded: "a new namespace gets guardrails, also if its class is broken or lacks a revision (C61, C71)",
     SelectedGetsClass: "a selected namespace gets a class (C66)",

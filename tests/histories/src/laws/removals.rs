@@ -37,12 +37,13 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     reconcile.law(Law::WaitingLosesNothing, after.says("RemovalsWaiting", "True"), keeps_all);
 
     let lacks_class = parts(&model.classes, after.class()).is_none();
-    let leaves =
-        after.class().is_empty() || (after.class() == before.bound && !model.classes.contains_key(&*before.bound));
+    let leaves = reconcile.leaves(&before.bound);
     // The delay of a deleted class also runs while the namespace asks for another one (C02).
     let is_delayed = leaves || (lacks_class && !model.classes.contains_key(&*before.bound));
-    // A class that comes back ends it only by taking the namespace back (C03).
-    let is_delayed = is_delayed || (past.leaves_since.is_some() && after.has_reason("OptingOut"));
+    // A class that comes back does not end it for a namespace that it no longer selects (C03).
+    let selects =
+        |class: &str| model.classes.get(class).is_some_and(|spec| spec.selects) && after.labels[SIZE] == "big";
+    let is_delayed = is_delayed || (past.leaves_since.is_some() && after.is_selected && !selects(after.class()));
     past.leaves_since = is_delayed.then(|| past.leaves_since.unwrap_or(world.operator.now));
     let is_due = past.leaves_since.is_some_and(|since| since + SignedDuration::from_mins(1) <= world.operator.now);
     reconcile.law(Law::LeavingIsDelayed, leaves && !keeps_all, is_due);
@@ -66,9 +67,7 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
         let is_unknown = has_unknown_kind(classes, &after.labels);
         reconcile.law(Law::UnknownKind, is_unknown, reconcile.lost().all(|thing| GRANTS.contains(&thing)));
     }
-    let is_selected =
-        |class: &&str| model.classes.get(class).is_some_and(|it| it.selects) && after.labels[SIZE] == "big";
-    let has_successor = after.is_selected && ["one", "two"].iter().any(is_selected);
+    let has_successor = after.is_selected && ["one", "two"].into_iter().any(selects);
     reconcile.law(Law::RenameTakesNothing, leaves && has_successor, keeps_all);
     note_origins(reconcile, &mut past.origins);
 }
