@@ -27,14 +27,22 @@ impl Reconcile<'_> {
         let is_later = move |grant| waits && !self.before.waiting.contains_key(&grant);
         self.lost().filter(move |thing| !(GRANTS.contains(thing) && (self.got_other_keys || is_later(*thing))))
     }
+
+    /// The same, with each lost grant that its revision still gives with today's keys. A changed key lifts only the pace for these.
+    fn taken(&self) -> Vec<Item> {
+        let is_given = |thing: &Item| self.given(self.before, &self.after.labels).contains_key(thing);
+        self.lost().filter(|thing| self.removed().any(|removed| removed == *thing) || is_given(thing)).collect()
+    }
 }
 
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
     let is_ours = |thing| before.managed.contains_key(&thing);
     reconcile.law(Law::DeletesOnlyItsOwn, before.things != before.managed, reconcile.lost().all(is_ours));
-    let keeps_all = reconcile.removed().next().is_none();
-    reconcile.law(Law::WaitingLosesNothing, after.says("RemovalsWaiting", "True"), keeps_all);
+    let waits = after.says("RemovalsWaiting", "True");
+    reconcile.law(Law::WaitingLosesNothing, waits, reconcile.removed().next().is_none());
+    let taken = reconcile.taken();
+    let keeps_all = taken.is_empty();
 
     let lacks_class = parts(&model.classes, after.class()).is_none();
     let leaves = reconcile.leaves(&before.bound);
@@ -54,7 +62,7 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
             thing,
             Law::OrphansStay,
             must_stay(reconcile, *thing, past.origins.get(thing)),
-            !reconcile.removed().any(|removed| removed == *thing),
+            !taken.contains(thing),
         );
     }
     if let Some(classes) = model.revision(after.class(), after.revision).filter(|_| reconcile.applies) {
