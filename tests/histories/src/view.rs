@@ -89,11 +89,11 @@ impl View {
             let subjects = json["subjects"].as_array().map(|all| all.iter().filter_map(|it| it["name"].as_str()));
             let content =
                 subjects.map_or(content.clone(), |names| format!("{content}:{}", names.collect::<Vec<_>>().join(",")));
+            view.marked.extend((!thing.is_field() && object.is_marked()).then_some(thing));
             if thing == Item::Project && server.is_left_over(&identity) {
                 view.left_over.insert(thing, content);
                 continue;
             }
-            view.marked.extend((!thing.is_field() && object.is_marked()).then_some(thing));
             view.managed.extend(is_managed.then(|| (thing, content.clone())));
             let on_delete = server.entry(&identity).map(|entry| entry.on_delete.unwrap_or(view.on_delete));
             view.orphans.extend((on_delete == Some(OnDelete::Orphan)).then_some(thing));

@@ -431,3 +431,11 @@ fn c47_a_removed_key_counts_as_changed_although_an_exception_makes_the_namespace
     play(&mut world, [Event::Label(NAMESPACES.to_vec(), CLASS, Some("two"))]);
     assert_eq!((having(&world, Level), having(&world, UserA)), (vec!["n3", "n4"], vec!["n3"]));
 }
+
+#[test]
+fn c44_c53_a_new_namespace_gets_its_object_elsewhere_although_the_cache_has_the_earlier_one() {
+    let mut world = world(spec(&[Project]));
+    let again = Event::Recreate { namespace: "n1", from_backup: false, with_binding: false };
+    play(&mut world, [Event::Unseen(again.into(), 0)]);
+    assert_eq!(having(&world, Project), NAMESPACES);
+}
