@@ -15,13 +15,12 @@ use serde_json::{Value, json};
 
 use crate::World;
 use crate::laws::list::Law;
-use crate::model::{CLASS, Item, Model, OUTSIDE, SIZE, gives};
+use crate::model::{CLASS, Item, Model, OUTSIDE, SIZE, SUSPEND, gives};
 use crate::server::merge;
 
 const BUDGET: &str = "nsclass.io/budget";
 const TTL_KEY: &str = "nsclass.io/ttl";
 const EXPIRES: &str = "nsclass.io/expires-at";
-const SUSPEND: &str = "nsclass.io/suspend";
 const TTL: SignedDuration = SignedDuration::from_mins(20);
 
 #[derive(Clone, Debug)]

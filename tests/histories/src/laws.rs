@@ -88,10 +88,10 @@ impl Reconcile<'_> {
 
     /// Whether it is out of scope, or a class that it asks for or has objects of is suspended (C08, C39).
     fn is_stopped(&self) -> bool {
-        let Self { model, after, .. } = self;
+        let Self { world, after, .. } = self;
         let mut classes =
             after.waiting.values().map(String::as_str).chain([after.class(), &after.bound, &after.losing]);
-        !after.is_in_scope() || classes.any(|class| model.is_suspended(class))
+        !after.is_in_scope() || classes.any(|class| world.is_suspended(class))
     }
 
     /// Whether the class that it asks for exists, with what it includes and with the revision that is due (C02, C61, C71).

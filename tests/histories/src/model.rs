@@ -21,6 +21,7 @@ pub const USERS: &str = "var.nsclass.io/users";
 pub const EXCEPT: &str = "nsclass.io/except";
 /// Takes a namespace out of the scope.
 pub const OUTSIDE: &str = "outside";
+pub const SUSPEND: &str = "nsclass.io/suspend";
 pub const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
 /// The API server refuses an object with this field.
 pub const UNKNOWN_FIELD: &str = "typo";

@@ -16,7 +16,8 @@ use crate::journal::{Journal, facts_of_class};
 use crate::laws::Laws;
 use crate::laws::list::Law;
 use crate::model::{
-    CLASS, CLASSES, ENFORCE, EXCEPT, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, Spec, THINGS, USERS,
+    CLASS, CLASSES, ENFORCE, EXCEPT, Item, Model, NAMESPACES, OUTSIDE, ROLE, Rollout, SIZE, SUSPEND, Spec, THINGS,
+    USERS,
 };
 use crate::operator::{Input, Operator};
 use crate::server::Server;
@@ -75,6 +76,16 @@ impl World {
     pub fn is_halted(&self, class: &str) -> bool {
         let status = self.status(class).unwrap_or_default();
         get_condition(&status.conditions, "RolledOut").is_some_and(|it| it.reason == "RolloutHalted")
+    }
+
+    /// Whether a class or the one that it includes has the annotation. A deleted class counts while its finalizer holds it (C39).
+    pub(crate) fn is_suspended(&self, class: &str) -> bool {
+        let stored = &self.operator.classes.objects;
+        let is_annotated = |name: &str| {
+            stored.get(name).and_then(|class| class.annotations().get(SUSPEND)).is_some_and(|value| value == "true")
+        };
+        is_annotated(class)
+            || (stored.contains_key(class) && self.model.written[class].includes && is_annotated("base"))
     }
 
     /// The name that the product gives the class as it is now.
@@ -281,7 +292,7 @@ impl World {
                 self.happen(&Event::Label(namespaces.clone(), SIZE, Some("big")));
             }
             Event::Suspend(class, on) if self.model.classes.contains_key(class) => {
-                let suspend = [("nsclass.io/suspend".to_owned(), on.to_string())];
+                let suspend = [(SUSPEND.to_owned(), on.to_string())];
                 self.operator.classes.change(class, |class| class.annotations_mut().extend(suspend));
                 self.model.suspended.insert(class, *on);
             }

@@ -439,3 +439,10 @@ fn c44_c53_a_new_namespace_gets_its_object_elsewhere_although_the_cache_has_the_
     play(&mut world, [Event::Unseen(again.into(), 0)]);
     assert_eq!(having(&world, Project), NAMESPACES);
 }
+
+#[test]
+fn c39_c50_a_suspension_holds_a_withdrawal_back_also_while_the_class_is_being_deleted() {
+    let mut world = world(Spec { includes: true, ..spec(&[Crew]) });
+    play(&mut world, [Event::Suspend("base", true), Event::Delete("one"), Event::Label(vec!["n4"], USERS, None)]);
+    assert_eq!(world.view("n4").things[&Crew], "one-0-admin:a,b,ops");
+}
