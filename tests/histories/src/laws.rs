@@ -16,7 +16,7 @@ mod rollouts;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
 use nsclass_shared::plan::{Intent, Progress};
 
@@ -57,6 +57,12 @@ struct Past {
     /// The leader that began a removal whose reconcile is not over.
     removal_begun_by: Option<usize>,
     origins: BTreeMap<Item, removals::Origin>,
+}
+
+impl Past {
+    fn is_delay_over(&self, now: Timestamp) -> bool {
+        self.leaves_since.is_some_and(|since| since + SignedDuration::from_mins(1) <= now)
+    }
 }
 
 /// A complete reconcile of a namespace, with the interrupted one before it.
@@ -157,6 +163,10 @@ impl Laws {
         };
         removals::check_confirmed(&reconcile);
         exceptions::check_confirmed(&reconcile);
+        // When its delay is over, a namespace without a label may lose all access, even if a selector takes it a moment later (C01).
+        if after.class().is_empty() && before.is_delay_over(world.operator.now) {
+            self.settled.get_mut(name).unwrap().managed.clear();
+        }
         let leaves_since = before.leaves_since;
         let removal_begun_by = after.is_removing.then(|| before.removal_begun_by.unwrap_or(self.leader));
         let fails_since = after.fails_since;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
 use super::{Law, Past, Reconcile};
 use crate::model::{GRANTS, GUARDRAILS, Item, SIZE, defines, gives, has_unknown_kind, misnames, parts};
@@ -53,7 +53,7 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
         |class: &str| model.classes.get(class).is_some_and(|spec| spec.selects) && after.labels[SIZE] == "big";
     let is_delayed = is_delayed || (past.leaves_since.is_some() && after.is_selected && !selects(after.class()));
     past.leaves_since = is_delayed.then(|| past.leaves_since.unwrap_or(world.operator.now));
-    let is_due = past.leaves_since.is_some_and(|since| since + SignedDuration::from_mins(1) <= world.operator.now);
+    let is_due = past.is_delay_over(world.operator.now);
     reconcile.law(Law::LeavingIsDelayed, leaves && !keeps_all, is_due);
     reconcile.law(Law::BrokenClassTakesNothing, lacks_class && !leaves, keeps_all);
 

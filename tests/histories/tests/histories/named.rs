@@ -446,3 +446,11 @@ fn c39_c50_a_suspension_holds_a_withdrawal_back_also_while_the_class_is_being_de
     play(&mut world, [Event::Suspend("base", true), Event::Delete("one"), Event::Label(vec!["n4"], USERS, None)]);
     assert_eq!(world.view("n4").things[&Crew], "one-0-admin:a,b,ops");
 }
+
+#[test]
+fn c01_c66_a_namespace_that_is_selected_as_its_delay_ends_gets_the_new_class() {
+    let two = Spec { selects: true, mistake: Some((Crew, Mistake::Field)), ..spec(&[Map, Crew]) };
+    let mut world = World::new([spec(&[Data]), spec(&[Crew]), two]);
+    play(&mut world, [Event::Label(vec!["n3"], CLASS, None), Event::Unseen(Event::Select(vec!["n3"]).into(), 1)]);
+    assert_eq!(having(&world, Map), ["n3"]);
+}
