@@ -81,8 +81,11 @@ pub(super) fn objects<'a, C>(pass: &Pass<'a, C>, rank: Rank) -> Vec<&'a Desired>
     let kept = |object: &Desired| pass.records.object(&object.identity).filter(|it| it.lifecycle.fate() == Fate::Keep);
     let is_as =
         |record: &ObjectRecord, object: &Desired| record.state.hashes().is_some_and(|it| it.manifest == object.hash);
+    let is_being_replaced = |record: &ObjectRecord| record.extras.awaits_role && record.state.uid().is_none();
     all.extend(following.iter().filter(|object| {
-        kept(object).is_some_and(|record| !is_as(record, object) && !record.leaves_as_it_is(situation, intent))
+        kept(object).is_some_and(|record| {
+            (!is_as(record, object) || is_being_replaced(record)) && !record.leaves_as_it_is(situation, intent)
+        })
     }));
     last.extend(following);
     for object in last.into_iter().filter(|object| observed.suspects.contains_key(&object.identity)) {

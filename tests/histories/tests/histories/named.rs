@@ -454,3 +454,14 @@ fn c01_c66_a_namespace_that_is_selected_as_its_delay_ends_gets_the_new_class() {
     play(&mut world, [Event::Label(vec!["n3"], CLASS, None), Event::Unseen(Event::Select(vec!["n3"]).into(), 1)]);
     assert_eq!(having(&world, Map), ["n3"]);
 }
+
+#[test]
+fn c50_an_interrupted_change_of_a_role_is_finished_although_the_class_is_broken_and_its_revision_is_lost() {
+    let mut start = world(Spec { includes: true, ..spec(&[Grant]) });
+    play(&mut start, [Event::Delete("base"), Event::LoseRevisions("one")]);
+    for cut in 0..10 {
+        let mut world = start.clone();
+        world.play(&Event::Label(vec!["n2"], ROLE, Some("edit")), Timing { cut: Some(cut), ..Timing::default() });
+        assert_eq!(world.view("n2").role(), Some("edit"), "interrupted after {cut} requests");
+    }
+}

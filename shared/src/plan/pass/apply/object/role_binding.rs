@@ -70,8 +70,14 @@ impl<C: Cluster> Object<'_, '_, C> {
     /// The record comes first, so that a pass after a crash creates the new role binding also if its class cannot be applied.
     async fn delete_role_binding(&mut self, live: &LiveObject, role: Role) -> Result<Break, Stop> {
         self.pass.confirm().await?;
+        let applies_class = self.pass.intent().rendering().is_some();
         if let Some(record) = self.pass.records.object_mut(&self.desired.identity).filter(|_| role != Role::Same) {
-            record.state.doubt();
+            if applies_class {
+                record.state.doubt();
+            } else {
+                // If the revision is lost, only the hash proves to the next pass that the item was not edited.
+                record.state.forget_uid();
+            }
             record.extras.awaits_role = true;
             binding::write_ahead(self.pass).await?;
         }
