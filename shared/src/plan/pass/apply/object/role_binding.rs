@@ -72,7 +72,7 @@ impl<C: Cluster> Object<'_, '_, C> {
         self.pass.confirm().await?;
         let applies_class = self.pass.intent().rendering().is_some();
         if let Some(record) = self.pass.records.object_mut(&self.desired.identity).filter(|_| role != Role::Same) {
-            if applies_class {
+            if applies_class || record.state.hashes().is_none() {
                 record.state.doubt();
             } else {
                 // If the revision is lost, only the hash proves to the next pass that the item was not edited.
