@@ -71,7 +71,13 @@ impl Reconcile<'_> {
     fn is_orphan(&self, grant: Item) -> bool {
         let Self { model, after, .. } = self;
         let author = after.things[&grant].split('-').next().unwrap();
-        let has_said_so = [author, &after.bound, &after.losing].iter().any(|class| model.orphaning.contains(class));
+        // A rollout does not delay `Orphan`, so the item can be from the included class in a revision that has not arrived.
+        let revisions = model.revisions.iter().filter(|((class, _), _)| [&*after.bound, &after.losing].contains(class));
+        let included = revisions.filter(|((class, _), classes)| classes[class].includes).map(|_| "base");
+        let has_said_so = [author, &after.bound, &after.losing]
+            .into_iter()
+            .chain(included)
+            .any(|class| model.orphaning.contains(class));
         has_said_so && after.orphans.contains(&grant)
     }
 

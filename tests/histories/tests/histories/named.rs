@@ -465,3 +465,11 @@ fn c50_an_interrupted_change_of_a_role_is_finished_although_the_class_is_broken_
         assert_eq!(world.view("n2").role(), Some("edit"), "interrupted after {cut} requests");
     }
 }
+
+#[test]
+fn c51_orphan_of_an_included_class_keeps_a_grant_before_the_rollout_arrives() {
+    let mut world = World::new([Spec { orphans: true, ..spec(&[UserA]) }, spec(&[UserA]), spec(&[Data])]);
+    let edit = Event::Write("one", Spec { includes: true, ..rolling(&[Crew]) });
+    play(&mut world, [edit, Event::Delete("one"), Event::Label(NAMESPACES.to_vec(), USERS, None)]);
+    assert_eq!(having(&world, UserA), NAMESPACES);
+}
