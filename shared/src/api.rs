@@ -17,6 +17,7 @@ mod exception;
 mod field;
 mod git_provider;
 mod git_target;
+mod input;
 mod item;
 mod lacking;
 mod local_ref;
@@ -31,7 +32,6 @@ pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, Nam
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, ClassStatus, Drift, Immutable, OnDelete};
-pub(crate) use class::{MAX_CLASS_VALUES, MAX_VALUE_LENGTH};
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use compatibility::{ClassSpec, NamespaceClass};
 pub use condition::{Assessment, get_condition, set_condition};
@@ -45,6 +45,8 @@ pub use git_target::{
     Conflicts, ContextKind, ExistingFiles, FileStyle, GitTarget, GitTargetSpec, GitTargetStatus, NamespaceContext,
     Permission, Prune,
 };
+pub use input::{InputSpec, InputType, Literal};
+pub(crate) use input::{MAX_DECLARATIONS, MAX_VALUE_LENGTH};
 pub use item::Item;
 pub use lacking::lacking;
 pub use local_ref::LocalRef;

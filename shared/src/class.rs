@@ -7,11 +7,14 @@
 mod annotations;
 pub mod budget;
 mod compose;
+mod condition;
 pub mod copy;
 mod duplicates;
 pub mod finding;
 pub mod guarded;
+pub mod inputs;
 mod item;
+pub mod keys;
 mod leaves;
 pub(crate) mod list;
 mod metadata;
@@ -56,7 +59,7 @@ use crate::class::budget::{
 use crate::class::finding::{Finding, ItemRef, Reason, Severity};
 use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
-use crate::class::template::{Template, Values, Variable};
+use crate::class::template::{Declarations, Template, Variable};
 use crate::json::Json;
 use crate::scope::Selector;
 use crate::text::excerpt;
@@ -76,6 +79,7 @@ pub struct CompiledClass<'t> {
     /// Those of its values that have variables.
     key_templates: Vec<(FieldId, Template)>,
     included_keys: IncludedKeys,
+    inputs: Vec<inputs::UsedInput>,
     selector: Option<Selector>,
     canary: Option<Selector>,
     findings: Vec<Finding>,
@@ -87,7 +91,7 @@ impl CompiledClass<'static> {
         Self::of_items(
             name,
             resources.iter().map(|resource| Json::copied(resource, MAX_LEVELS)).collect(),
-            &Values::default(),
+            &Declarations::default(),
         )
     }
 }
@@ -108,25 +112,26 @@ impl<'t> CompiledClass<'t> {
             items,
             namespace_metadata: NamespaceMetadata::default(),
             key_templates: Vec::new(),
+            inputs: Vec::new(),
             selector: None,
             canary: None,
             findings,
         }
     }
 
-    fn of_items(name: &str, mut resources: Vec<Json<'t>>, values: &Values) -> Self {
+    fn of_items(name: &str, mut resources: Vec<Json<'t>>, declared: &Declarations) -> Self {
         if let Some(broken) = too_many_items(resources.len()) {
             return Self::over_budget(name, broken);
         }
         let mut findings: Vec<Finding> = too_long(name).into_iter().collect();
         let (mut items, mut bytes, mut room) = (Vec::with_capacity(resources.len()), 0, MAX_TEMPLATE_PATHS);
         for resource in &mut resources {
-            item::fill(resource, values);
+            item::fill(resource, declared);
         }
         // An exact count reads every byte, and few classes come near a limit.
         let counted = resources.iter().map(Json::most_bytes).sum::<usize>() > MAX_OBJECT_BYTES;
         for (index, resource) in resources.into_iter().enumerate() {
-            let outcome = item::compile(index, resource, values, counted, &mut room);
+            let outcome = item::compile(index, resource, declared, counted, &mut room);
             bytes += outcome.bytes;
             items.extend(outcome.item);
             findings.extend(outcome.findings);
@@ -209,18 +214,21 @@ impl<'t> CompiledClass<'t> {
         of_items.chain(self.key_templates.iter().map(|(_, template)| template))
     }
 
-    /// Whether the name or the UID of the namespace goes through a function.
+    /// Whether the name or the UID of the namespace goes through a function, or into the default of an input.
     pub fn transforms_identity(&self) -> bool {
-        self.templates()
-            .flat_map(Template::transformed)
-            .any(|it| matches!(it, Variable::NamespaceName | Variable::NamespaceUid))
+        let mut defaults = self.inputs.iter().flat_map(|used| used.input.default.iter().flatten());
+        defaults.any(|default| default.constant().is_none())
+            || self
+                .templates()
+                .flat_map(Template::transformed)
+                .any(|it| matches!(it, Variable::NamespaceName | Variable::NamespaceUid))
     }
 
-    /// Whether a template or a list uses an annotation of the namespace.
+    /// Whether an input, a template or a list uses an annotation of the namespace.
     pub fn reads_annotations(&self) -> bool {
         let mut variables =
             self.templates().flat_map(Template::variables).chain(self.items.iter().flat_map(CompiledItem::holders));
-        variables.any(|variable| matches!(variable, Variable::NamespaceAnnotation(_)))
+        self.has_inputs() || variables.any(|variable| matches!(variable, Variable::NamespaceAnnotation(_)))
     }
 
     /// Findings that do not depend on the namespace, the policy or the kinds of the cluster. Findings about the whole
@@ -234,7 +242,7 @@ impl<'t> CompiledClass<'t> {
         let is_readable = |item: &ItemRef| self.items.iter().any(|readable| readable.item_ref() == item);
         let concerns_all = |error: &&Finding| error.item.as_ref().is_none_or(|item| !is_readable(item));
         let faults = self.errors().filter(concerns_all).cloned();
-        faults.chain(namespace_metadata::check(&self.namespace_metadata, guarded)).collect()
+        faults.chain(namespace_metadata::check(self, guarded)).collect()
     }
 
     /// The errors in the text of one item.

@@ -86,7 +86,7 @@ impl Reason {
             Self::ClassInvalid => "correct the class; its condition Accepted says what is wrong",
             Self::OptingOut => "to keep the objects, restore the label nsclass.io/name or the class before that time",
             Self::RenderFailed => {
-                "set the missing labels or annotations, give the variable a default, or correct the item"
+                "set or correct the labels or annotations, give the variable a default, or correct the item"
             }
             Self::DuplicateResource => "remove or rename one of the two items",
             Self::GVKDenied => {

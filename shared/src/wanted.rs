@@ -111,6 +111,16 @@ impl<'a> Wanted<'a> {
         })
     }
 
+    /// Renders with the labels that were read together with [`Lookups::annotations`], if the class has inputs. With cached labels,
+    /// a key that has just moved from an annotation to a label would seem absent, and give its default.
+    #[must_use]
+    pub fn with_labels(self, labels: &'a BTreeMap<String, String>) -> Self {
+        if !self.class().is_some_and(CompiledClass::has_inputs) {
+            return self;
+        }
+        Self { target: self.target.map(|target| Target { labels, ..target }), ..self }
+    }
+
     /// Whether a class of the namespace is being deleted, so that [`Lookups::definition_is_going`] matters.
     pub fn has_deleted_class(&self) -> bool {
         matches!(self.left, Some(ClassState::Deleting(_)))
@@ -168,6 +178,7 @@ impl<'a> Wanted<'a> {
             let today = target.variables(lookups, "");
             records::compare_keys(&mut situation, settings, &today);
             if let Some(class) = self.class() {
+                situation.bad_values = class.bad_values(&today);
                 situation.note_failed_items(class, &today);
             }
         }

@@ -79,7 +79,7 @@ pub(super) async fn observe(
     let found = classes.look_up(class, wanted.has_deleted_class(), name, &context.kinds).await?;
     let mut situation = {
         let kinds = Refusing(found.lookups().kinds, context.retry_state.ranges(name));
-        wanted.situation(&Lookups { kinds: &kinds, ..found.lookups() }, now())
+        wanted.with_labels(&found.labels).situation(&Lookups { kinds: &kinds, ..found.lookups() }, now())
     };
 
     situation.unrecorded = context.drift.unrecorded.of(name, inventory);

@@ -6,16 +6,12 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector};
 use kube::{CustomResource, KubeSchema, core::DynamicObject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use super::condition::conditions_schema;
+use super::input::{InputSpec, Literal, MAX_DECLARATIONS};
 use super::{
     ClaimRules, Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProgress, counts::NamespaceCounts,
 };
-
-/// The most entries of `spec.values`, and the most characters of each.
-pub(crate) const MAX_CLASS_VALUES: usize = 100;
-pub(crate) const MAX_VALUE_LENGTH: usize = 4096;
 
 /// The objects that each namespace of this class gets, and how they are managed.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
@@ -80,7 +76,7 @@ pub struct ClassSpec {
     /// including those of `includes`. If several items are for the same object (group, kind, namespace and name), the first
     /// whose `nsclass.io/when` matches is used. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
     ///
-    /// String values can contain variables in double braces: `.Namespace.Name`, `.Namespace.UID`,
+    /// String values can contain variables in double braces: `.Inputs.<name>`, `.Values.<key>`, `.Namespace.Name`, `.Namespace.UID`,
     /// `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default for a label or
     /// annotation that some namespaces do not have: `{{ .Namespace.Labels.tier | default "small" }}`. If the expression
     /// is the whole value, it can end in `| int` or `| bool` to produce a number or a boolean.
@@ -88,11 +84,15 @@ pub struct ClassSpec {
     #[schemars(length(min = 1, max = 100), extend("x-kubernetes-list-type" = "atomic"))]
     pub resources: Vec<Item>,
     /// Constants that the items and `namespaceMetadata` of this class use as `.Values.<key>`. At most 100, each with at most
-    /// 4096 characters.
+    /// 4096 characters. Each is a string or an integer, so put booleans and decimal fractions in quotes.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = MAX_CLASS_VALUES))]
-    #[schemars(extend("additionalProperties" = json!({ "type": "string", "maxLength": MAX_VALUE_LENGTH })))]
-    pub values: BTreeMap<String, String>,
+    #[schemars(extend("maxProperties" = MAX_DECLARATIONS))]
+    pub values: BTreeMap<String, Literal>,
+    /// What this class takes from each namespace, at most 100. The input NAME is the annotation or label `var.nsclass.io/NAME`, which
+    /// tenants cannot set. Items and `namespaceMetadata` use it as `.Inputs.NAME`. An item that reads a bad value is not applied.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = MAX_DECLARATIONS))]
+    pub inputs: BTreeMap<String, InputSpec>,
     /// Labels and annotations that each namespace of the class gets itself, such as
     /// `pod-security.kubernetes.io/enforce`. Values can use variables that tenants cannot set.
     /// In the namespace, only users with the verb

@@ -17,10 +17,10 @@ use super::{
     Adoption, ClaimRules, ClassStatus, Drift, Immutable, Item, NamespaceMetadata, OnDelete, OptOutDelay, Rollout,
 };
 
-/// The spec of a class without `values`. A program that reads a class with it and writes it back deletes them.
+/// The spec of a class without `values` and `inputs`. A program that reads a class with it and writes it back deletes them.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(from = "CompleteSpec", into = "CompleteSpec")]
-#[deprecated(since = "0.5.0", note = "drops `values`; use `api::v1alpha1::ClassSpec`")]
+#[deprecated(since = "0.5.0", note = "drops `values` and `inputs`; use `api::v1alpha1::ClassSpec`")]
 pub struct ClassSpec {
     pub includes: Vec<String>,
     pub resources: Vec<Item>,
@@ -38,7 +38,7 @@ pub struct ClassSpec {
 /// A class whose [spec](ClassSpec) is incomplete.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(from = "CompleteClass", into = "CompleteClass")]
-#[deprecated(since = "0.5.0", note = "drops `values`; use `api::v1alpha1::NamespaceClass`")]
+#[deprecated(since = "0.5.0", note = "drops `values` and `inputs`; use `api::v1alpha1::NamespaceClass`")]
 pub struct NamespaceClass {
     pub metadata: ObjectMeta,
     pub spec: ClassSpec,

@@ -45,12 +45,12 @@ impl JsonSchema for Item {
                                     the operator: nsclass.io/template=false does not replace variables in this item; \
                                     nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; \
                                     nsclass.io/exact=true removes fields that others add to this object; \
-                                    nsclass.io/when='var.nsclass.io/gpu in (small, large)' creates the object only in \
-                                    namespaces whose labels match; \
+                                    nsclass.io/when='.Inputs.gpu in (small, large)' creates the object only in \
+                                    namespaces that match; \
                                     nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; \
                         nsclass.io/keys=ca.crt copies only these keys; \
-                        nsclass.io/for-each=var.nsclass.io/admins creates one object for each element of the list in \
-                        that annotation or label of the namespace.",
+                        nsclass.io/for-each=.Inputs.admins creates one object for each element of the list in \
+                        that input.",
                     "type": "object",
                     "required": ["name"],
                     "x-kubernetes-preserve-unknown-fields": true,

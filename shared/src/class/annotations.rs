@@ -1,8 +1,11 @@
 //! The annotations under `nsclass.io/` that an item can have. All others are refused (class.md C15).
 
+use serde_json::Value;
+
+use super::template::Input;
 use crate::json::{Json, Map};
 use crate::names::{
-    ALLOW_EMPTY_ANNOTATION, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, KEYS_ANNOTATION,
+    ALLOW_EMPTY_ANNOTATION, EXACT_ANNOTATION, FOR_EACH_ANNOTATION, FROM_ANNOTATION, GUARDED_PREFIX, KEYS_ANNOTATION,
     ON_DELETE_ANNOTATION, TEMPLATE_ANNOTATION, WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION, WHEN_ANNOTATION,
 };
 
@@ -37,6 +40,18 @@ pub(super) fn strip(metadata: &mut Map<'_>) {
     if let Some(annotations) = metadata.get_mut("annotations").and_then(Json::as_map_mut) {
         for annotation in ALL.iter().filter(|annotation| !annotation.reaches_object) {
             annotations.remove(annotation.key);
+        }
+    }
+}
+
+/// Names inputs by their keys in the annotations of an object, so that it stays the same when its class is rewritten with inputs.
+pub(super) fn spell_out_inputs(manifest: &mut Value) {
+    let Some(annotations) = manifest.get_mut("metadata").and_then(|metadata| metadata.get_mut("annotations")) else {
+        return;
+    };
+    for key in [WHEN_ANNOTATION, FOR_EACH_ANNOTATION] {
+        if let Some(Value::String(text)) = annotations.get_mut(key) {
+            *text = text.replace(Input::PREFIX, GUARDED_PREFIX);
         }
     }
 }

@@ -118,16 +118,24 @@ impl Composition<'_> {
         let annotations =
             self.entries("annotations", |metadata| &metadata.annotations, &mut included_keys, &mut findings);
         let namespace_metadata = NamespaceMetadata { labels, annotations };
+        let is_used = |class: &String, id: &FieldId| included_keys.get(id).is_some_and(|(from, _)| from == class);
+        let key_templates = self
+            .parts
+            .iter()
+            .flat_map(|(name, part)| part.class.key_templates.iter().filter(|(id, _)| is_used(name, id)))
+            .cloned()
+            .collect();
         included_keys.retain(|_, (from, _)| *from != class.name);
-        let key_templates = super::namespace_metadata::templates(&namespace_metadata);
-        CompiledClass {
+        let mut merged = CompiledClass {
             items,
             namespace_metadata,
             key_templates,
             included_keys,
             findings,
             ..CompiledClass::clone(class)
-        }
+        };
+        merged.keep_used_inputs(self.parts.values().flat_map(|part| part.class.inputs.clone()));
+        merged
     }
 
     /// The labels or annotations that the classes set on the namespace.
@@ -138,7 +146,7 @@ impl Composition<'_> {
         origins: &mut IncludedKeys,
         findings: &mut Vec<Finding>,
     ) -> BTreeMap<String, String> {
-        let mut all: BTreeMap<String, String> = BTreeMap::new();
+        let mut all = BTreeMap::new();
         for (name, part) in &self.parts {
             for (key, value) in of(&part.class.namespace_metadata) {
                 let mut above = self.parts.values().filter(|above| above.includes.contains(name));
@@ -152,7 +160,9 @@ impl Composition<'_> {
                 if on_delete == OnDelete::Orphan || !origins.contains_key(&id) {
                     origins.insert(id, (name.clone(), settings));
                 }
-                if all.insert(key.clone(), value.clone()).is_some_and(|other| other != *value) {
+                // The same text can read inputs with different declarations.
+                let entry = (value, part.class.key_template(field, key));
+                if all.insert(key, entry).is_some_and(|other| other != entry) {
                     let path = FieldPath::of(["spec", "namespaceMetadata", field, key]);
                     let message = "two included classes set different values";
                     findings.push(Finding::of_class(
@@ -164,7 +174,7 @@ impl Composition<'_> {
                 }
             }
         }
-        all
+        all.into_iter().map(|(key, (value, _))| (key.clone(), value.clone())).collect()
     }
 }
 

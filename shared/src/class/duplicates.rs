@@ -26,9 +26,9 @@ pub(super) fn resolve<'t>(
                 (one, other) => one.xor(other),
             };
             if is_above(b, a) {
-                yields.push((first, Earlier { when: b.when().clone(), only_in }));
+                yields.push((first, Earlier { when: b.when.clone(), only_in }));
             } else if is_above(a, b) || (a.included_class() == b.included_class() && !a.hides(b)) {
-                yields.push((second, Earlier { when: a.when().clone(), only_in }));
+                yields.push((second, Earlier { when: a.when.clone(), only_in }));
             } else if only_in.is_none() {
                 findings.entry(second).or_insert_with(|| finding(b.item_ref(), a.item_ref()));
             }

@@ -1,12 +1,18 @@
 //! One item of a class: a manifest and the templates in it.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::hash::Hash;
+use std::sync::Arc;
 
 use super::{
     CompiledClass, ItemSettings,
+    condition::{Condition, Holds},
     copy::{self, Source},
+    guarded::GuardedKeys,
     leaves::{self, Found},
-    list, metadata,
+    list::List,
+    metadata,
     repeat::{self, Repeat},
     wait_for::{self, WaitFor},
 };
@@ -15,7 +21,7 @@ use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, ItemRef, Reason, most_of_many};
 use crate::class::object_name::NameRule;
 use crate::class::path::FieldPath;
-use crate::class::template::{EvaluateError, Template, Values, Variable};
+use crate::class::template::{Declarations, EvaluateError, Input, Operand, Template, Variable};
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
 use crate::json::{Json, Map};
@@ -33,9 +39,11 @@ pub struct CompiledItem<'t> {
     name: Option<Name<'t>>,
     manifest: Json<'t>,
     leaves: Vec<Leaf>,
-    when: Selector,
-    list: Vec<Variable>,
+    pub(super) when: Condition,
+    list: List,
     repeats: Vec<Repeat>,
+    /// The list of each of them.
+    repeat_lists: Vec<List>,
     pub(crate) wait_for: Option<WaitFor>,
     /// The items for the same object that come before this one.
     pub(super) yields_to: Vec<Earlier>,
@@ -47,18 +55,18 @@ pub struct CompiledItem<'t> {
 /// When an earlier item gives the same object.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Earlier {
-    pub(super) when: Selector,
+    pub(super) when: Condition,
     /// If only one of the two items names a namespace, they are the same object only there.
     pub(super) only_in: Option<String>,
 }
 
 /// The name of an item.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Name<'t> {
     /// The same in every namespace.
     Constant(Cow<'t, str>),
-    /// Contains variables.
-    Made(Template),
+    /// Contains variables. The text is compared, because two classes can declare an input differently.
+    Made { text: String, example: Option<String> },
 }
 
 /// A string of a manifest that is a template.
@@ -120,14 +128,58 @@ impl<'t> CompiledItem<'t> {
         self.constant(&["metadata", "namespace"])
     }
 
-    /// The labels of the namespaces that get it.
+    /// The namespaces that get it. A key of this selector is a label, or `.Inputs.NAME`.
     pub fn when(&self) -> &Selector {
-        &self.when
+        &self.when.selector
     }
 
-    /// The variables that can hold its list. Empty if it gives one object.
-    pub(crate) fn list(&self) -> &[Variable] {
+    /// Whether a namespace gets it: its condition holds, and that of no earlier item for the same object (class.md C17, C60).
+    pub(super) fn applies(&self, variables: &Variables<'_>, guarded: &GuardedKeys) -> Holds {
+        let earlier = self
+            .yields_to
+            .iter()
+            .filter(|earlier| earlier.only_in.as_ref().is_none_or(|only| only == variables.namespace()));
+        let is_free = match earlier.map(|earlier| earlier.when.holds(variables, guarded)).max() {
+            Some(Holds::Yes) => Holds::No,
+            Some(Holds::Undecided) => Holds::Undecided,
+            Some(Holds::No) | None => Holds::Yes,
+        };
+        is_free.min(self.when.holds(variables, guarded))
+    }
+
+    /// The inputs that decide whether a namespace gets it.
+    pub(super) fn condition_inputs(&self) -> impl Iterator<Item = &Arc<Input>> {
+        self.when.inputs().chain(self.yields_to.iter().flat_map(|earlier| earlier.when.inputs()))
+    }
+
+    /// The inputs that its objects are made from.
+    pub(super) fn content_inputs(&self) -> impl Iterator<Item = &Arc<Input>> {
+        let of_lists = self.lists().flat_map(|list| &list.0).filter_map(Operand::input);
+        of_lists.chain(self.leaves.iter().flat_map(|leaf| leaf.template.inputs()))
+    }
+
+    /// All inputs that it reads.
+    pub(super) fn inputs(&self) -> BTreeSet<&Arc<Input>> {
+        self.condition_inputs().chain(self.content_inputs()).collect()
+    }
+
+    /// Whether both have the same manifest, and read inputs with the same declarations.
+    pub fn is_same_as(&self, other: &CompiledItem<'_>) -> bool {
+        self.manifest == other.manifest && self.inputs() == other.inputs()
+    }
+
+    /// The list for whose elements it gives one object each.
+    pub(crate) fn list(&self) -> &List {
         &self.list
+    }
+
+    /// That list, and those of its marked elements.
+    pub(super) fn lists(&self) -> impl Iterator<Item = &List> {
+        [&self.list].into_iter().chain(&self.repeat_lists)
+    }
+
+    pub(super) fn repeated_lists(&self) -> impl DoubleEndedIterator<Item = (&Repeat, &List)> {
+        self.repeats.iter().zip(&self.repeat_lists)
     }
 
     /// The marked elements of its lists.
@@ -137,7 +189,7 @@ impl<'t> CompiledItem<'t> {
 
     /// The variables that can hold its own list, or that of a marked element.
     pub fn holders(&self) -> impl Iterator<Item = &Variable> {
-        self.list.iter().chain(self.repeats.iter().flat_map(|repeat| &repeat.holders))
+        self.lists().flat_map(List::holders)
     }
 
     /// The object that it copies, if it is a copy.
@@ -176,7 +228,7 @@ impl<'t> CompiledItem<'t> {
         self.name.is_some()
             && self.static_key() == other.static_key()
             && self.target() == other.target()
-            && (self.when.is_everything() || self.when == other.when)
+            && (self.when().is_everything() || self.when == other.when)
     }
 
     /// Its annotation `nsclass.io/on-delete`.
@@ -189,19 +241,20 @@ impl<'t> CompiledItem<'t> {
     }
 
     /// Two items with the same key and the same target are the same object in every namespace.
-    pub(super) fn static_key(&self) -> Option<impl Ord> {
-        Some((self.name.as_ref()?, &self.gvk.kind, &self.gvk.group, &self.list))
+    pub(super) fn static_key(&self) -> Option<impl Ord + Hash> {
+        Some((self.name.as_ref()?, &self.gvk.kind, &self.gvk.group, self.list.holders().collect::<Vec<_>>()))
     }
 }
 
 impl<'t> Name<'t> {
     /// Nothing if the name is an invalid template.
-    fn of(text: &Cow<'t, str>, is_template: bool) -> Option<Self> {
+    fn of(text: &Cow<'t, str>, is_template: bool, declared: &Declarations) -> Option<Self> {
         if !is_template || !leaves::has_open(text) {
             return Some(Self::Constant(text.clone()));
         }
-        let template = Template::parse(text).ok()?;
-        Some(template.constant().map_or(Self::Made(template), |constant| Self::Constant(Cow::Owned(constant))))
+        let template = Template::parse_with(text, declared).ok()?;
+        let made = || Self::Made { text: template.to_string(), example: template.example() };
+        Some(template.constant().map_or_else(made, |constant| Self::Constant(Cow::Owned(constant))))
     }
 
     /// An example of the rendered name, to check its form: `x` replaces each variable. Nothing if the result is not
@@ -209,7 +262,7 @@ impl<'t> Name<'t> {
     fn example(&self) -> Option<Cow<'_, str>> {
         match self {
             Self::Constant(text) => Some(Cow::Borrowed(text)),
-            Self::Made(template) => template.example().map(Cow::Owned),
+            Self::Made { example, .. } => example.as_deref().map(Cow::Borrowed),
         }
     }
 }
@@ -224,10 +277,10 @@ pub(super) struct Outcome<'t> {
 }
 
 /// Writes the values of its class into an item, where that can have variables.
-pub(super) fn fill(manifest: &mut Json<'_>, values: &Values) {
+pub(super) fn fill(manifest: &mut Json<'_>, declared: &Declarations) {
     if metadata::is_template(manifest) {
         let fields = manifest.as_map_mut().into_iter().flat_map(Map::entries_mut);
-        fields.filter(|(key, _)| !["apiVersion", "kind"].contains(key)).for_each(|(_, field)| values.fill(field));
+        fields.filter(|(key, _)| !["apiVersion", "kind"].contains(key)).for_each(|(_, field)| declared.fill(field));
     }
 }
 
@@ -236,7 +289,7 @@ pub(super) fn fill(manifest: &mut Json<'_>, values: &Values) {
 pub(super) fn compile<'t>(
     index: usize,
     mut manifest: Json<'t>,
-    values: &Values,
+    declared: &Declarations,
     counted: bool,
     room: &mut usize,
 ) -> Outcome<'t> {
@@ -261,6 +314,7 @@ pub(super) fn compile<'t>(
         findings.push(item.error(Reason::InvalidManifest, &path, error.to_string(), remedy));
     }
     findings.extend(metadata::check(&item, &manifest));
+    let when = Condition::of(&item, &manifest, declared).map_err(|mistake| findings.push(mistake)).unwrap_or_default();
     findings.extend(gvk.iter().flat_map(|gvk| copy::check(&item, gvk, &manifest)));
     if manifest.is_set(&["status"]) {
         let message = "ignored, because a class cannot set the status";
@@ -270,17 +324,15 @@ pub(super) fn compile<'t>(
     let is_template = metadata::is_template(&manifest);
     let wait_for = wait_for::read(&item, &manifest, &mut findings);
     metadata::strip(&mut manifest);
-    let found = if is_template { leaves::find(&item, &manifest, values, room) } else { Found::default() };
+    let found = if is_template { leaves::find(&item, &manifest, declared, room) } else { Found::default() };
     let Found { leaves, findings: mistakes, warning, uncounted } = found;
-    let (repeats, misplaced) = repeat::find(&item, gvk.as_ref().map_or("", |gvk| &gvk.group), &manifest, &leaves);
-    let (list, wrong) = match list::holders(&item, &manifest) {
-        Ok(list) if list.is_empty() => (list, None),
-        Ok(list) => (list, list::check_name(&item, &leaves)),
-        Err(finding) => (Vec::new(), Some(finding)),
-    };
+    let (repeats, misplaced) =
+        repeat::find(&item, gvk.as_ref().map_or("", |gvk| &gvk.group), &manifest, &leaves, declared);
+    let (repeats, repeat_lists) = repeats.into_iter().unzip();
+    let (list, wrong) = List::of_item(&item, &manifest, &leaves, declared);
     findings.extend(wrong.or(misplaced).filter(|_| mistakes.is_empty()));
     findings.extend(mistakes.into_iter().chain(warning));
-    let name = name.and_then(|name| Name::of(&name, is_template));
+    let name = name.and_then(|name| Name::of(&name, is_template, declared));
     let compiled = gvk.ok().map(|gvk| {
         let example = name.as_ref().and_then(Name::example);
         findings.extend(example.and_then(|example| bad_name(&item, &gvk, &example)));
@@ -288,9 +340,10 @@ pub(super) fn compile<'t>(
             item,
             gvk,
             name,
-            when: metadata::when(&manifest),
+            when,
             list,
             repeats,
+            repeat_lists,
             wait_for,
             yields_to: Vec::new(),
             manifest,

@@ -3,7 +3,7 @@
 use super::Leaf;
 use crate::class::finding::{Finding, ItemRef, MOST_OF_ITEM, Reason};
 use crate::class::path::{FieldPath, Step};
-use crate::class::template::{OPEN, Template, Values};
+use crate::class::template::{Declarations, OPEN, Template};
 use crate::json::Json;
 use crate::text::excerpt;
 
@@ -20,8 +20,8 @@ pub(super) struct Found {
 }
 
 /// Every template in the manifest. Stops when their paths take more than `room`.
-pub(super) fn find(item: &ItemRef, manifest: &Json<'_>, values: &Values, room: &mut usize) -> Found {
-    let mut walk = Walk { item, values, path: Vec::new(), room, found: Found::default() };
+pub(super) fn find(item: &ItemRef, manifest: &Json<'_>, declared: &Declarations, room: &mut usize) -> Found {
+    let mut walk = Walk { item, declared, path: Vec::new(), room, found: Found::default() };
     if walk.value(manifest).is_none() {
         let message = "there are too many variables, or they are nested too deeply";
         let remedy = "use fewer variables, or shorter keys and fewer levels above them";
@@ -38,7 +38,7 @@ pub(super) fn has_open(text: &str) -> bool {
 
 struct Walk<'i, 'v> {
     item: &'i ItemRef,
-    values: &'i Values,
+    declared: &'i Declarations,
     /// Borrowed, because only few of the many paths are kept.
     path: Vec<At<'v>>,
     room: &'i mut usize,
@@ -108,7 +108,7 @@ impl<'v> Walk<'_, 'v> {
         if path.matches(&["apiVersion"]) || path.matches(&["kind"]) {
             return;
         }
-        match Template::parse_with(text, self.values) {
+        match Template::parse_with(text, self.declared) {
             Ok(template) if template.is_typed() && path.starts_with(&["metadata"]) => {
                 let message = "metadata values must be strings, not numbers or booleans";
                 let finding = self.item.error(Reason::RenderFailed, &path, message, "remove | int or | bool");
@@ -119,7 +119,7 @@ impl<'v> Walk<'_, 'v> {
                 let said = mistakes.len().min((MOST_OF_ITEM + 1).saturating_sub(self.found.findings.len()));
                 self.found.uncounted += mistakes.len() - said;
                 let finding = |mistake: crate::class::template::TemplateError| {
-                    self.item.error(Reason::RenderFailed, &path, mistake.to_string(), mistake.kind.remedy())
+                    self.item.error(Reason::RenderFailed, &path, mistake.to_string(), mistake.remedy(text))
                 };
                 self.found.findings.extend(mistakes.into_iter().take(said).map(finding));
             }

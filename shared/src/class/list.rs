@@ -7,11 +7,11 @@ use serde_json::Value;
 use super::Leaf;
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
-use crate::class::template::Variable;
+use crate::class::template::{Declarations, Input, Operand, TemplateErrorKind, Variable};
 use crate::class::variables::Variables;
 use crate::json::Json;
 use crate::manifest::Manifest;
-use crate::names::FOR_EACH_ANNOTATION;
+use crate::names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX};
 use crate::text::excerpt;
 use crate::validity::is_qualified_name;
 
@@ -20,61 +20,106 @@ pub(super) const PATH: [&str; 3] = ["metadata", "annotations", FOR_EACH_ANNOTATI
 /// What to do about a list that cannot be read.
 pub(super) const REMEDY: &str = r#"write ["a", "b"] or a,b on the namespace"#;
 
-/// The variables that can hold the list of an item, or what is wrong with its annotation. There are none if it has no list.
-pub(super) fn holders(item: &ItemRef, manifest: &Json<'_>) -> Result<Vec<Variable>, Finding> {
-    manifest.text(&PATH).map_or(Ok(Vec::new()), |key| holders_of(item, &FieldPath::of(PATH), key))
-}
+/// Where a list comes from. The first operand that has a value counts.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct List(pub(super) Vec<Operand>);
 
-/// The variables that the text at `path` names. The first that the namespace has counts.
-pub(super) fn holders_of(item: &ItemRef, path: &FieldPath, text: &str) -> Result<Vec<Variable>, Finding> {
-    if is_qualified_name(text) {
-        return Ok(vec![Variable::NamespaceAnnotation(text.to_owned()), Variable::NamespaceLabel(text.to_owned())]);
+impl List {
+    /// The list that `nsclass.io/for-each` at `path` names.
+    pub(super) fn named(
+        item: &ItemRef,
+        path: &FieldPath,
+        text: &str,
+        declared: &Declarations,
+    ) -> Result<Self, Finding> {
+        let (message, remedy) = match declared.operand(text) {
+            _ if is_qualified_name(text) => return Ok(Self::in_key(text)),
+            Ok(operand) if operand.is_single_input() => {
+                (format!("{operand} is not a list"), "declare it with type: list".to_owned())
+            }
+            Ok(operand) if operand.variables().iter().any(|variable| variable.key().is_some()) => {
+                return Ok(Self(vec![operand]));
+            }
+            Err(error) if text.starts_with(Input::PREFIX) => {
+                (error.to_string(), TemplateErrorKind::from(error).remedy())
+            }
+            _ => (
+                format!("{} does not name an input, a label or an annotation", excerpt(text)),
+                "write it without braces, such as .Inputs.admins".to_owned(),
+            ),
+        };
+        Err(item.error(Reason::InvalidManifest, path, message, remedy))
     }
-    Variable::parse(text).ok().filter(|it| it.key().is_some()).map(|it| vec![it]).ok_or_else(|| {
-        let message = format!("{} does not name a label or an annotation", excerpt(text));
-        item.error(
-            Reason::InvalidManifest,
-            path,
-            message,
-            "write its key without braces, such as var.nsclass.io/admins",
+
+    fn in_key(key: &str) -> Self {
+        Self(
+            [Variable::NamespaceAnnotation, Variable::NamespaceLabel]
+                .map(|place| Operand::Variable(place(key.to_owned())))
+                .into(),
         )
-    })
+    }
+
+    /// The list of a whole item, and what is wrong with it.
+    pub(super) fn of_item(
+        item: &ItemRef,
+        manifest: &Json<'_>,
+        leaves: &[Leaf],
+        declared: &Declarations,
+    ) -> (Self, Option<Finding>) {
+        let Some(text) = manifest.text(&PATH) else { return Default::default() };
+        match (Self::named(item, &FieldPath::of(PATH), text, declared), text.strip_prefix(Input::PREFIX)) {
+            (Ok(list), _) => (list, check_name(item, leaves)),
+            // If only the declaration is lost, the key still says which grants stay.
+            (Err(finding), Some(name)) => (Self::in_key(&format!("{GUARDED_PREFIX}{name}")), Some(finding)),
+            (Err(finding), None) => (Self::default(), Some(finding)),
+        }
+    }
+
+    /// Whether there is no list.
+    pub(crate) fn is_none(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The labels and annotations that can hold it.
+    pub(super) fn holders(&self) -> impl Iterator<Item = &Variable> {
+        self.0.iter().flat_map(Operand::variables)
+    }
+
+    /// The elements of [`Self::in_order`], sorted.
+    pub(super) fn elements(&self, variables: &Variables<'_>) -> Result<BTreeSet<String>, String> {
+        self.in_order(variables).map(BTreeSet::from_iter)
+    }
+
+    /// The elements as they are written, without empty and repeated ones. A namespace that lacks the key has none.
+    ///
+    /// # Errors
+    /// Why the list cannot be read.
+    pub(super) fn in_order(&self, variables: &Variables<'_>) -> Result<Vec<String>, String> {
+        let found = self.0.iter().find_map(|operand| Some((operand, operand.value(&|key| variables.get(key))?)));
+        let Some((operand, text)) = found else { return Ok(Vec::new()) };
+        let is_strict = operand.input().is_some() && !variables.are_recorded();
+        let mut all = if is_strict { split_input(&text) } else { split(text.trim()) }.ok_or_else(|| match operand {
+            Operand::Text(_) => "the default is not a JSON array of strings".to_owned(),
+            _ => format!("{operand} is not a JSON array of strings"),
+        })?;
+        let mut seen = BTreeSet::from([String::new()]);
+        all.retain(|element| seen.insert(element.clone()));
+        Ok(all)
+    }
 }
 
 /// Reports an item with a list whose name does not use `.Item`.
-pub(super) fn check_name(item: &ItemRef, leaves: &[Leaf]) -> Option<Finding> {
+fn check_name(item: &ItemRef, leaves: &[Leaf]) -> Option<Finding> {
     let name = FieldPath::of(["metadata", "name"]);
     let (message, remedy) = ("all elements of the list would give the same object", "add {{ .Item }} to the name");
     let is_named = leaves.iter().any(|leaf| leaf.path == name && leaf.uses_item());
     (!is_named).then(|| item.error(Reason::InvalidManifest, &name, message, remedy))
 }
 
-/// The elements of [`in_order`], sorted.
-pub(super) fn elements(holders: &[Variable], variables: &Variables<'_>) -> Result<BTreeSet<String>, String> {
-    in_order(holders, variables).map(BTreeSet::from_iter)
-}
-
-/// The elements as they are written, without empty and repeated ones. A namespace that lacks the key has none.
-///
-/// # Errors
-/// Why the list cannot be read.
-pub(super) fn in_order(holders: &[Variable], variables: &Variables<'_>) -> Result<Vec<String>, String> {
-    or_default(holders, variables, "")
-}
-
-/// The same with a list for namespaces that lack the key.
-pub(super) fn or_default(
-    holders: &[Variable],
-    variables: &Variables<'_>,
-    default: &str,
-) -> Result<Vec<String>, String> {
-    let (holder, text) = holders.iter().find_map(|it| Some((it, variables.get(it)?))).unzip();
-    let mut all = split(text.unwrap_or(default).trim()).ok_or_else(|| {
-        format!("{} is not a JSON array of strings", holder.map_or("the default".to_owned(), ToString::to_string))
-    })?;
-    let mut seen = BTreeSet::from([String::new()]);
-    all.retain(|element| seen.insert(element.clone()));
-    Ok(all)
+/// [`split`] for an input. It refuses a YAML list, whose dashes would become a part of each name.
+pub(super) fn split_input(text: &str) -> Option<Vec<String>> {
+    let is_yaml = text.lines().any(|line| line.split_whitespace().next() == Some("-"));
+    if is_yaml { None } else { split(text.trim()) }
 }
 
 /// The elements of a JSON array, or of a text with commas or lines. Nothing if the JSON cannot be used.

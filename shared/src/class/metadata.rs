@@ -5,8 +5,7 @@ use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
 use crate::json::Json;
 use crate::manifest::Manifest;
-use crate::names::{DOMAIN, TEMPLATE_ANNOTATION, WHEN_ANNOTATION};
-use crate::scope::Selector;
+use crate::names::{DOMAIN, TEMPLATE_ANNOTATION};
 
 /// Metadata fields that a class can set.
 const SETTABLE: [&str; 4] = ["name", "namespace", "labels", "annotations"];
@@ -81,10 +80,6 @@ fn entry(item: &ItemRef, field: &str, key: &str, value: &Json<'_>) -> Option<Fin
             format!("remove it; items can have the annotations {}", known.join(", ")),
         );
     };
-    if key == WHEN_ANNOTATION {
-        let remedy = "write a label selector as for kubectl, such as var.nsclass.io/size in (small, large)";
-        return invalid(text.parse::<Selector>().err()?.to_string(), remedy.to_owned());
-    }
     let [one, other] = annotation.choices.filter(|choices| !choices.contains(&text.as_ref()))?;
     invalid(format!("must be {one:?} or {other:?}"), "correct the value".to_owned())
 }
@@ -102,12 +97,6 @@ pub(super) fn is_ours(key: &str) -> bool {
 /// C12).
 pub(super) fn is_template(resource: &Json<'_>) -> bool {
     resource.text(&["metadata", "annotations", TEMPLATE_ANNOTATION]) != Some("false")
-}
-
-/// The namespaces that get the item: all without the annotation `nsclass.io/when`.
-pub(super) fn when(resource: &Json<'_>) -> Selector {
-    let text = resource.text(&["metadata", "annotations", WHEN_ANNOTATION]);
-    text.and_then(|text| text.parse().ok()).unwrap_or_default()
 }
 
 /// Removes the status, metadata fields that are null, and annotations that do not reach the object.

@@ -2,7 +2,7 @@
 
 use super::CompiledClass;
 use super::metadata::is_ours;
-use super::template::{OPEN, Template, Values, Variable};
+use super::template::{Declarations, OPEN, Template, Variable};
 use super::variables::Variables;
 use crate::api::{FieldId, Host, MAX_VALUE_LENGTH, NamespaceMetadata};
 use crate::class::finding::{Finding, Reason};
@@ -14,6 +14,10 @@ use crate::text::{excerpt, first_few};
 use crate::validity::{is_label_value, is_qualified_name};
 
 impl CompiledClass<'_> {
+    pub(super) fn key_template(&self, field: &str, key: &str) -> Option<&Template> {
+        self.key_templates.iter().find(|(id, _)| id.field == field && id.key == key).map(|(_, template)| template)
+    }
+
     /// The labels and annotations for one namespace, and the errors of the keys that cannot be rendered for it.
     pub fn render_metadata(&self, variables: &Variables<'_>) -> (NamespaceMetadata, Vec<(FieldId, Finding)>) {
         let (mut metadata, mut failed) = (self.namespace_metadata.clone(), Vec::new());
@@ -22,13 +26,17 @@ impl CompiledClass<'_> {
             let is_label = id.field == "labels";
             let keys = if is_label { &mut metadata.labels } else { &mut metadata.annotations };
             let value = template.evaluate(MAX_VALUE_LENGTH, |variable| variables.get(variable));
-            let message = match value.as_ref().map(|value| value.as_str().unwrap_or_default()) {
-                Ok(text) if is_label && !is_label_value(text) => format!("{} is not a label value", excerpt(text)),
-                Ok(text) => {
+            let bad = template.inputs().find(|input| input.is_bad(&variables));
+            let message = match (bad, value.as_ref().map(|value| value.as_str().unwrap_or_default())) {
+                (Some(input), _) => input.why_readers_fail(),
+                (None, Ok(text)) if is_label && !is_label_value(text) => {
+                    format!("{} is not a label value", excerpt(text))
+                }
+                (None, Ok(text)) => {
                     keys.insert(id.key.clone(), text.to_owned());
                     continue;
                 }
-                Err(errors) => first_few(errors, ", "),
+                (None, Err(errors)) => first_few(errors, ", "),
             };
             keys.remove(&id.key);
             let finding =
@@ -40,7 +48,7 @@ impl CompiledClass<'_> {
 }
 
 /// Writes the values of the class into the keys. Returns the errors in their templates.
-pub(super) fn fill(metadata: &mut NamespaceMetadata, values: &Values) -> Vec<Finding> {
+pub(super) fn fill(metadata: &mut NamespaceMetadata, declared: &Declarations) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (field, keys) in [("labels", &mut metadata.labels), ("annotations", &mut metadata.annotations)] {
         for (key, value) in keys.iter_mut().filter(|(_, value)| value.contains(OPEN)) {
@@ -48,16 +56,18 @@ pub(super) fn fill(metadata: &mut NamespaceMetadata, values: &Values) -> Vec<Fin
                 Finding::of_class(Reason::ClassInvalid, &path(field, key), message, remedy)
             };
             let is_one_text = |template: Template| !template.is_typed() && template.list().is_empty();
-            match values.filled(value) {
+            match declared.filled(value) {
                 Ok(Json::Text(text)) if text.chars().count() > MAX_VALUE_LENGTH => {
                     findings.push(error(
                         &format!("this has more than {MAX_VALUE_LENGTH} characters"),
                         "shorten its values",
                     ));
                 }
-                Ok(Json::Text(text)) if Template::parse(&text).is_ok_and(is_one_text) => *value = text.into_owned(),
+                Ok(Json::Text(text)) if Template::parse_with(&text, declared).is_ok_and(is_one_text) => {
+                    *value = text.into_owned();
+                }
                 Ok(_) => findings.push(error("this must be one string", "remove | int, | bool or | each")),
-                Err(errors) => findings.extend(errors.first().map(|it| error(&it.to_string(), &it.kind.remedy()))),
+                Err(errors) => findings.extend(errors.first().map(|it| error(&it.to_string(), &it.remedy(value)))),
             }
         }
     }
@@ -65,16 +75,16 @@ pub(super) fn fill(metadata: &mut NamespaceMetadata, values: &Values) -> Vec<Fin
 }
 
 /// The keys that have variables.
-pub(super) fn templates(metadata: &NamespaceMetadata) -> Vec<(FieldId, Template)> {
+pub(super) fn templates(metadata: &NamespaceMetadata, declared: &Declarations) -> Vec<(FieldId, Template)> {
     let with_variables = entries(metadata).filter(|(_, (_, value))| value.contains(OPEN));
     with_variables
         .filter_map(|(field, (key, value))| {
-            Some((FieldId::new(Host::Namespace, field, key), Template::parse(value).ok()?))
+            Some((FieldId::new(Host::Namespace, field, key), Template::parse_with(value, declared).ok()?))
         })
         .collect()
 }
 
-fn entries(metadata: &NamespaceMetadata) -> impl Iterator<Item = (&'static str, (&String, &String))> {
+pub(super) fn entries(metadata: &NamespaceMetadata) -> impl Iterator<Item = (&'static str, (&String, &String))> {
     let labels = metadata.labels.iter().map(|entry| ("labels", entry));
     labels.chain(metadata.annotations.iter().map(|entry| ("annotations", entry)))
 }
@@ -84,16 +94,22 @@ fn path(field: &str, key: &str) -> FieldPath {
 }
 
 /// The errors, one for each key.
-pub(super) fn check(metadata: &NamespaceMetadata, guarded: &GuardedKeys) -> Vec<Finding> {
+pub(super) fn check(class: &CompiledClass<'_>, guarded: &GuardedKeys) -> Vec<Finding> {
     let error = |(field, (key, value)): (&str, (&String, &String))| {
-        let (message, remedy) = wrong(field, key, value, guarded)?;
+        let (message, remedy) = wrong(class, field, key, value, guarded)?;
         Some(Finding::of_class(Reason::ClassInvalid, &path(field, key), message, remedy))
     };
-    entries(metadata).filter_map(error).collect()
+    entries(&class.namespace_metadata).filter_map(error).collect()
 }
 
 /// What is wrong with a key or its value, and the remedy.
-fn wrong(field: &str, key: &str, value: &str, guarded: &GuardedKeys) -> Option<(&'static str, &'static str)> {
+fn wrong(
+    class: &CompiledClass<'_>,
+    field: &str,
+    key: &str,
+    value: &str,
+    guarded: &GuardedKeys,
+) -> Option<(&'static str, &'static str)> {
     let remove = "remove the key";
     if !is_qualified_name(key) {
         Some(("this is not a valid key", "write prefix/name or name"))
@@ -106,7 +122,7 @@ fn wrong(field: &str, key: &str, value: &str, guarded: &GuardedKeys) -> Option<(
     } else if guarded.selects_scope(key) {
         Some(("the operator's scope selects namespaces by this label, so a class cannot set it", remove))
     } else if value.contains("{{") {
-        let template = Template::parse(value).ok()?;
+        let template = class.key_template(field, key)?;
         let is_trusted = template.variables().all(|variable| *variable != Variable::Item && guarded.trusts(variable));
         let message = "this can use only .Namespace.Name, .Class.Name, .Values and guarded keys";
         (!is_trusted).then_some((message, "use a key under var.nsclass.io/, which tenants cannot set"))
@@ -138,7 +154,8 @@ mod tests {
             },
             "annotations": { "note": "two words", "nsclass.io/suspend": "true", "example.com/owner": "me" },
         });
-        let findings = check(&serde_json::from_value(metadata).unwrap(), &guarded);
+        let class = crate::class::ReadClass::of_value("std", json!({ "namespaceMetadata": metadata })).unwrap();
+        let findings = check(&class.compiled, &guarded);
         let lines: Vec<_> = findings.iter().map(ToString::to_string).collect();
         insta::assert_snapshot!(lines.join("\n"), @r"
         spec.namespaceMetadata.labels[a b]: this is not a valid key; write prefix/name or name

@@ -1,19 +1,22 @@
 //! Decodes the spec of a class, for the controller and for admission (admission.md A04).
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde::Deserialize;
 use serde_json::Value;
 use thiserror::Error;
 
 use super::size::Budgets;
-use super::{CompiledClass, ItemSettings, namespace_metadata};
+use super::{CompiledClass, ItemSettings, inputs, namespace_metadata};
 use crate::api::{
-    Adoption, ClaimRules, Drift, Immutable, NamespaceMetadata, OnDelete, OptOutDelay, Rollout, v1alpha1::ClassSpec,
+    Adoption, ClaimRules, Drift, Immutable, InputSpec, Literal, NamespaceMetadata, OnDelete, OptOutDelay, Rollout,
+    v1alpha1::ClassSpec,
 };
 use crate::class::budget::MAX_OBJECT_BYTES;
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::FieldPath;
-use crate::class::template::Values;
+use crate::class::template::Declarations;
 use crate::json::Json;
 
 /// The spec cannot be decoded. This is possible for a class that was stored before a rule existed (admission.md A06).
@@ -62,7 +65,9 @@ pub struct SpecOf<R> {
     #[serde(default)]
     resources: R,
     #[serde(default)]
-    values: Values,
+    values: BTreeMap<String, Literal>,
+    #[serde(default)]
+    inputs: BTreeMap<String, InputSpec>,
     #[serde(default)]
     namespace_metadata: NamespaceMetadata,
     #[serde(default)]
@@ -123,11 +128,12 @@ impl<'t> ReadClass<'t> {
         self.spec.clone().into()
     }
 
-    fn of<R>(spec: SpecOf<R>, compile: impl FnOnce(R, &Values) -> CompiledClass<'t>) -> Self {
+    fn of<R>(spec: SpecOf<R>, compile: impl FnOnce(R, &Declarations) -> CompiledClass<'t>) -> Self {
         let SpecOf {
             includes,
             resources,
             values,
+            inputs,
             mut namespace_metadata,
             namespace_selector,
             adoption,
@@ -138,12 +144,16 @@ impl<'t> ReadClass<'t> {
             rollout,
             claims,
         } = spec;
-        let mut compiled = compile(resources, &values).with_immutable_setting(immutable);
-        compiled.findings.splice(..0, namespace_metadata::fill(&mut namespace_metadata, &values));
-        if let Some(broken) = values.error() {
+        let (declared, mistake) = match inputs::declare(&values, &inputs) {
+            Ok(declared) => (declared, None),
+            Err(mistake) => (Declarations::default(), Some(mistake)),
+        };
+        let mut compiled = compile(resources, &declared).with_immutable_setting(immutable);
+        compiled.findings.splice(..0, namespace_metadata::fill(&mut namespace_metadata, &declared));
+        if let Some(broken) = mistake.or_else(|| declared.error()) {
             compiled = CompiledClass::over_budget(&compiled.name, broken);
         }
-        let key_templates = namespace_metadata::templates(&namespace_metadata);
+        let key_templates = namespace_metadata::templates(&namespace_metadata, &declared);
         let canary = rollout.as_ref().and_then(|rollout| rollout.canary.as_ref());
         let compiled = compiled.with_selectors(namespace_selector.as_ref(), canary);
         let mut compiled =
@@ -157,6 +167,7 @@ impl<'t> ReadClass<'t> {
                 remedy,
             ));
         }
+        compiled.note_declarations(&declared, inputs);
         for item in &mut compiled.items {
             item.settings = ItemSettings { adoption, drift, immutable, on_delete: None };
         }

@@ -19,13 +19,13 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use crate::class::budget::MAX_OBJECT_BYTES;
+use crate::class::condition::Holds;
 use crate::class::copy::{Content, Source};
 use crate::class::finding::{Finding, ItemRef};
 use crate::class::guarded::GuardedKeys;
 use crate::class::policy::Policy;
-use crate::class::trust;
 use crate::class::variables::Variables;
-use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name, list};
+use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name};
 use crate::identity::{GroupKind, Gvk, ObjectIdentity};
 use crate::kinds::{Kinds, Scope};
 pub(crate) use access::gives_access;
@@ -109,9 +109,7 @@ impl CompiledClass<'_> {
         kinds: &dyn Kinds,
         guarded: &GuardedKeys,
     ) -> Rendered {
-        let renderer = Renderer { class: self, policy, kinds, guarded, today: *today };
-        let attempt = renderer.render_with_todays_keys();
-        renderer.decide_what_failed_items_keep(attempt, recorded)
+        Renderer { class: self, policy, kinds, guarded, today: *today, is_applied: &|_| false }.render(recorded)
     }
 
     /// [`Self::render_under`] the default policy.
@@ -137,13 +135,13 @@ impl CompiledClass<'_> {
             let gives = |element: Option<&str>| {
                 name(item, &item.variables(variables).at(element)).as_ref() == Some(&object.name)
             };
-            let elements = || list::elements(item.list(), variables).unwrap_or_default();
+            let elements = || item.list().elements(variables).unwrap_or_default();
             (&item.gvk().kind, &item.gvk().group) == (&object.kind, &object.group)
                 && object
                     .namespace
                     .as_ref()
                     .is_none_or(|it| it == item.target().as_deref().unwrap_or(variables.namespace()))
-                && trust::applies(item, variables, guarded)
+                && item.applies(variables, guarded) == Holds::Yes
                 && (gives(None) || elements().iter().any(|element| gives(Some(element))))
         })
     }
@@ -160,12 +158,21 @@ impl CompiledClass<'_> {
 
 /// What both steps work with.
 #[derive(Clone, Copy)]
-struct Renderer<'a> {
-    class: &'a CompiledClass<'a>,
-    policy: &'a Policy,
-    kinds: &'a dyn Kinds,
-    guarded: &'a GuardedKeys,
-    today: Variables<'a>,
+pub(crate) struct Renderer<'a> {
+    pub(crate) class: &'a CompiledClass<'a>,
+    pub(crate) policy: &'a Policy,
+    pub(crate) kinds: &'a dyn Kinds,
+    pub(crate) guarded: &'a GuardedKeys,
+    pub(crate) today: Variables<'a>,
+    /// Whether exactly this object was applied last.
+    pub(crate) is_applied: &'a dyn Fn(&RenderedObject) -> bool,
+}
+
+impl Renderer<'_> {
+    pub(crate) fn render(&self, recorded: Option<&Variables<'_>>) -> Rendered {
+        let attempt = self.render_with_todays_keys();
+        self.decide_what_failed_items_keep(attempt, recorded)
+    }
 }
 
 impl Rendered {
@@ -199,7 +206,7 @@ impl RenderedObject {
 fn values(items: &[CompiledItem<'_>], variables: &Variables<'_>) -> BTreeMap<String, String> {
     let used = items.iter().flat_map(CompiledItem::leaves).flat_map(|leaf| leaf.template.variables().cloned());
     let used = used
-        .chain(items.iter().flat_map(trust::conditions))
+        .chain(items.iter().flat_map(|item| item.when.variables()).cloned())
         .chain(items.iter().flat_map(CompiledItem::holders).cloned());
     used.filter_map(|variable| Some((variable.to_string(), variables.get(&variable)?.to_owned()))).collect()
 }

@@ -5,10 +5,11 @@
 
 use std::collections::BTreeSet;
 
+use super::list::List;
 use super::{Leaf, list, schema};
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::{FieldPath, Step};
-use crate::class::template::Variable;
+use crate::class::template::{Declarations, Variable};
 use crate::json::Json;
 use crate::manifest::Manifest;
 use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
@@ -31,9 +32,13 @@ pub(super) fn find(
     group: &str,
     manifest: &Json<'_>,
     leaves: &[Leaf],
-) -> (Vec<Repeat>, Option<Finding>) {
+    declared: &Declarations,
+) -> (Vec<(Repeat, List)>, Option<Finding>) {
     let is_list = manifest.text(&list::PATH).is_some();
-    let mut repeats: Vec<Repeat> = Vec::new();
+    let mut repeats: Vec<(Repeat, List)> = Vec::new();
+    let repeat = |path: &FieldPath, list: List| {
+        (Repeat { path: path.clone(), holders: list.holders().cloned().collect() }, list)
+    };
     for leaf in leaves.iter().filter(|leaf| leaf.uses_item()) {
         let wrong = match (&marks_above(manifest, &leaf.path)[..], is_list) {
             ([], true) => continue,
@@ -41,10 +46,10 @@ pub(super) fn find(
                 let remedy = "add nsclass.io/for-each to the annotations of the item, or to an element of a list";
                 item.error(Reason::RenderFailed, &leaf.path, ".Item needs a list", remedy)
             }
-            ([(path, _)], false) if repeats.last().is_some_and(|last| last.path == *path) => continue,
-            ([(path, key)], false) => match list::holders_of(item, &path.key(FOR_EACH_ANNOTATION), key) {
-                Ok(holders) => {
-                    repeats.push(Repeat { path: path.clone(), holders });
+            ([(path, _)], false) if repeats.last().is_some_and(|(last, _)| last.path == *path) => continue,
+            ([(path, key)], false) => match List::named(item, &path.key(FOR_EACH_ANNOTATION), key, declared) {
+                Ok(list) => {
+                    repeats.push(repeat(path, list));
                     continue;
                 }
                 Err(finding) => finding,
@@ -59,22 +64,22 @@ pub(super) fn find(
         return (Vec::new(), Some(wrong));
     }
     let marked = repeats.len();
-    for (Leaf { path, template }, holders) in
+    for (Leaf { path, template }, operands) in
         leaves.iter().map(|it| (it, it.template.list())).filter(|it| !it.1.is_empty())
     {
         let is_nested = template.variables().any(|it| *it == Variable::Item)
-            || repeats[..marked].iter().any(|it| path.below(&it.path).is_some());
+            || repeats[..marked].iter().any(|(outer, _)| path.below(&outer.path).is_some());
         let (message, remedy) = match path.steps().last() {
             _ if is_nested => ("a list cannot repeat within another one", "remove each, or nsclass.io/for-each"),
             Some(Step::Index(_)) => {
-                repeats.push(Repeat { path: path.clone(), holders });
+                repeats.push(repeat(path, List(operands)));
                 continue;
             }
             _ => ("each repeats only a string that is an element of a list", "put the string into [ ]"),
         };
         return (Vec::new(), Some(item.error(Reason::InvalidManifest, path, message, remedy)));
     }
-    repeats.sort_by(|a, b| a.path.cmp(&b.path));
+    repeats.sort_by(|(a, _), (b, _)| a.path.cmp(&b.path));
     let wrong = check_allowed_empty(item, group, manifest, &repeats);
     (repeats, wrong)
 }
@@ -93,9 +98,14 @@ pub(super) fn allowed_empty<'m>(manifest: &'m Json<'_>) -> impl Iterator<Item = 
     manifest.text(&ALLOW_EMPTY).into_iter().flat_map(|paths| paths.split(',')).map(str::trim)
 }
 
-fn check_allowed_empty(item: &ItemRef, group: &str, manifest: &Json<'_>, repeats: &[Repeat]) -> Option<Finding> {
+fn check_allowed_empty(
+    item: &ItemRef,
+    group: &str,
+    manifest: &Json<'_>,
+    repeats: &[(Repeat, List)],
+) -> Option<Finding> {
     manifest.text(&ALLOW_EMPTY)?;
-    let lists: BTreeSet<String> = repeats.iter().map(Repeat::list).collect();
+    let lists: BTreeSet<String> = repeats.iter().map(|(repeat, _)| repeat.list()).collect();
     let (message, remedy) = if schema::is_built_in(group) {
         ("only a custom kind can have this".to_owned(), "remove the annotation")
     } else {

@@ -9,16 +9,20 @@
 mod error;
 mod evaluate;
 mod function;
+mod helm;
+mod input;
 mod parse;
 mod values;
 mod variable;
 
 use std::fmt;
+use std::sync::Arc;
 
 pub use error::{TemplateError, TemplateErrorKind};
 pub use evaluate::EvaluateError;
 use function::Function;
-pub(crate) use values::Values;
+pub(crate) use input::{Input, Operand};
+pub(crate) use values::Declarations;
 pub use variable::{Variable, VariableError};
 
 /// The start of an expression.
@@ -55,7 +59,8 @@ impl Segment {
 /// A variable with its functions.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Expression {
-    variable: Variable,
+    /// Never text.
+    variable: Operand,
     /// The value if the variable is missing. An empty variable is not missing.
     default: Option<Operand>,
     functions: Vec<Function>,
@@ -67,19 +72,14 @@ struct Expression {
     is_list: bool,
 }
 
-/// What an expression begins with, or what follows `default`.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Operand {
-    /// A literal, or a value of the class.
-    Text(String),
-    Variable(Variable),
-}
-
 impl Expression {
-    /// The first of these that a namespace has counts.
+    /// The first of these that has a value counts.
+    fn operands(&self) -> impl Iterator<Item = &Operand> {
+        [&self.variable].into_iter().chain(&self.default)
+    }
+
     fn variables(&self) -> impl Iterator<Item = &Variable> {
-        let default = if let Some(Operand::Variable(variable)) = &self.default { Some(variable) } else { None };
-        [&self.variable].into_iter().chain(default)
+        self.operands().flat_map(Operand::variables)
     }
 }
 
@@ -98,31 +98,31 @@ impl Template {
     /// # Errors
     /// All errors in the string, with their positions.
     pub fn parse(source: &str) -> Result<Self, Vec<TemplateError>> {
-        Self::parse_with(source, &Values::default())
+        Self::parse_with(source, &Declarations::default())
     }
 
-    /// Parses a string of a class that has these values.
-    pub(super) fn parse_with(source: &str, values: &Values) -> Result<Self, Vec<TemplateError>> {
-        parse::template(source, values).map(|(template, _)| template)
+    /// Parses a string of a class that has these values and inputs.
+    pub(super) fn parse_with(source: &str, declared: &Declarations) -> Result<Self, Vec<TemplateError>> {
+        parse::template(source, declared).map(|(template, _)| template)
     }
 
-    /// The variables that can hold the list of `each`. Empty if it has no `each`.
-    pub(super) fn list(&self) -> Vec<Variable> {
-        self.expressions().filter(|it| it.is_list).flat_map(Expression::variables).cloned().collect()
+    /// A template that gives this text, whatever is in it.
+    pub(super) fn of_text(text: String) -> Self {
+        Self { segments: vec![Segment::Quoted(text)] }
     }
 
-    /// The list of `each` for a namespace that lacks its key.
-    pub(super) fn default_list(&self) -> Option<&str> {
-        if let Operand::Text(text) = self.expressions().find(|it| it.is_list)?.default.as_ref()? {
-            Some(text)
-        } else {
-            None
-        }
+    /// Where the list of `each` comes from. Empty if it has no `each`.
+    pub(super) fn list(&self) -> Vec<Operand> {
+        self.expressions().filter(|expression| expression.is_list).flat_map(Expression::operands).cloned().collect()
     }
 
-    /// The variables, without those that hold a list.
-    pub(super) fn single_variables(&self) -> impl Iterator<Item = &Variable> {
-        self.expressions().filter(|it| !it.is_list).flat_map(Expression::variables)
+    /// What it reads, without the list of `each`.
+    pub(super) fn single_operands(&self) -> impl Iterator<Item = &Operand> {
+        self.expressions().filter(|expression| !expression.is_list).flat_map(Expression::operands)
+    }
+
+    pub(super) fn inputs(&self) -> impl Iterator<Item = &Arc<Input>> {
+        self.expressions().flat_map(Expression::operands).filter_map(Operand::input)
     }
 
     /// The result, if it is the same for every namespace.
@@ -135,7 +135,7 @@ impl Template {
         self.segments.iter().map_while(Segment::constant).collect()
     }
 
-    /// The variables, in order and with duplicates.
+    /// The variables, in order and with duplicates. An input counts as its annotation and its label.
     pub fn variables(&self) -> impl Iterator<Item = &Variable> {
         self.expressions().flat_map(Expression::variables)
     }
@@ -174,11 +174,7 @@ impl fmt::Display for Template {
                     write!(f, "{OPEN} {variable}")?;
                     let (before, after) = functions.split_at(*before_default);
                     before.iter().try_for_each(|function| write!(f, " | {function}"))?;
-                    match default {
-                        Some(Operand::Text(text)) => write!(f, " | default {}", quote(text))?,
-                        Some(Operand::Variable(variable)) => write!(f, " | default {variable}")?,
-                        None => {}
-                    }
+                    default.iter().try_for_each(|default| write!(f, " | default {default}"))?;
                     f.write_str(if *is_list { " | each" } else { "" })?;
                     after.iter().try_for_each(|function| write!(f, " | {function}"))?;
                     if let Some(cast) = cast {

@@ -8,12 +8,11 @@
 use crate::class::finding::{Finding, Reason};
 use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
-use crate::class::template::{EvaluateError, Variable};
+use crate::class::template::{EvaluateError, Operand, Variable};
 use crate::class::variables::Variables;
 use crate::class::{CompiledItem, Leaf, list};
 use crate::kinds::Scope;
 use crate::names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX, WHEN_ANNOTATION};
-use crate::scope::Selector;
 use crate::text::excerpt;
 
 const RBAC_GROUP: &str = "rbac.authorization.k8s.io";
@@ -24,14 +23,14 @@ const SYSTEM: &str = "system:";
 /// A default does not make a variable trusted, because a tenant can still set the variable.
 pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool, guarded: &GuardedKeys) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for variable in conditions(item).filter(|variable| !guarded.trusts(variable)) {
+    for variable in item.when.variables().filter(|variable| !guarded.trusts(variable)) {
         let path = FieldPath::of(["metadata", "annotations", WHEN_ANNOTATION]);
         let message = format!("an item can depend only on guarded keys, not on {variable}");
-        findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(&variable)));
+        findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(variable)));
     }
-    let repeats = item.repeats().iter().map(|repeat| (Some(&repeat.path), &repeat.holders[..]));
-    for (element, holders) in [(None, item.list())].into_iter().chain(repeats) {
-        if let Some(variable) = holders.iter().find(|variable| !guarded.trusts(variable)) {
+    let repeats = item.repeated_lists().map(|(repeat, list)| (Some(&repeat.path), list));
+    for (element, list) in [(None, item.list())].into_iter().chain(repeats) {
+        if let Some(variable) = list.holders().find(|variable| !guarded.trusts(variable)) {
             let path = match element {
                 Some(path) if item.leaves().iter().any(|string| string.path == *path) => path.clone(),
                 Some(path) => path.key(FOR_EACH_ANNOTATION),
@@ -45,7 +44,12 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool, g
         if let Some(place) =
             trusted_place(item, scope, leaf).or(is_elsewhere.then_some("an object in another namespace"))
         {
-            for variable in leaf.template.single_variables().filter(|variable| !guarded.trusts(variable)) {
+            for variable in leaf
+                .template
+                .single_operands()
+                .flat_map(Operand::variables)
+                .filter(|variable| !guarded.trusts(variable))
+            {
                 let message =
                     format!("{place} can use only .Namespace.Name, .Class.Name and guarded keys, not {variable}");
                 findings.push(item.item_ref().error(Reason::RenderFailed, &leaf.path, message, remedy(variable)));
@@ -53,23 +57,6 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool, g
         }
     }
     findings
-}
-
-/// Whether a namespace gets the item (class.md C60). A tenant's label cannot keep it away, but is an error.
-pub(crate) fn applies(item: &CompiledItem<'_>, variables: &Variables<'_>, guarded: &GuardedKeys) -> bool {
-    let label = |key: &str| variables.get(&Variable::NamespaceLabel(key.to_owned()));
-    let is_untrusted = |key: &str| !guarded.trusts(&Variable::NamespaceLabel(key.to_owned()));
-    let holds = |when: &Selector| when.picks(label) || when.keys().any(is_untrusted);
-    holds(item.when())
-        && !item
-            .yields_to
-            .iter()
-            .any(|it| holds(&it.when) && it.only_in.as_ref().is_none_or(|it| it == variables.namespace()))
-}
-
-/// The labels that decide which namespaces get the item.
-pub(crate) fn conditions(item: &CompiledItem<'_>) -> impl Iterator<Item = Variable> {
-    item.when().keys().map(|key| Variable::NamespaceLabel(key.to_owned()))
 }
 
 /// Reports templates whose constant beginning already makes a `system:` name.
@@ -103,9 +90,13 @@ pub(crate) fn grants_differ(item: &CompiledItem<'_>, now: &Variables<'_>, last: 
 }
 
 fn differs(leaf: &Leaf, now: &Variables<'_>, last: &Variables<'_>) -> bool {
-    leaf.template
-        .single_variables()
-        .any(|variable| last.get(variable).is_some_and(|was| now.get(variable) != Some(was)))
+    leaf.template.single_operands().any(|operand| match operand.input() {
+        Some(input) if input.is_bad(now) => now.keys_of(input) != last.keys_of(input),
+        _ => {
+            let [is, was] = [now, last].map(|variables| operand.value(&|variable| variables.get(variable)));
+            was.is_some() && is != was
+        }
+    })
 }
 
 fn granting<'i>(item: &'i CompiledItem<'_>) -> impl Iterator<Item = &'i Leaf> {

@@ -46,7 +46,7 @@ impl CompiledClass<'_> {
     /// value.
     pub fn validate(&self, policy: &Policy, kinds: &dyn Kinds, guarded: &GuardedKeys) -> Vec<Finding> {
         let mut findings = self.findings().to_vec();
-        findings.extend(namespace_metadata::check(&self.namespace_metadata, guarded));
+        findings.extend(namespace_metadata::check(self, guarded));
         findings.extend(selection::check(&FieldPath::of(["spec", "namespaceSelector"]), self.selector(), guarded));
         findings.extend(selection::check(&FieldPath::of(["spec", "rollout", "canary"]), self.canary(), guarded));
         for item in self.items() {

@@ -1,8 +1,9 @@
 //! The values of variables for one namespace.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use crate::class::template::Variable;
+use crate::class::template::{Input, Variable};
 
 /// The values of variables for one namespace.
 #[derive(Debug, Clone, Copy)]
@@ -63,6 +64,25 @@ impl<'a> Variables<'a> {
     /// The values for one element of a list.
     pub(super) fn at(self, element: Option<&'a str>) -> Self {
         Self { element, ..self }
+    }
+
+    /// The same namespace with these recorded values.
+    pub(super) fn with_recorded(self, values: &'a BTreeMap<String, String>) -> Self {
+        Self { metadata: Metadata::Recorded(values), ..self }
+    }
+
+    /// Recorded values are never validated: objects were made from them, and must stay renderable under a stricter declaration.
+    pub(super) fn are_recorded(&self) -> bool {
+        matches!(self.metadata, Metadata::Recorded(_))
+    }
+
+    pub(super) fn input(&self, input: &Input) -> Option<Cow<'a, str>> {
+        input.value(&|variable| self.get(variable))
+    }
+
+    /// The annotation and the label of an input.
+    pub(super) fn keys_of(&self, input: &Input) -> [Option<&'a str>; 2] {
+        input.keys.each_ref().map(|key| self.get(key))
     }
 
     /// The name of the namespace.

@@ -121,11 +121,19 @@ impl Selector {
 
     /// Whether it matches the labels that `get` returns.
     pub fn picks<'a>(&self, get: impl Fn(&str) -> Option<&'a str>) -> bool {
-        self.0.iter().all(|requirement| match requirement {
-            Requirement::In(key, values) => get(key).is_some_and(|value| has(key, values, value)),
-            Requirement::NotIn(key, values) => get(key).is_none_or(|value| !has(key, values, value)),
-            Requirement::Exists(key) => get(key).is_some(),
-            Requirement::DoesNotExist(key) => get(key).is_none(),
+        self.0.iter().all(|requirement| requirement.allows(get(requirement.key())))
+    }
+
+    /// Whether the requirements for one key allow this value.
+    pub(crate) fn allows(&self, key: &str, value: Option<&str>) -> bool {
+        self.0.iter().all(|requirement| requirement.key() != key || requirement.allows(value))
+    }
+
+    /// The key of each requirement, and its values unless it only asks whether the key exists.
+    pub(crate) fn comparisons(&self) -> impl Iterator<Item = (&str, Option<&BTreeSet<String>>)> {
+        self.0.iter().map(|requirement| match requirement {
+            Requirement::In(key, values) | Requirement::NotIn(key, values) => (key.as_str(), Some(values)),
+            Requirement::Exists(key) | Requirement::DoesNotExist(key) => (key.as_str(), None),
         })
     }
 
@@ -136,6 +144,15 @@ impl Selector {
 }
 
 impl Requirement {
+    fn allows(&self, value: Option<&str>) -> bool {
+        match self {
+            Self::In(key, values) => value.is_some_and(|value| has(key, values, value)),
+            Self::NotIn(key, values) => value.is_none_or(|value| !has(key, values, value)),
+            Self::Exists(_) => value.is_some(),
+            Self::DoesNotExist(_) => value.is_none(),
+        }
+    }
+
     fn key(&self) -> &str {
         match self {
             Self::In(key, _) | Self::NotIn(key, _) | Self::Exists(key) | Self::DoesNotExist(key) => key,

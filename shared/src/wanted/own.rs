@@ -58,9 +58,7 @@ impl OwnRevision {
         if self.is_lost {
             // An edit must not count, so only those items do that still give exactly what was applied.
             let mut proved = target.as_recorded(&self.class, lookups, settings);
-            proved.retain(|it| {
-                status.inventory.iter().any(|e| e.is(&it.identity) && e.rendered_hash() == Some(&it.hash))
-            });
+            proved.retain(|object| target.has_applied(object));
             let has = |select: &dyn Fn(&ObjectIdentity) -> bool| proved.iter().any(|it| select(&it.identity));
             let is_named =
                 |(kind, name): &(GroupKind, String)| has(&|it| it.name == *name && kind.is(&it.group, &it.kind));

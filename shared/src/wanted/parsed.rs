@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
-use crate::api::{Assessment, Revision, Rollout};
+use crate::api::{Assessment, Literal, Revision, Rollout};
 use crate::class::finding::{Finding, sentences};
 use crate::class::guarded::GuardedKeys;
 use crate::class::{CompiledClass, ReadClass, compose};
@@ -110,6 +110,10 @@ pub fn spec_of_revision(spec: &Value) -> Value {
     let mut spec = spec.clone();
     if let Some(fields) = spec.as_object_mut() {
         fields.retain(|field, _| !Revision::OTHER_FIELDS.contains(&field.as_str()));
+        // Tools add and drop the quotes of numbers, which must start no rollout.
+        for (_, constants) in fields.iter_mut().filter(|(field, _)| ["values", "inputs"].contains(&field.as_str())) {
+            *constants = Literal::quoted(constants);
+        }
     }
     spec
 }

@@ -37,7 +37,7 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
             .recorded(name)
             .unwrap_or_else(|| Variables::live(target.name, target.uid, target.labels, &none, name));
         let item = class.as_ref().and_then(|class| class.item_for(object, &variables, &settings.guarded));
-        if item.is_some_and(|item| !item.list().is_empty()) && !observed.is_switching() {
+        if item.is_some_and(|item| !item.list().is_none()) && !observed.is_switching() {
             left_their_list.insert(object.clone());
         }
         let class_of_item = match item.map(|item| (item.on_delete(), item.included_class())) {

@@ -12,7 +12,7 @@ use super::parsed::ParsedClass;
 use crate::api::{BindingStatus, ClassStatus, NamespaceClassBinding, OnDelete, Revision};
 use crate::class::copy::Sources;
 use crate::class::rank::Rank;
-use crate::class::render::{Rendered, RenderedObject};
+use crate::class::render::{Rendered, RenderedObject, Renderer};
 use crate::class::variables::Variables;
 use crate::class::{CompiledClass, CompiledItem};
 use crate::config::Settings;
@@ -152,14 +152,18 @@ impl Version {
     /// The objects, without marks and without the content of sources.
     pub fn rendered(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Rendered {
         let Some(class) = self.class() else { return Rendered::default() };
-        let variables = target.variables(lookups, class.name());
-        let mut rendered = class.render_under(
-            &settings.policy,
-            &variables,
-            target.recorded(class.name()).as_ref(),
-            lookups.kinds,
-            &settings.guarded,
-        );
+        let mut rendered = Renderer {
+            class,
+            policy: &settings.policy,
+            kinds: lookups.kinds,
+            guarded: &settings.guarded,
+            today: target.variables(lookups, class.name()),
+            is_applied: &|object| {
+                let only = Rendered { objects: vec![object.clone()], ..Rendered::default() };
+                as_last_applied(only, &target.owner(class)).iter().any(|object| target.has_applied(object))
+            },
+        }
+        .render(target.recorded(class.name()).as_ref());
         if matches!(self, Self::Guardrails(..)) {
             let guards = |gvk: &Gvk| Rank::of(&gvk.group, &gvk.kind) == Rank::Restriction;
             rendered.objects.retain(|object| guards(&object.gvk));
@@ -259,6 +263,13 @@ impl<'a> Target<'a> {
     /// The values of the last successful rendering, if that was of this class.
     pub(super) fn recorded(self, class: &'a str) -> Option<Variables<'a>> {
         self.status_for(class).map(|status| Variables::recorded(self.name, self.uid, &status.values, class))
+    }
+
+    /// Whether the inventory has this object with the hash of this manifest.
+    pub(super) fn has_applied(self, object: &Desired) -> bool {
+        let mut inventory =
+            self.binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
+        inventory.any(|entry| entry.is(&object.identity) && entry.rendered_hash() == Some(&object.hash))
     }
 
     fn status_for(self, class: &str) -> Option<&'a BindingStatus> {

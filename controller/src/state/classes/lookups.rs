@@ -24,12 +24,14 @@ pub(crate) struct LookedUp {
     kinds: Scopes,
     sources: Sources,
     annotations: BTreeMap<String, String>,
+    /// Read only together with the annotations.
+    pub(crate) labels: BTreeMap<String, String>,
     definition_is_going: bool,
 }
 
 impl LookedUp {
     pub(crate) fn lookups(&self) -> Lookups<'_> {
-        let Self { kinds, sources, annotations, definition_is_going } = self;
+        let Self { kinds, sources, annotations, definition_is_going, .. } = self;
         Lookups { kinds, sources, annotations, definition_is_going: *definition_is_going }
     }
 }
@@ -67,15 +69,15 @@ impl Classes {
     ) -> Result<LookedUp, kube::Error> {
         let used: Vec<_> = class.into_iter().flat_map(gvks).collect();
         let sources = class.into_iter().flat_map(CompiledClass::items).filter_map(CompiledItem::source).collect();
-        let mut annotations = None;
+        let mut metadata = kube::core::ObjectMeta::default();
         if reads_annotations || class.is_some_and(CompiledClass::reads_annotations) {
-            annotations =
-                Api::<Namespace>::all(self.client.clone()).get_metadata(namespace).await?.metadata.annotations;
+            metadata = Api::<Namespace>::all(self.client.clone()).get_metadata(namespace).await?.metadata;
         }
         Ok(LookedUp {
             kinds: kinds.learn(used).await?,
             sources: self.sources.read(sources).await,
-            annotations: annotations.unwrap_or_default(),
+            annotations: metadata.annotations.unwrap_or_default(),
+            labels: metadata.labels.unwrap_or_default(),
             definition_is_going: is_deleting && definition_is_going(&self.client).await?,
         })
     }

@@ -15,7 +15,8 @@ fn complete() -> Value {
         "spec": {
             "includes": ["base"],
             "resources": [{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "a" }, "data": { "b": "c" } }],
-            "values": { "region": "north" },
+            "values": { "region": "north", "cpu": 8 },
+            "inputs": { "size": { "type": "integer", "default": 1, "required": true, "description": "a", "enum": [1, "2"] } },
             "namespaceMetadata": { "labels": { "a": "b" }, "annotations": { "c": "d" } },
             "namespaceSelector": selector,
             "adoption": "Adopt", "drift": "Report", "onDelete": "Orphan", "immutable": "Recreate", "optOutDelay": "5m",
@@ -48,7 +49,7 @@ fn a_class_with_every_field_of_the_schema_is_written_back_unchanged() {
 
 #[test]
 fn the_settings_of_a_class_are_all_fields_that_are_not_compiled() {
-    let compiled = ["includes", "resources", "values", "namespaceMetadata", "namespaceSelector"];
+    let compiled = ["includes", "resources", "values", "inputs", "namespaceMetadata", "namespaceSelector"];
     let mut spec = complete()["spec"].take();
     let settings = ReadClass::of_value("team", spec.clone()).unwrap().settings();
     spec.as_object_mut().unwrap().retain(|field, _| !compiled.contains(&field.as_str()));
@@ -60,6 +61,6 @@ fn the_settings_of_a_class_are_all_fields_that_are_not_compiled() {
 fn the_released_type_drops_only_what_it_says() {
     let mut class = complete();
     let released: crate::api::NamespaceClass = serde_json::from_value(class.clone()).unwrap();
-    class["spec"].as_object_mut().unwrap().remove("values");
+    class["spec"].as_object_mut().unwrap().retain(|field, _| field != "values" && field != "inputs");
     assert_eq!(json!(released), class);
 }

@@ -7,11 +7,11 @@ use std::net::IpAddr;
 use serde_json::{Map, Value};
 
 use super::{RenderedObject, name};
+use crate::class::list::List;
 use crate::class::path::{FieldPath, Step};
 use crate::class::rights::RBAC_GROUP;
-use crate::class::template::Variable;
 use crate::class::variables::Variables;
-use crate::class::{CompiledItem, list, trust};
+use crate::class::{CompiledItem, trust};
 use crate::text::excerpt;
 use crate::validity::is_label_value;
 
@@ -32,17 +32,17 @@ pub(super) fn revoked(
     now: &Variables<'_>,
     last: &Variables<'_>,
 ) -> Vec<String> {
-    let removed = |holders: &[Variable]| match (list::elements(holders, last), list::elements(holders, now)) {
+    let removed = |list: &List| match (list.elements(last), list.elements(now)) {
         (Ok(had), Ok(has)) => &had - &has,
         _ => BTreeSet::new(),
     };
     let all_lose = !applies
         || trust::grants_differ(item, now, last)
-        || item.repeats().iter().any(|repeat| !removed(&repeat.holders).is_empty());
-    if item.list().is_empty() {
+        || item.repeated_lists().any(|(_, list)| !removed(list).is_empty());
+    if item.list().is_none() {
         return name(item, last).filter(|_| all_lose).into_iter().collect();
     }
-    let elements = if all_lose { list::elements(item.list(), last).unwrap_or_default() } else { removed(item.list()) };
+    let elements = if all_lose { item.list().elements(last).unwrap_or_default() } else { removed(item.list()) };
     elements.iter().filter_map(|element| name(item, &last.at(Some(element)))).collect()
 }
 

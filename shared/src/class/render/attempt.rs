@@ -1,20 +1,22 @@
 //! The first step of rendering: what each item gives with today's keys.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::lists::Room;
 use super::{NAME, RenderedObject, Renderer, Withheld, object};
 use crate::class::budget::{self, MAX_CLASS_BYTES};
+use crate::class::condition::Holds;
 use crate::class::finding::{Finding, ItemRef, Reason, most_of};
 use crate::class::path::FieldPath;
 use crate::class::rank::Rank;
+use crate::class::template::Input;
 use crate::class::{CompiledItem, duplicates, placement, trust};
 use crate::kinds::Scope;
 
 /// The result of the first step.
 #[derive(Default)]
 pub(super) struct Attempt<'a> {
-    /// The items that the namespace gets.
+    /// The items that the namespace gets, or may get once a bad value is corrected.
     pub(super) items: Vec<&'a CompiledItem<'a>>,
     pub(super) objects: Vec<(&'a CompiledItem<'a>, RenderedObject)>,
     pub(super) failures: Vec<Failure<'a>>,
@@ -56,12 +58,12 @@ pub(super) enum Rejection {
 impl<'a> Renderer<'a> {
     pub(super) fn render_with_todays_keys(&self) -> Attempt<'a> {
         let items: Vec<_> =
-            self.class.items().iter().filter(|item| trust::applies(item, &self.today, self.guarded)).collect();
+            self.class.items().iter().filter(|item| item.applies(&self.today, self.guarded) != Holds::No).collect();
         let mut attempt = Attempt::default();
         let mut room = None;
         for item in &items {
             let mut checked = self.check(item);
-            if item.list().is_empty() {
+            if item.list().is_none() {
                 self.render_object(checked, &mut attempt);
                 continue;
             }
@@ -79,6 +81,16 @@ impl<'a> Renderer<'a> {
         }
         attempt.keep_within_budget();
         Attempt { items, ..attempt }
+    }
+
+    /// The inputs with bad values that keep an item from being rendered (class.md C121).
+    pub(super) fn bad_inputs<'i>(&self, item: &'i CompiledItem<'_>) -> BTreeSet<&'i Input> {
+        let is_bad = |input: &&Input| input.is_bad(&self.today);
+        let mut bad: BTreeSet<_> = item.content_inputs().map(AsRef::as_ref).filter(is_bad).collect();
+        if item.applies(&self.today, self.guarded) == Holds::Undecided {
+            bad.extend(item.condition_inputs().map(AsRef::as_ref).filter(is_bad));
+        }
+        bad
     }
 
     /// What is known to be wrong before the item is rendered. Usually there are no findings.
@@ -105,7 +117,12 @@ impl<'a> Renderer<'a> {
         }
         let item = checked.item;
         let made = object::make(item, self.kinds, &item.variables(&self.today).at(checked.element.as_deref()), None);
-        checked.findings.extend(made.errors);
+        let bad = self.bad_inputs(item);
+        // The errors that follow from a bad value would only repeat it.
+        checked.findings.extend(if bad.is_empty() { made.errors } else { Vec::new() });
+        checked.findings.extend(bad.iter().map(|input| {
+            item.item_ref().error(Reason::RenderFailed, &FieldPath::default(), input.why_readers_fail(), "")
+        }));
         let (Some(object), []) = (made.object, &checked.findings[..]) else {
             return attempt.failures.push(Failure { is_emptied: made.is_emptied, ..checked });
         };

@@ -20,7 +20,7 @@ pub(super) enum Allowing<'p> {
         field: &'p str,
     },
     /// The values of an expression with `In` in a peer.
-    Values {
+    Declarations {
         expressions: &'p [Step],
         index: usize,
     },
@@ -41,7 +41,7 @@ impl<'p> Allowing<'p> {
                 let expressions = &list[..peers.len() + 2];
                 let is_peer = matches!(Self::at(kind, peers, manifest)?, Self::Peers { .. });
                 let is_in = Step::find_mut(expressions, manifest)?.get(index)?["operator"] == "In";
-                (is_peer && is_in).then_some(Self::Values { expressions, index: *index })
+                (is_peer && is_in).then_some(Self::Declarations { expressions, index: *index })
             }
             _ => is_rules(list).then_some(Self::Rules(list)),
         }
@@ -52,7 +52,7 @@ impl<'p> Allowing<'p> {
         match self {
             Self::Rules(list) => *Step::find_mut(list, manifest)? = json!([{}]),
             // `In` needs a value. No pod both has and lacks the label.
-            Self::Values { expressions, index } => {
+            Self::Declarations { expressions, index } => {
                 let all = Step::find_mut(expressions, manifest)?.as_array_mut()?;
                 let key = all[index]["key"].clone();
                 all[index] = json!({ "key": key, "operator": "Exists" });

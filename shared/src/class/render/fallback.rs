@@ -1,21 +1,27 @@
-//! The second step of rendering: what a failed item keeps and loses (class.md C50).
+//! The second step of rendering: what a failed item keeps and loses (class.md C50, C121).
 //!
 //! It keeps its object, which is rendered with the recorded keys so that it can be repaired. An object that gives access still loses
 //! what today's keys no longer give.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::{Attempt, Cause, Failure, Rejection};
 use super::object::{self, Made};
-use super::{Rendered, RenderedObject, Renderer, Withheld, access, gives_access, name, unnamed, values};
+use super::{NAME, Rendered, RenderedObject, Renderer, Withheld, access, gives_access, name, unnamed, values};
+use crate::api::InputType;
+use crate::class::CompiledItem;
+use crate::class::condition::Holds;
 use crate::class::finding::most_of;
+use crate::class::list::List;
 use crate::class::rank::Rank;
 use crate::class::rights::RBAC_GROUP;
 use crate::class::roles::is_role_binding;
-use crate::class::template::Variable;
+use crate::class::template::{Input, Variable};
 use crate::class::variables::Variables;
-use crate::class::{list, trust};
 use crate::identity::{GroupKind, Gvk};
+
+/// Variables by name, as a binding records them.
+type Values = BTreeMap<String, String>;
 
 impl Renderer<'_> {
     pub(super) fn decide_what_failed_items_keep(
@@ -31,8 +37,8 @@ impl Renderer<'_> {
             left_out,
             ..Rendered::default()
         };
-        for repeat in items.iter().flat_map(|item| item.repeats()) {
-            all.record_list(&repeat.holders, &self.today, recorded);
+        for (_, list) in items.iter().flat_map(|item| item.repeated_lists()) {
+            self.record_list(list, recorded, &mut all.values);
         }
         if let Some(recorded) = recorded.filter(|recorded| self.class.values(recorded) != all.values) {
             all.revoked = self.revoked_grants(recorded);
@@ -42,14 +48,32 @@ impl Renderer<'_> {
         }
         all.withheld.extend(rejected.into_iter().map(|(object, rejection)| withhold_rejected(object, rejection)));
         all.withheld.sort_by_key(|withheld| withheld.item.index);
+        // What fails keeps its recorded values, but access follows its lists and conditions.
         for item in items {
-            // What fails keeps its recorded values, but access follows its lists.
-            let repeats = if gives_access(&item.gvk().group, &item.gvk().kind) { item.repeats() } else { &[] };
-            for holders in repeats.iter().map(|repeat| &repeat.holders[..]).chain([item.list()]) {
-                all.record_list(holders, &self.today, recorded);
+            for list in if follows_keys(item) { item.lists().collect() } else { vec![item.list()] } {
+                self.record_list(list, recorded, &mut all.values);
             }
         }
+        for input in
+            self.class.items().iter().filter(|item| follows_keys(item)).flat_map(CompiledItem::condition_inputs)
+        {
+            copy_keys(&input.keys, Some(&self.today), &mut all.values);
+        }
+        self.replace_bad_values(recorded, &mut all.values);
         all
+    }
+
+    /// Records the latest value of a list that could be read. The next rendering compares the list with that.
+    fn record_list(&self, list: &List, recorded: Option<&Variables<'_>>, values: &mut Values) {
+        let readable = if list.in_order(&self.today).is_ok() { Some(&self.today) } else { recorded };
+        copy_keys(list.holders(), readable, values);
+    }
+
+    /// Puts the recorded keys in the place of bad ones. A bad value is never recorded, or the next rendering would trust it.
+    fn replace_bad_values(&self, recorded: Option<&Variables<'_>>, values: &mut Values) {
+        for used in self.class.inputs.iter().filter(|used| used.input.is_bad(&self.today)) {
+            copy_keys(&used.input.keys, recorded, values);
+        }
     }
 
     /// The grants that give less with today's keys than with the recorded ones.
@@ -59,9 +83,11 @@ impl Renderer<'_> {
         let may_grant = |kind: &Gvk| kind.group == RBAC_GROUP || !kinds.scope(kind).is_served();
         let mut revoked = BTreeSet::new();
         for item in class.items().iter().filter(|item| may_grant(item.gvk())) {
-            if trust::applies(item, recorded, guarded) && item.holders().all(|holder| guarded.trusts(holder)) {
-                let applies = trust::applies(item, today, guarded);
-                let names = access::revoked(item, applies, &item.variables(today), &item.variables(recorded));
+            let applies = item.applies(today, guarded);
+            let may_exist = applies == Holds::Undecided || item.applies(recorded, guarded) == Holds::Yes;
+            if may_exist && item.holders().all(|holder| guarded.trusts(holder)) {
+                let names =
+                    access::revoked(item, applies != Holds::No, &item.variables(today), &item.variables(recorded));
                 revoked.extend(names.into_iter().map(|name| (item.gvk().group_kind(), name)));
             }
         }
@@ -74,26 +100,34 @@ impl Renderer<'_> {
         let gvk = item.gvk();
         let today = item.variables(&self.today).at(element.as_deref());
         let recorded = recorded.map(|recorded| item.variables(recorded).at(element.as_deref()));
+        let mut valid_values = self.class.values(&self.today);
+        self.replace_bad_values(recorded.as_ref(), &mut valid_values);
+        let failed = FailedItem { renderer: self, item, today, recorded, valid: today.with_recorded(&valid_values) };
 
-        let kept = match (cause, gives_access(&gvk.group, &gvk.kind), recorded) {
-            // After a switch of classes, nothing is recorded yet.
-            (Cause::Keys, true, _) => object::make(item, self.kinds, &recorded.unwrap_or(today), Some(&today)),
+        // What it keeps.
+        let (kept, kept_values) = match (cause, follows_keys(item), recorded) {
+            (Cause::Keys, true, _) => failed.follow_keys(),
             // This is only repaired. An object that gives access is updated, so its values must not be a tenant's.
-            (Cause::Keys | Cause::NotAllowed, false, Some(recorded)) => object::make(item, self.kinds, &recorded, None),
-            _ => Made::default(),
+            (Cause::Keys | Cause::NotAllowed, false, Some(recorded)) => {
+                (object::make(item, self.kinds, &recorded, None), failed.values(&recorded))
+            }
+            _ => Default::default(),
         };
-        if let (Some(_), Some(recorded)) = (&kept.object, recorded) {
-            all.values.extend(values(std::slice::from_ref(item), &recorded.at(None)));
+        let kept_with = kept.object.as_ref().map(|_| today.with_recorded(&kept_values));
+        if kept_with.is_some() && recorded.is_some() {
+            all.values.extend(kept_values.clone());
+            copy_keys(item.content_inputs().flat_map(|input| &input.keys), kept_with.as_ref(), &mut all.values);
         }
 
-        let withdrawn = access::is_withdrawn(item, &today, recorded.as_ref(), kept.object.as_ref())
-            || (gvk.group == RBAC_GROUP && (is_emptied || kept.is_emptied));
-        let name = match name(item, &today) {
+        // What it loses.
+        let withdrawn = access::is_withdrawn(item, &today, kept_with.or(recorded).as_ref(), kept.object.as_ref())
+            || (gvk.group == RBAC_GROUP && (is_emptied || kept.is_emptied || failed.condition_became_bad()));
+        let name = match failed.name() {
             None if withdrawn => recorded.and_then(|recorded| name(item, &recorded)),
             name => name,
         };
         if name.is_none() && !withdrawn && Rank::of(&gvk.group, &gvk.kind) == Rank::Grant {
-            let names = unnamed::possible_names(item, &today, recorded.as_ref());
+            let names = unnamed::possible_names(item, &failed.valid, recorded.as_ref());
             all.unnamed_grants.extend(names.into_iter().map(|name| (gvk.group_kind(), name)));
         }
 
@@ -110,6 +144,73 @@ impl Renderer<'_> {
     }
 }
 
+/// A failed item, or one element of its list, with the three views of the keys.
+struct FailedItem<'a> {
+    renderer: &'a Renderer<'a>,
+    item: &'a CompiledItem<'a>,
+    today: Variables<'a>,
+    /// `None` in a new namespace, and after a switch of classes.
+    recorded: Option<Variables<'a>>,
+    /// Today's keys, with the recorded ones in the place of bad values.
+    valid: Variables<'a>,
+}
+
+impl FailedItem<'_> {
+    fn values(&self, variables: &Variables<'_>) -> Values {
+        values(std::slice::from_ref(self.item), &variables.at(None))
+    }
+
+    /// What an object that gives access is updated to, and the values for that: the recorded ones, with today's lists. Today's valid
+    /// inputs count too, unless they are why the item fails.
+    fn follow_keys(&self) -> (Made, Values) {
+        let Self { renderer, item, today, valid, .. } = self;
+        let render =
+            |values: Values| (object::make(item, renderer.kinds, &today.with_recorded(&values), Some(today)), values);
+        let recorded = self.values(&self.recorded.unwrap_or(*valid));
+        let mut with_inputs = recorded.clone();
+        copy_keys(item.inputs().into_iter().flat_map(|input| &input.keys), Some(valid), &mut with_inputs);
+        let (made, values) =
+            Some(render(with_inputs)).filter(|(made, _)| made.object.is_some()).unwrap_or_else(|| render(recorded));
+        if self.is_known_to_fit() || self.gave_the_object(&made) { (made, values) } else { Default::default() }
+    }
+
+    /// Whether the recorded keys say that the namespace gets this item, and with which values. They do not if a bad value has no
+    /// recorded one: its default may never have been in use here. A role binding just loses the subjects that read such a value.
+    fn is_known_to_fit(&self) -> bool {
+        let Self { renderer, item, valid, .. } = self;
+        let is_harmless = |input: &Input| {
+            is_role_binding(item.gvk())
+                && input.kind != InputType::List
+                && item.condition_inputs().all(|other| **other != *input)
+        };
+        let bad = renderer.bad_inputs(item);
+        bad.is_empty()
+            || (item.applies(valid, renderer.guarded) == Holds::Yes
+                && bad.into_iter().all(|input| valid.keys_of(input) != [None, None] || is_harmless(input)))
+    }
+
+    /// Whether the hash in the inventory proves that the object is from this item and the recorded keys.
+    fn gave_the_object(&self, updated: &Made) -> bool {
+        let as_recorded =
+            self.recorded.and_then(|recorded| object::make(self.item, self.renderer.kinds, &recorded, None).object);
+        as_recorded.iter().chain(&updated.object).any(self.renderer.is_applied)
+    }
+
+    /// Whether a key that decides about the item has changed to a bad value. It has not if only its declaration has.
+    fn condition_became_bad(&self) -> bool {
+        let Self { renderer, item, today, valid, .. } = self;
+        item.applies(today, renderer.guarded) == Holds::Undecided
+            && item.condition_inputs().any(|input| input.is_bad(today) && today.keys_of(input) != valid.keys_of(input))
+    }
+
+    /// The name of the object today. One that is made from a bad value is unknown.
+    fn name(&self) -> Option<String> {
+        let template = self.item.leaves().iter().find(|leaf| leaf.path.matches(&NAME)).map(|leaf| &leaf.template);
+        let is_bad = template.is_some_and(|template| template.inputs().any(|input| input.is_bad(&self.today)));
+        if is_bad { None } else { name(self.item, &self.today) }
+    }
+}
+
 fn withhold_rejected(object: RenderedObject, rejection: Rejection) -> Withheld {
     let (finding, follows_keys) = match rejection {
         // A role binding that is there already must still lose the subjects that this one lacks.
@@ -122,13 +223,16 @@ fn withhold_rejected(object: RenderedObject, rejection: Rejection) -> Withheld {
     Withheld { last: follows_keys.then_some(object), ..withheld }
 }
 
-impl Rendered {
-    /// Records the latest value of a list that could be read. The next rendering compares the list with that.
-    fn record_list(&mut self, holders: &[Variable], today: &Variables<'_>, recorded: Option<&Variables<'_>>) {
-        let readable = if list::in_order(holders, today).is_ok() { Some(today) } else { recorded };
-        for holder in holders {
-            self.values.remove(&holder.to_string());
-            self.values.extend(readable.and_then(|keys| Some((holder.to_string(), keys.get(holder)?.to_owned()))));
-        }
+fn follows_keys(item: &CompiledItem<'_>) -> bool {
+    gives_access(&item.gvk().group, &item.gvk().kind)
+}
+
+/// Gives these keys the values that they have in `from`, and removes those that it lacks.
+fn copy_keys<'k>(keys: impl IntoIterator<Item = &'k Variable>, from: Option<&Variables<'_>>, to: &mut Values) {
+    for key in keys {
+        match from.and_then(|from| from.get(key)) {
+            Some(value) => to.insert(key.to_string(), value.to_owned()),
+            None => to.remove(&key.to_string()),
+        };
     }
 }

@@ -18,7 +18,7 @@ pub(super) struct Room {
 impl Room {
     /// Items without a list come first, so that no list displaces them.
     pub(super) fn beside(items: &[&CompiledItem<'_>]) -> Self {
-        let single = || items.iter().filter(|item| item.list().is_empty());
+        let single = || items.iter().filter(|item| item.list().is_none());
         let values = single().map(|item| count(item.manifest())).sum();
         Self { objects: MAX_ITEMS.saturating_sub(single().count()), values: MAX_VALUES.saturating_sub(values) }
     }
@@ -32,7 +32,7 @@ impl Room {
         let error = |message: String, remedy: &str| {
             vec![item.item_ref().error(Reason::RenderFailed, &FieldPath::of(list::PATH), message, remedy)]
         };
-        let elements = list::elements(item.list(), variables).map_err(|why| error(why, list::REMEDY))?;
+        let elements = item.list().elements(variables).map_err(|why| error(why, list::REMEDY))?;
         let (length, each) = (elements.len(), count(item.manifest()));
         let most = self.objects.min(self.values / each);
         if length > most {

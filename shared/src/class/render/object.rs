@@ -13,7 +13,9 @@ use crate::class::rank::Rank;
 use crate::class::rights::RBAC_GROUP;
 use crate::class::template::{EvaluateError, Template};
 use crate::class::variables::Variables;
-use crate::class::{CompiledItem, Leaf, Repeat, bad_name, list, placement, repeat, schema, too_large, trust};
+use crate::class::{
+    CompiledItem, Leaf, Repeat, annotations, bad_name, list, placement, repeat, schema, too_large, trust,
+};
 use crate::identity::ObjectIdentity;
 use crate::kinds::{Kinds, Scope};
 use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
@@ -43,6 +45,7 @@ pub(super) fn make(
     today: Option<&Variables<'_>>,
 ) -> Made {
     let mut manifest = item.manifest().to_value();
+    annotations::spell_out_inputs(&mut manifest);
     let empty_rules = EmptyRules::of(item, &manifest);
     let mut filler = Filler { item, kinds, left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
     let is_fixed = |leaf: &&Leaf| item.repeats().iter().all(|repeat| leaf.path.below(&repeat.path).is_none());
@@ -64,8 +67,8 @@ pub(super) fn make(
         }
     }
     // From the end, so that the paths of the others stay right.
-    for repeat in item.repeats().iter().rev().filter(|repeat| is_named(&repeat.path)) {
-        filler.repeat(&mut manifest, repeat, variables, today);
+    for (repeat, list) in item.repeated_lists().rev().filter(|(repeat, _)| is_named(&repeat.path)) {
+        filler.repeat(&mut manifest, repeat, list, variables, today);
     }
     filler.empty_rules.remove(&mut manifest);
     let mut made = filler.made;
@@ -127,10 +130,11 @@ impl Filler<'_> {
         &mut self,
         manifest: &mut Value,
         repeat: &Repeat,
+        list: &list::List,
         variables: &Variables<'_>,
         today: Option<&Variables<'_>>,
     ) {
-        let (item, Repeat { path, holders }) = (self.item, repeat);
+        let (item, path) = (self.item, &repeat.path);
         let error = |message: String, remedy: &str| item.item_ref().error(Reason::RenderFailed, path, message, remedy);
         let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
         let allowing = self.empty_rules.allowing(manifest, path);
@@ -138,10 +142,9 @@ impl Filler<'_> {
         let allows = allowing.is_some() || of_cilium.is_some();
         let name = manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
         let leaves: Vec<&Leaf> = item.leaves().iter().filter(|leaf| leaf.path.below(path).is_some()).collect();
-        let default = leaves.iter().find_map(|leaf| leaf.template.default_list()).unwrap_or_default();
         let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
-        let elements = today.and_then(|today| list::or_default(holders, today, default).ok());
-        let elements = match elements.map_or_else(|| list::or_default(holders, variables, default), Ok) {
+        let elements = today.and_then(|today| list.in_order(today).ok());
+        let elements = match elements.map_or_else(|| list.in_order(variables), Ok) {
             Ok(elements) => elements,
             Err(why) => return self.made.errors.push(error(why, list::REMEDY)),
         };
@@ -222,12 +225,21 @@ fn bad_subject(subject: &Value) -> Option<String> {
 
 fn refused(item: &CompiledItem<'_>, path: &FieldPath, template: &Template, error: &EvaluateError) -> Finding {
     let (message, remedy) = match error {
+        EvaluateError::Missing(variable) if template.inputs().any(|input| input.keys.contains(variable)) => (
+            format!("the namespace has no {}", variable.key().unwrap_or_default()),
+            "set it on the namespace, or give the input a default".to_owned(),
+        ),
         EvaluateError::Missing(variable) => (
             format!("the namespace has no {variable}"),
             format!("set it on the namespace, or give a default: {{{{ {variable} | default \"…\" }}}}"),
         ),
         EvaluateError::NotInt(_) | EvaluateError::NotBool(_) => {
-            let names: Vec<String> = template.variables().map(ToString::to_string).collect();
+            let names: Vec<String> = template
+                .single_operands()
+                .chain(&template.list())
+                .filter(|operand| !operand.variables().is_empty())
+                .map(ToString::to_string)
+                .collect();
             (format!("{error} (from {})", names.join(", ")), "correct it on the namespace".to_owned())
         }
         EvaluateError::TooLong { .. } => (

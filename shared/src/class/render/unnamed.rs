@@ -2,8 +2,8 @@
 //! element of a list would keep every grant that the class takes away.
 
 use super::{NAME, name};
+use crate::class::CompiledItem;
 use crate::class::variables::Variables;
-use crate::class::{CompiledItem, list};
 
 /// Their names, as patterns with `*`.
 pub(super) fn possible_names(
@@ -11,10 +11,10 @@ pub(super) fn possible_names(
     now: &Variables<'_>,
     last: Option<&Variables<'_>>,
 ) -> Vec<String> {
-    let names: Vec<String> = if item.list().is_empty() {
+    let names: Vec<String> = if item.list().is_none() {
         last.and_then(|last| name(item, last)).into_iter().collect()
     } else {
-        let elements = [Some(now), last].into_iter().flatten().find_map(|it| list::elements(item.list(), it).ok());
+        let elements = [Some(now), last].into_iter().flatten().find_map(|it| item.list().elements(it).ok());
         let names = |element: &String| {
             [Some(now), last].into_iter().flatten().find_map(|variables| name(item, &variables.at(Some(element))))
         };

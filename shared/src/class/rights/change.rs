@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | adds or edits an item | `create`, `patch` and `delete` on its kind; also `escalate` and `bind` for grants, and `get`
 //! on the object that it copies |
+//! | edits a value or an input | the same as an edit of what reads it |
 //! | changes which items for the same object come before an item | the same as an edit of that item |
 //! | changes how objects are managed: a setting of the class, suspension, our finalizer | `create`, `patch` and
 //! `delete` on the kinds of all items |
@@ -112,9 +113,11 @@ pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
     }
     let metadata = |state: Option<&State<'_>>| {
         let class = state.and_then(|state| state.class.as_ref().ok());
-        class.map(|class| class.compiled.namespace_metadata().clone()).unwrap_or_default()
+        class
+            .map(|class| (class.compiled.namespace_metadata().clone(), class.compiled.key_templates.clone()))
+            .unwrap_or_default()
     };
-    if metadata(old) != metadata(new) || (is_kept_otherwise && !metadata(new).is_empty()) {
+    if metadata(old) != metadata(new) || (is_kept_otherwise && !metadata(new).0.is_empty()) {
         rights.entry(to_patch_namespaces()).field = "namespaceMetadata";
     }
     let selector = |state: Option<&State<'_>>| {
@@ -148,7 +151,7 @@ pub fn all_of(rights: impl IntoIterator<Item = Right>) -> Vec<Needed> {
 
 /// Whether an item is new, or can apply to other namespaces than before.
 fn is_edited(item: &CompiledItem<'_>, before: &[CompiledItem<'_>]) -> bool {
-    let Some(was) = before.iter().find(|other| other.manifest() == item.manifest()) else { return true };
+    let Some(was) = before.iter().find(|other| other.is_same_as(item)) else { return true };
     let (old, new) = (&was.yields_to, &item.yields_to);
     old.iter().any(|earlier| !new.contains(earlier)) || new.iter().any(|earlier| !old.contains(earlier))
 }

@@ -4,7 +4,7 @@ use thiserror::Error;
 
 use super::function::MAX_FUNCTIONS;
 use super::variable::{KNOWN, VariableError};
-use super::{Cast, EvaluateError};
+use super::{Cast, Declarations, EvaluateError, Input, helm};
 
 /// An error with its position.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -57,6 +57,13 @@ pub enum TemplateErrorKind {
     TooManyFunctions,
 }
 
+impl TemplateError {
+    /// How to fix it in the string that was parsed.
+    pub(crate) fn remedy(&self, source: &str) -> String {
+        helm::our_spelling(source, self.column).map_or_else(|| self.kind.remedy(), |ours| format!("write {ours}"))
+    }
+}
+
 impl TemplateErrorKind {
     /// How to fix it.
     pub fn remedy(&self) -> String {
@@ -65,6 +72,12 @@ impl TemplateErrorKind {
                 "close the expression with }}, or write {{ \"{{\" }} for two literal braces".to_owned()
             }
             Self::Variable(VariableError::Unknown { meant: Some(meant), .. }) => format!("write {meant}"),
+            Self::Variable(VariableError::Unknown { name, .. }) if name.contains(Declarations::PREFIX) => {
+                "add it to spec.values, even if it has a default here".to_owned()
+            }
+            Self::Variable(VariableError::Unknown { name, .. }) if name.contains(Input::PREFIX) => {
+                "declare it in spec.inputs".to_owned()
+            }
             Self::Variable(VariableError::Unknown { meant: None, .. }) => format!(
                 "the variables are {KNOWN}; for literal braces write {{{{ \"{{{{\" }}}}, or annotate the item with \
                  nsclass.io/template: \"false\""

@@ -9,6 +9,8 @@ use crate::text::excerpt;
 
 use super::{Cast, Operand, Segment, Template, Variable};
 
+static ITEM: Operand = Operand::Variable(Variable::Item);
+
 /// Why a template has no value for a namespace.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum EvaluateError {
@@ -44,29 +46,24 @@ impl Template {
         let (mut errors, mut cast, mut fits) = (Vec::new(), None, true);
         for segment in &self.segments {
             let (text, functions) = match segment {
-                Segment::Text(text) | Segment::Quoted(text) => (text.as_str(), &[][..]),
+                Segment::Text(text) | Segment::Quoted(text) => (Cow::from(text), &[][..]),
                 Segment::Expression(expression) => {
                     cast = expression.cast;
-                    let variable = if expression.is_list { &Variable::Item } else { &expression.variable };
-                    let default = expression.default.as_ref().and_then(|default| match default {
-                        Operand::Text(text) => Some(text.as_str()),
-                        Operand::Variable(variable) => lookup(variable),
-                    });
-                    match (lookup(variable), default) {
+                    let variable = if expression.is_list { &ITEM } else { &expression.variable };
+                    let default = expression.default.as_ref().and_then(|default| default.value(&lookup));
+                    match (variable.value(&lookup), default) {
                         (Some(text), _) => (text, &expression.functions[..]),
                         (None, Some(text)) => (text, &expression.functions[expression.before_default..]),
                         (None, None) => {
-                            let missing = EvaluateError::Missing(variable.clone());
-                            if !errors.contains(&missing) {
-                                errors.push(missing);
-                            }
+                            let missing = variable.variables().first().cloned().map(EvaluateError::Missing);
+                            errors.extend(missing.filter(|missing| !errors.contains(missing)));
                             continue;
                         }
                     }
                 }
             };
             if fits {
-                let part = functions.iter().try_fold(Cow::Borrowed(text), |text, it| it.apply(&text).map(Cow::Owned));
+                let part = functions.iter().try_fold(text, |text, it| it.apply(&text).map(Cow::Owned));
                 bytes += part.as_deref().map_or(0, str::len);
                 fits = part.is_some() && bytes <= limit;
                 parts.extend(part);

@@ -4,13 +4,13 @@ use crate::text::excerpt;
 
 use super::error::{TemplateError, TemplateErrorKind as Kind};
 use super::function::{Function, MAX_FUNCTIONS};
-use super::{CLOSE, Cast, Expression, OPEN, Operand, Segment, Template, Values, Variable};
+use super::{CLOSE, Cast, Declarations, Expression, OPEN, Operand, Segment, Template};
 
-const EACH: &str = "each once in a string, directly after a guarded key or its default";
+const EACH: &str = "each once in a string, directly after an input of type list, a guarded key or its default";
 
 /// Parses a string in linear time. After an error it continues, to find all of them. Also returns the type of the result, which
 /// the template lacks if it comes from a value of the class.
-pub(super) fn template(source: &str, values: &Values) -> Result<(Template, Option<Cast>), Vec<TemplateError>> {
+pub(super) fn template(source: &str, declared: &Declarations) -> Result<(Template, Option<Cast>), Vec<TemplateError>> {
     let mut segments = Vec::new();
     let mut mistakes = Vec::new();
     let mut casts = Vec::new();
@@ -20,7 +20,7 @@ pub(super) fn template(source: &str, values: &Values) -> Result<(Template, Optio
         if open > at {
             segments.push(Segment::Text(source[at..open].to_owned()));
         }
-        let mut scanner = Scanner { source, values, at: open + OPEN.len() };
+        let mut scanner = Scanner { source, declared, at: open + OPEN.len() };
         at = match segment(&mut scanner) {
             Ok((segment, cast)) => {
                 casts.extend(cast.map(|cast| (open, cast)));
@@ -84,7 +84,8 @@ fn segment(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind> {
 fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind> {
     let start = scanner.at;
     let first = scanner.variable()?;
-    let (is_key, mut is_list) = (matches!(&first, Operand::Variable(it) if it.key().is_some()), false);
+    let is_key = first.variables().iter().any(|variable| variable.key().is_some()) && !first.is_single_input();
+    let mut is_list = false;
     let (mut default, mut functions, mut before_default, mut cast) = (None, Vec::new(), 0, None);
     loop {
         scanner.skip_blanks();
@@ -114,9 +115,9 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
         }
     }
     let variable = match first {
-        Operand::Variable(variable) => variable,
+        Operand::Variable(_) | Operand::Input(_) => first,
         Operand::Text(value) => {
-            let text = scanner.values.apply(value, &functions);
+            let text = scanner.declared.apply(value, &functions);
             let is_wrong = cast.is_some_and(|cast| cast.apply(&text).is_err());
             let wrong = Kind::Argument("int only for a value such as 8, and | bool only for true or false");
             return if is_wrong { Err(scanner.back_to(start, wrong)) } else { Ok((Segment::Quoted(text), cast)) };
@@ -161,7 +162,7 @@ fn text_function(scanner: &mut Scanner<'_>, name: &str) -> Result<Option<Functio
 /// A position in the text, always at a character boundary.
 struct Scanner<'s> {
     source: &'s str,
-    values: &'s Values,
+    declared: &'s Declarations,
     at: usize,
 }
 
@@ -184,17 +185,13 @@ impl<'s> Scanner<'s> {
         &rest[..end]
     }
 
-    /// A variable, or the text of a value of the class.
+    /// A variable, an input, or the text of a value of the class.
     fn variable(&mut self) -> Result<Operand, Kind> {
         let (start, word) = (self.at, self.word());
         if word.is_empty() {
             return Err(self.unexpected());
         }
-        let found = match word.strip_prefix(Values::PREFIX) {
-            Some(key) => self.values.get(key).map(Operand::Text),
-            None => Variable::parse(word).map(Operand::Variable),
-        };
-        found.map_err(|error| self.back_to(start, Kind::Variable(error)))
+        self.declared.operand(word).map_err(|error| self.back_to(start, Kind::Variable(error)))
     }
 
     /// The function after the next `|`, or nothing at the closing braces, which are consumed.

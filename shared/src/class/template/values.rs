@@ -3,31 +3,39 @@
 //! They are written into the strings of the class before anything else reads those. So for the rights of authors, for the checks and
 //! for the plan, an edit of a value is an edit of the items that use it.
 
-use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use serde::Deserialize;
-
-use super::{Function, OPEN, Segment, Template, TemplateError, VariableError, parse};
-use crate::api::{MAX_CLASS_VALUES, MAX_VALUE_LENGTH};
+use super::{Function, Input, OPEN, Operand, Segment, Template, TemplateError, Variable, VariableError, parse};
+use crate::api::{MAX_DECLARATIONS, MAX_VALUE_LENGTH};
 use crate::class::budget::MAX_CLASS_BYTES;
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::FieldPath;
 use crate::json::Json;
 use crate::text::{excerpt, nearest};
 
-/// The values of one class, while it is compiled.
-#[derive(Debug, Default, Deserialize)]
-#[serde(transparent)]
-pub(crate) struct Values {
+/// The values and inputs of one class, while it is compiled.
+#[derive(Debug, Default)]
+pub(crate) struct Declarations {
     by_key: BTreeMap<String, String>,
-    /// The bytes that they have given so far. A long value that is used very often could fill the memory.
-    #[serde(skip)]
+    pub(crate) inputs: BTreeMap<String, Arc<Input>>,
+    /// The bytes that the values have given so far. A long value that is used very often could fill the memory.
     used: Cell<usize>,
+    read_values: RefCell<BTreeSet<String>>,
 }
 
-impl Values {
+impl Declarations {
     pub(super) const PREFIX: &str = ".Values.";
+
+    pub(crate) fn of_values(by_key: BTreeMap<String, String>) -> Self {
+        Self { by_key, ..Self::default() }
+    }
+
+    /// The keys of the values that no template has used so far.
+    pub(crate) fn unread_values(&self) -> impl Iterator<Item = &String> {
+        self.by_key.keys().filter(|key| !self.read_values.borrow().contains(*key))
+    }
 
     /// Writes the values into each string that has no error.
     pub(crate) fn fill(&self, part: &mut Json<'_>) {
@@ -60,11 +68,11 @@ impl Values {
         let is_key = |key: &str| {
             (1..=63).contains(&key.len()) && key.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it))
         };
-        let (message, remedy) = if self.by_key.len() > MAX_CLASS_VALUES
+        let (message, remedy) = if self.by_key.len() > MAX_DECLARATIONS
             || self.by_key.values().any(|it| it.chars().count() > MAX_VALUE_LENGTH)
         {
             (
-                format!("a class can have {MAX_CLASS_VALUES} values of {MAX_VALUE_LENGTH} characters each"),
+                format!("a class can have {MAX_DECLARATIONS} values of {MAX_VALUE_LENGTH} characters each"),
                 "use fewer or shorter ones",
             )
         } else if self.used.get() > MAX_CLASS_BYTES {
@@ -76,12 +84,17 @@ impl Values {
         Some(Finding::of_class(Reason::ClassInvalid, &path, message, remedy))
     }
 
-    pub(super) fn get(&self, key: &str) -> Result<String, VariableError> {
-        self.by_key.get(key).map(|text| self.counted(|| Some(text.clone()))).ok_or_else(|| {
-            let meant = nearest(key, self.by_key.keys().take(MAX_CLASS_VALUES).map(String::as_str));
-            let spelled = |key: &str| format!("{}{key}", Self::PREFIX);
-            VariableError::Unknown { name: excerpt(&spelled(key)), meant: meant.map(spelled) }
-        })
+    /// The value, input or variable that a word names.
+    pub(crate) fn operand(&self, word: &str) -> Result<Operand, VariableError> {
+        if let Some(key) = word.strip_prefix(Self::PREFIX) {
+            let text = find(&self.by_key, Self::PREFIX, key)?;
+            self.read_values.borrow_mut().insert(key.to_owned());
+            Ok(Operand::Text(self.counted(|| Some(text.clone()))))
+        } else if let Some(name) = word.strip_prefix(Input::PREFIX) {
+            find(&self.inputs, Input::PREFIX, name).cloned().map(Operand::Input)
+        } else {
+            Variable::parse(word).map(Operand::Variable)
+        }
     }
 
     pub(super) fn apply(&self, value: String, functions: &[Function]) -> String {
@@ -94,6 +107,14 @@ impl Values {
         self.used.set(text.as_ref().map_or(usize::MAX, |text| self.used.get() + text.len()));
         text.unwrap_or_default()
     }
+}
+
+fn find<'m, T>(declared: &'m BTreeMap<String, T>, prefix: &str, name: &str) -> Result<&'m T, VariableError> {
+    declared.get(name).ok_or_else(|| {
+        let meant = nearest(name, declared.keys().take(MAX_DECLARATIONS).map(String::as_str));
+        let spelled = |name: &str| format!("{prefix}{name}");
+        VariableError::Unknown { name: excerpt(&spelled(name)), meant: meant.map(spelled) }
+    })
 }
 
 /// Names are compared as templates, so `{{ "north" }}-` must become `north-`.

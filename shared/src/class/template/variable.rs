@@ -32,8 +32,8 @@ const ITEM: &str = ".Item";
 const CLASS_NAME: &str = ".Class.Name";
 
 /// The list of variables, for messages.
-pub(super) const KNOWN: &str = ".Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name and \
-     .Values.<key of spec.values>";
+pub(super) const KNOWN: &str = ".Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, \
+     .Inputs.<name in spec.inputs> and .Values.<key of spec.values>";
 
 /// Why a word is not a variable.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::api::{BindingStatus, FieldId};
+use crate::class::inputs::BadValue;
 use crate::identity::ObjectIdentity;
 use crate::plan::{Exceptions, Intent, ObjectRef, Observed, Rendering};
 
@@ -39,6 +40,8 @@ pub struct Situation {
     pub(crate) successor: Option<Successor>,
     /// The items that cannot be applied, in words that tenants may see.
     pub(crate) failed_items: Vec<String>,
+    /// The keys that do not fit the inputs of the class (class.md C121).
+    pub(crate) bad_values: Vec<BadValue>,
 }
 
 /// The class that takes over a selected namespace after its class is deleted (class.md C66).
@@ -66,6 +69,7 @@ impl From<Observed> for Situation {
             unpermitted: BTreeSet::new(),
             successor: None,
             failed_items: Vec::new(),
+            bad_values: Vec::new(),
         }
     }
 }

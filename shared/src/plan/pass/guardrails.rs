@@ -6,7 +6,7 @@ use super::{Pass, Stop, apply};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::record::rules::Obstacles;
-use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Waiting};
+use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Ownership, Waiting};
 use crate::reason::Reason;
 
 /// What a pass knows about the guardrails.
@@ -39,17 +39,40 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     }
 }
 
-/// Whether grants may be applied. In some namespaces, the first grants wait until the guardrails work (class.md C79).
+/// Whether grants may be applied. The first grants wait for valid inputs (class.md C121), and in some namespaces until the guardrails
+/// work (C79).
 pub(super) async fn allow_access(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, Stop> {
-    let is_first_access = pass.situation.guardrails_first
+    let has_bad_values = !pass.situation.bad_values.is_empty();
+    let is_first_access = (pass.situation.guardrails_first || has_bad_values)
         && pass.intent().rendering().is_some()
         && !apply::objects(pass, Rank::Grant).is_empty()
         && !pass.records.objects.iter().any(|object| object.rank() == Rank::Grant && object.state.uid().is_some());
-    if is_first_access && !work(pass).await? {
-        pass.fail(None, Reason::Applying, "roles and role bindings wait until the guardrails work".to_owned());
-        return Ok(false);
+    let until = if is_first_access && has_bad_values && !has_unconfirmed_grant(pass).await? {
+        "all inputs are valid"
+    } else if is_first_access && pass.situation.guardrails_first && !work(pass).await? {
+        "the guardrails work"
+    } else {
+        return Ok(true);
+    };
+    pass.fail(None, Reason::Applying, format!("roles and role bindings wait until {until}"));
+    Ok(false)
+}
+
+/// Whether the namespace has a grant whose UID the binding lacks: after a crash or a restore, or while the grant is created again.
+/// Waiting would keep a removed group in it, or lock the team out.
+async fn has_unconfirmed_grant(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, Stop> {
+    let grants: Vec<_> = pass.records.objects.iter().filter(|object| object.rank() == Rank::Grant).cloned().collect();
+    for grant in grants {
+        if grant.extras.awaits_role || grant.state.hashes().is_some() {
+            return Ok(true);
+        }
+        if let Ok(Some(live)) = read_one(pass, grant.reference()).await?
+            && live.ownership(&grant.identity, &pass.situation.observed.name, "") == Ownership::Ours
+        {
+            return Ok(true);
+        }
     }
-    Ok(true)
+    Ok(false)
 }
 
 /// Whether all guardrails work. To find that out, it reads the quotas once.

@@ -1,12 +1,13 @@
 //! What a pass reads before it decides, and the problems that it knows then.
 
 use super::{Pass, Stop};
-use crate::api::{Host, InventoryEntry};
+use crate::api::Host;
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::host;
 use crate::plan::live::role_binding::is_role_binding;
 use crate::plan::record::compare::{Found, must_read};
+use crate::plan::record::object::ObjectRecord;
 use crate::plan::{
     Cluster, Failure, Intent, LiveObject, ObjectRef, Observed, Outcome, Ownership, Refusal, Situation, Step, Waiting,
 };
@@ -39,26 +40,33 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
             pass.fail(Some(identity), Reason::Unrecorded, message.to_owned());
         }
     }
-    note_stuck_policies(pass);
-    pass.progress.report.failures.extend(known_problems(pass.intent()));
+    note_stuck_access(pass);
+    pass.progress.report.failures.extend(known_problems(situation, pass.intent()));
     Ok(found)
 }
 
-/// Reports the network policies that exist and cannot be rendered, so that they no longer follow their lists (class.md C50).
-fn note_stuck_policies<C>(pass: &mut Pass<'_, C>) {
-    let failed = pass.situation.access(pass.intent()).into_iter().flat_map(|access| &access.waiting);
-    let is_stuck = |item: &&Waiting| {
-        item.reason == Reason::RenderFailed && Rank::is_network_policy(&item.kind) && item.follows().is_none()
-    };
-    for item in failed.filter(is_stuck).cloned().collect::<Vec<_>>() {
-        let recorded = pass.situation.observed.status().into_iter().flat_map(|status| &status.inventory);
-        if let Some(policy) = recorded
-            .filter(|entry| !entry.uid.is_empty())
-            .map(InventoryEntry::identity)
-            .find(|object| item.is_named(object))
+/// Reports the network policies that exist and cannot be rendered, so that they no longer follow their lists (class.md C50). A bad
+/// value can leave a grant in that state too (C121).
+fn note_stuck_access<C>(pass: &mut Pass<'_, C>) {
+    let situation = pass.situation;
+    let Some(access) = situation.access(pass.intent()).filter(|access| !access.waiting.is_empty()) else { return };
+    let mut stuck = Vec::new();
+    for entry in
+        situation.observed.status().into_iter().flat_map(|status| &status.inventory).filter(|entry| entry.has_uid())
+    {
+        let record = ObjectRecord::read(entry);
+        let is_kept_grant =
+            record.rank() == Rank::Grant && !situation.bad_values.is_empty() && !access.no_longer_gives(&record);
+        let items = || access.waiting.iter().filter(|item| item.is_named(&record.identity));
+        if (is_kept_grant || Rank::is_network_policy(&entry.group_kind()))
+            && items().all(|item| item.follows().is_none())
+            && let Some(item) = items().find(|item| item.reason == Reason::RenderFailed)
         {
-            pass.progress.note_remaining_access(&policy, None, &Refusal { reason: item.reason, message: item.message });
+            stuck.push((entry.identity(), Refusal { reason: item.reason, message: item.message.clone() }));
         }
+    }
+    for (object, why) in stuck {
+        pass.progress.note_remaining_access(&object, None, &why);
     }
 }
 
@@ -103,7 +111,7 @@ fn unrecorded(situation: &Situation, intent: &Intent) -> Vec<ObjectRef> {
 }
 
 /// Why the class, or items of it, cannot be applied.
-fn known_problems(intent: &Intent) -> Vec<Failure> {
+fn known_problems(situation: &Situation, intent: &Intent) -> Vec<Failure> {
     let problem = |reason, message: &String| Failure { object: None, reason, message: message.clone() };
     match intent {
         Intent::Hold(_, reason, message) => vec![problem(*reason, message)],
@@ -111,6 +119,7 @@ fn known_problems(intent: &Intent) -> Vec<Failure> {
         Intent::Converge(goal) => {
             let of_class = goal.rendering.partial.iter().map(|message| problem(Reason::ClassInvalid, message));
             of_class
+                .chain(situation.bad_values.iter().map(|bad| problem(Reason::RenderFailed, &bad.to_string())))
                 .chain(goal.rendering.waiting.iter().chain(&goal.rendering.left_out).map(Waiting::failure))
                 .collect()
         }

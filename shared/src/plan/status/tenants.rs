@@ -9,7 +9,7 @@ use crate::api::{BindingStatus, conditions, get_condition};
 use crate::class::CompiledClass;
 use crate::class::rank::Rank;
 use crate::class::variables::Variables;
-use crate::names::{DRIFT_ANNOTATION, ITEM_CLASS_ANNOTATION};
+use crate::names::{DRIFT_ANNOTATION, GUARDED_PREFIX, ITEM_CLASS_ANNOTATION};
 use crate::plan::{ClassState, Progress, Rendering, Situation, Step, Waiting};
 use crate::reason::Reason;
 use crate::text::first_few;
@@ -49,6 +49,7 @@ impl Situation {
         };
         self.failed_items =
             self.rendering().iter().flat_map(|it| it.waiting.iter().chain(&it.left_out)).map(words).collect();
+        self.failed_items.extend(self.bad_values.iter().map(|bad| format!("the key {GUARDED_PREFIX}{}", bad.name)));
     }
 
     /// The apply of a locked object from an included class, with the name of that class for the message of the lock. The name is

@@ -18,13 +18,20 @@ impl FromStr for Selector {
     /// The inverse of `Display`. An empty text is an error, although kubectl accepts it, because it is probably a
     /// mistake.
     fn from_str(text: &str) -> Result<Self, ParseError> {
+        Self::with_keys(text, is_qualified_name)
+    }
+}
+
+impl Selector {
+    /// Reads a selector whose keys need not be those of labels.
+    pub(crate) fn with_keys(text: &str, is_key: fn(&str) -> bool) -> Result<Self, ParseError> {
         let mut in_parentheses = false;
         let parts = text.split(|c| {
             in_parentheses = c == '(' || (in_parentheses && c != ')');
             c == ',' && !in_parentheses
         });
         let mut requirements =
-            parts.map(|part| Requirement::parse(part.trim())).collect::<Result<Vec<_>, ParseError>>()?;
+            parts.map(|part| Requirement::parse(part.trim(), is_key)).collect::<Result<Vec<_>, ParseError>>()?;
         requirements.sort();
         requirements.dedup();
         Ok(Self(requirements))
@@ -32,7 +39,7 @@ impl FromStr for Selector {
 }
 
 impl Requirement {
-    fn parse(text: &str) -> Result<Self, ParseError> {
+    fn parse(text: &str, is_key: fn(&str) -> bool) -> Result<Self, ParseError> {
         let owned = |key: &str| key.trim().to_owned();
         let requirement = if let Some(key) = text.strip_prefix('!') {
             Self::DoesNotExist(owned(key))
@@ -56,11 +63,7 @@ impl Requirement {
             }
             Self::Exists(_) | Self::DoesNotExist(_) => true,
         };
-        if are_valid && is_qualified_name(requirement.key()) {
-            Ok(requirement)
-        } else {
-            Err(ParseError(text.to_owned()))
-        }
+        if are_valid && is_key(requirement.key()) { Ok(requirement) } else { Err(ParseError(text.to_owned())) }
     }
 }
 

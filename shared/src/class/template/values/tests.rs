@@ -1,4 +1,4 @@
-//! Values, and variables as defaults and in `namespaceMetadata`.
+//! Declarations, and variables as defaults and in `namespaceMetadata`.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};

@@ -1,0 +1,105 @@
+//! `nsclass.io/when`: which namespaces get an item (class.md C60).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::finding::{Finding, ItemRef, Reason};
+use super::guarded::GuardedKeys;
+use super::path::FieldPath;
+use super::template::{Declarations, Input, Operand, TemplateErrorKind, Variable};
+use super::variables::Variables;
+use crate::api::InputType;
+use crate::json::Json;
+use crate::manifest::Manifest;
+use crate::names::WHEN_ANNOTATION;
+use crate::scope::Selector;
+use crate::text::excerpt;
+use crate::validity::is_qualified_name;
+
+pub(super) const PATH: [&str; 3] = ["metadata", "annotations", WHEN_ANNOTATION];
+
+/// A selector of labels and inputs. The default matches every namespace.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(super) struct Condition {
+    pub(super) selector: Selector,
+    /// What each key of the selector reads.
+    operands: BTreeMap<String, Operand>,
+}
+
+/// Whether a condition holds. Several hold together as much as the least of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Holds {
+    No,
+    /// That depends on a bad value.
+    Undecided,
+    Yes,
+}
+
+impl Condition {
+    pub(super) fn of(item: &ItemRef, manifest: &Json<'_>, declared: &Declarations) -> Result<Self, Finding> {
+        let Some(text) = manifest.text(&PATH) else { return Ok(Self::default()) };
+        let error =
+            |message: String, remedy: &str| item.error(Reason::InvalidManifest, &FieldPath::of(PATH), message, remedy);
+        let selector =
+            Selector::with_keys(text, |key| is_qualified_name(key.strip_prefix(Input::PREFIX).unwrap_or(key)))
+                .map_err(|why| {
+                    error(why.to_string(), "write a selector as for kubectl, such as .Inputs.size in (small, large)")
+                })?;
+        let mut operands = BTreeMap::new();
+        for (key, values) in selector.comparisons() {
+            let operand = if key.starts_with(Input::PREFIX) {
+                declared.operand(key).map_err(|why| error(why.to_string(), &TemplateErrorKind::from(why).remedy()))?
+            } else {
+                Operand::Variable(Variable::NamespaceLabel(key.to_owned()))
+            };
+            if let Some(input) = operand.input() {
+                if input.kind == InputType::List {
+                    return Err(error(format!("{key} is a list"), "use an input of another type"));
+                }
+                if input.kind == InputType::Boolean && values.is_none() {
+                    return Err(error(
+                        format!("{key} alone treats true and false alike"),
+                        &format!("write {key}=true or {key}!=true"),
+                    ));
+                }
+                if let Some(value) = values.into_iter().flatten().find(|value| !input.allows(value)) {
+                    return Err(error(
+                        format!("{key} can never be {}", excerpt(value)),
+                        &format!("write {}", input.allowed()),
+                    ));
+                }
+            }
+            operands.insert(key.to_owned(), operand);
+        }
+        Ok(Self { selector, operands })
+    }
+
+    pub(super) fn operands(&self) -> impl Iterator<Item = &Operand> {
+        self.operands.values()
+    }
+
+    pub(super) fn inputs(&self) -> impl Iterator<Item = &Arc<Input>> {
+        self.operands().filter_map(Operand::input)
+    }
+
+    pub(super) fn variables(&self) -> impl Iterator<Item = &Variable> {
+        self.operands().flat_map(Operand::variables)
+    }
+
+    /// A tenant's label cannot keep an item away, so a condition that reads one always holds. Its item has an error.
+    pub(super) fn holds(&self, variables: &Variables<'_>, guarded: &GuardedKeys) -> Holds {
+        if self.variables().any(|variable| !guarded.trusts(variable)) {
+            return Holds::Yes;
+        }
+        let of_key = |(key, operand): (&String, &Operand)| {
+            if operand.input().is_some_and(|input| input.is_bad(variables)) {
+                Holds::Undecided
+            } else if self.selector.allows(key, operand.value(&|variable| variables.get(variable)).as_deref()) {
+                Holds::Yes
+            } else {
+                Holds::No
+            }
+        };
+        self.operands.iter().map(of_key).min().unwrap_or(Holds::Yes)
+    }
+}

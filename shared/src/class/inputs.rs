@@ -1,0 +1,233 @@
+//! Checks the keys of a namespace against the inputs that its class declares (class.md C120, C121).
+
+mod declare;
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::finding::{Finding, Reason};
+use super::path::FieldPath;
+use super::template::{Cast, Input};
+use super::variables::Variables;
+use super::{CompiledClass, list};
+use crate::api::InputType;
+use crate::names::GUARDED_PREFIX;
+use crate::text::{excerpt, few};
+use crate::validity::is_quantity;
+pub(super) use declare::declare;
+
+/// The most entries of an `enum` in a message.
+const MAX_SHOWN_CHOICES: usize = 10;
+
+/// An input that something in a class reads.
+#[derive(Debug, Clone)]
+pub(super) struct UsedInput {
+    pub(super) class: String,
+    pub(super) input: Arc<Input>,
+    description: String,
+}
+
+/// A key that does not fit its input.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BadValue {
+    /// The name of the input.
+    pub name: String,
+    /// What is wrong, with key and value. It reveals no default and no allowed value.
+    pub problem: String,
+    /// What is allowed.
+    pub remedy: String,
+}
+
+impl BadValue {
+    /// The same as an error of the class for this namespace.
+    pub fn finding(&self) -> Finding {
+        Finding::of_class(
+            Reason::RenderFailed,
+            &FieldPath::of(["spec", "inputs", &self.name]),
+            &self.problem,
+            &self.remedy,
+        )
+    }
+}
+
+impl fmt::Display for BadValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}; {}", self.problem, self.remedy)
+    }
+}
+
+/// An input in one namespace.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct InputValue {
+    /// The name of the input.
+    pub name: String,
+    /// The class that declares it.
+    pub class: String,
+    /// The description in that class.
+    pub description: String,
+    /// Its value, also a bad one.
+    pub value: Option<String>,
+    /// Where that is from.
+    pub source: InputSource,
+    /// What is wrong with it.
+    pub bad: Option<BadValue>,
+}
+
+/// Where the value of an input is from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum InputSource {
+    /// The annotation of the namespace.
+    Annotation,
+    /// The label of the namespace.
+    Label,
+    /// The class.
+    Default,
+    /// It has no value.
+    Unset,
+}
+
+impl fmt::Display for InputSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Annotation => "annotation",
+            Self::Label => "label",
+            Self::Default => "default",
+            Self::Unset => "unset",
+        })
+    }
+}
+
+impl CompiledClass<'_> {
+    /// Whether something in it reads an input.
+    pub fn has_inputs(&self) -> bool {
+        !self.inputs.is_empty()
+    }
+
+    /// The inputs that it reads, as they are in a namespace.
+    pub fn input_values(&self, variables: &Variables<'_>) -> Vec<InputValue> {
+        let value = |UsedInput { class, input, description }: &UsedInput| InputValue {
+            name: input.name.clone(),
+            class: class.clone(),
+            description: description.clone(),
+            value: variables.input(input).map(String::from),
+            source: input.source(variables),
+            bad: input.check(variables),
+        };
+        self.inputs.iter().map(value).collect()
+    }
+
+    /// The keys of a namespace that do not fit these inputs. The namespace is not ready while there is one.
+    pub fn bad_values(&self, variables: &Variables<'_>) -> Vec<BadValue> {
+        bad_values(self.inputs.iter().map(|used| &used.input), variables)
+    }
+
+    /// Forgets the inputs that nothing reads, because they have no effect.
+    pub(super) fn keep_used_inputs(&mut self, declared: impl IntoIterator<Item = UsedInput>) {
+        let of_keys = self.key_templates.iter().flat_map(|(_, template)| template.inputs());
+        let used: Vec<_> = self.items.iter().flat_map(super::CompiledItem::inputs).chain(of_keys).collect();
+        self.inputs = declared.into_iter().filter(|declared| used.contains(&&declared.input)).collect();
+    }
+}
+
+pub(super) fn bad_values<'i>(
+    inputs: impl IntoIterator<Item = &'i Arc<Input>>,
+    variables: &Variables<'_>,
+) -> Vec<BadValue> {
+    let mut all: Vec<_> = inputs.into_iter().filter_map(|input| input.check(variables)).collect();
+    all.sort_by(|a, b| a.name.cmp(&b.name));
+    all.dedup();
+    all
+}
+
+impl Input {
+    pub(super) fn key(&self) -> String {
+        format!("{GUARDED_PREFIX}{}", self.name)
+    }
+
+    /// Why something that reads this input fails. The [`BadValue`] has the details, once for all.
+    pub(super) fn why_readers_fail(&self) -> String {
+        format!("needs a valid {}", self.key())
+    }
+
+    /// Whether what reads it fails. A list that is missing or set twice is still used, so that a group can always leave.
+    pub(super) fn is_bad(&self, variables: &Variables<'_>) -> bool {
+        self.check(variables).is_some()
+            && (self.kind != InputType::List || variables.input(self).is_some_and(|text| !self.allows(&text)))
+    }
+
+    fn check(&self, variables: &Variables<'_>) -> Option<BadValue> {
+        let write = || format!("write {}", self.allowed());
+        let (problem, remedy) = match variables.keys_of(self) {
+            _ if variables.are_recorded() => return None,
+            [None, None] if self.is_required => (format!("{} is required, but not set", self.key()), write()),
+            [Some(annotation), Some(label)] if annotation != label => (
+                format!(
+                    "{} is {} as a label, but {} as an annotation",
+                    self.key(),
+                    excerpt(label),
+                    excerpt(annotation)
+                ),
+                if self.kind == InputType::List {
+                    "the annotation counts, so edit that and remove the label"
+                } else {
+                    "remove one of them"
+                }
+                .to_owned(),
+            ),
+            [Some(text), _] | [_, Some(text)] if !self.allows(text) => {
+                (format!("the {} {} cannot be {}", self.source(variables), self.key(), excerpt(text)), write())
+            }
+            _ => return None,
+        };
+        Some(BadValue { name: self.name.clone(), problem, remedy })
+    }
+
+    fn source(&self, variables: &Variables<'_>) -> InputSource {
+        match variables.keys_of(self) {
+            [Some(_), _] => InputSource::Annotation,
+            [_, Some(_)] => InputSource::Label,
+            _ if self.default.is_some() => InputSource::Default,
+            _ => InputSource::Unset,
+        }
+    }
+
+    pub(super) fn allows(&self, text: &str) -> bool {
+        match self.kind {
+            _ if !self.choices.is_empty() => self.choices.iter().any(|choice| choice == text),
+            InputType::String => true,
+            InputType::Integer => Cast::Int.apply(text).is_ok(),
+            InputType::Boolean => Cast::Bool.apply(text).is_ok(),
+            // Kubernetes reads "Gi" as zero, and refuses a quota with a negative limit.
+            InputType::Quantity => {
+                is_quantity(text)
+                    && text.trim() == text
+                    && text.trim_start_matches(['+', '.']).starts_with(|first: char| first.is_ascii_digit())
+            }
+            InputType::List => list::split_input(text).is_some(),
+        }
+    }
+
+    /// What [`Self::allows`] accepts, in words.
+    pub(super) fn allowed(&self) -> String {
+        if !self.choices.is_empty() {
+            return format!(
+                "one of {}",
+                few(self.choices.iter().map(|choice| excerpt(choice)), MAX_SHOWN_CHOICES, ", ")
+            );
+        }
+        let words = match self.kind {
+            InputType::String => "a string",
+            InputType::Integer => "an integer such as 10",
+            InputType::Boolean => "true or false",
+            InputType::Quantity => "a quantity such as 8, 500m or 16Gi",
+            InputType::List => r#"a list such as a,b or ["a", "b"]"#,
+        };
+        words.to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests;

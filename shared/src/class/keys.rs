@@ -1,0 +1,230 @@
+//! Finds slips and bad values among the keys of a namespace, for the webhook and the commands (class.md C123).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+use std::sync::Arc;
+
+use super::CompiledClass;
+use super::condition::Condition;
+use super::guarded::GuardedKeys;
+use super::inputs::{self, BadValue};
+use super::template::{Input, Operand, Template, Variable};
+use super::variables::Variables;
+use crate::names::{CLAIMS_PREFIX, GUARDED_PREFIX, INHERITED_ANNOTATION};
+use crate::scope::Selector;
+use crate::text::distance;
+use crate::validity::is_qualified_name;
+
+/// The most labels, and the most annotations, that are compared with the keys of a class.
+const MAX_CHECKED: usize = 200;
+
+/// What one class reads of its namespaces. It is small, because it has no manifests.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct ClassKeys {
+    name: String,
+    includes: Vec<String>,
+    read: BTreeSet<Variable>,
+    /// The labels that are read only if the annotation with their key is absent.
+    second_choices: BTreeSet<Variable>,
+    /// The labels of `namespaceSelector`, which it reads in every namespace.
+    selected_by: BTreeSet<Variable>,
+    readers: Vec<Reader>,
+}
+
+/// An item, or a key of `namespaceMetadata`. If an including class replaces it, its inputs do not count.
+#[derive(Debug, Clone, PartialEq)]
+struct Reader {
+    /// A hash of what it defines.
+    object: u64,
+    when: Condition,
+    inputs: Vec<Arc<Input>>,
+}
+
+impl ClassKeys {
+    /// The keys of a class, without those of the classes that it includes.
+    pub fn of(class: &CompiledClass<'_>) -> Self {
+        let labels = |selector: Option<&Selector>| {
+            selector.into_iter().flat_map(Selector::keys).map(|key| Variable::NamespaceLabel(key.to_owned())).collect()
+        };
+        let mut keys = Self {
+            name: class.name.clone(),
+            includes: class.includes.clone(),
+            read: labels(class.canary()),
+            selected_by: labels(class.selector()),
+            ..Self::default()
+        };
+        keys.read.extend(class.templates().flat_map(Template::variables).cloned());
+        for item in &class.items {
+            keys.read.extend(item.when.variables().cloned());
+            for list in item.lists() {
+                if let [Operand::Variable(annotation), Operand::Variable(label)] = &list.0[..]
+                    && annotation.key() == label.key()
+                {
+                    keys.read.insert(annotation.clone());
+                    keys.second_choices.insert(label.clone());
+                } else {
+                    keys.read.extend(list.holders().cloned());
+                }
+            }
+            let inputs = item.inputs().into_iter().cloned().collect();
+            keys.readers.push(Reader {
+                object: hash((item.static_key(), item.target())),
+                when: item.when.clone(),
+                inputs,
+            });
+        }
+        for (field, (key, _)) in super::namespace_metadata::entries(&class.namespace_metadata) {
+            let inputs = class.key_template(field, key).into_iter().flat_map(Template::inputs).cloned().collect();
+            keys.readers.push(Reader { object: hash((field, key)), when: Condition::default(), inputs });
+        }
+        keys
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Variable> {
+        self.read.iter().chain(&self.second_choices).chain(&self.selected_by)
+    }
+}
+
+fn hash(value: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
+}
+
+/// A key under `var.nsclass.io/` that nothing reads, and that was probably meant to be read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Slip {
+    /// The label or annotation.
+    pub key: Variable,
+    /// Its value.
+    pub value: String,
+    /// What the class reads instead.
+    pub meant: Variable,
+    /// The class of the namespace.
+    pub class: String,
+}
+
+impl fmt::Display for Slip {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [key, meant] = [&self.key, &self.meant].map(|variable| variable.key().unwrap_or_default());
+        let [place, right_place] = [&self.key, &self.meant].map(place);
+        write!(f, "class {} does not read ", self.class)?;
+        match (key == meant, place == right_place) {
+            (true, _) => write!(f, "the {place} {key}; did you mean the {right_place}?"),
+            (false, true) => write!(f, "{key}; did you mean {meant}?"),
+            (false, false) => write!(f, "{key}; did you mean the {right_place} {meant}?"),
+        }
+    }
+}
+
+fn place(variable: &Variable) -> &'static str {
+    if matches!(variable, Variable::NamespaceLabel(_)) { "label" } else { "annotation" }
+}
+
+/// The keys of all classes.
+#[derive(Debug, Clone)]
+pub struct KeyCatalog<'c>(BTreeMap<&'c str, &'c ClassKeys>);
+
+impl<'c> FromIterator<&'c ClassKeys> for KeyCatalog<'c> {
+    fn from_iter<I: IntoIterator<Item = &'c ClassKeys>>(classes: I) -> Self {
+        Self(classes.into_iter().map(|class| (class.name.as_str(), class)).collect())
+    }
+}
+
+type Keys = BTreeMap<String, String>;
+
+impl<'c> KeyCatalog<'c> {
+    /// The slips of a namespace that has this class.
+    pub fn slips(&self, class: &str, labels: &Keys, annotations: &Keys, guarded: &GuardedKeys) -> Vec<Slip> {
+        let variables = Variables::live("", "", labels, annotations, class);
+        let own = self.with_included([class]);
+        // A home has keys for the classes that it can claim, and its namespaces inherit all of them.
+        let claimable = self.with_included(labels.keys().filter_map(|key| key.strip_prefix(CLAIMS_PREFIX)));
+        let inherited: BTreeSet<&str> =
+            annotations.get(INHERITED_ANNOTATION).into_iter().flat_map(|keys| keys.split(',')).collect();
+        let is_read = |variable: &Variable, key: &str| {
+            let reads = |class: &&ClassKeys| {
+                class.read.contains(variable)
+                    || (class.second_choices.contains(variable) && !annotations.contains_key(key))
+            };
+            own.iter().chain(&claimable).any(reads)
+                || self.0.values().any(|class| class.selected_by.contains(variable))
+                || guarded.selects_scope(key)
+                || inherited.contains(key)
+        };
+        let wanted: BTreeSet<&Variable> = own.iter().flat_map(|class| class.all()).collect();
+        let slip = |variable: Variable| {
+            let key = variable.key().filter(|key| !is_read(&variable, key))?;
+            let candidates = wanted.iter().filter(|meant| ***meant != variable).filter_map(|meant| {
+                let other = meant.key()?;
+                let is_set = labels.contains_key(other) || annotations.contains_key(other);
+                let typos = typos(key.strip_prefix(GUARDED_PREFIX)?, other.strip_prefix(GUARDED_PREFIX)?, is_set)?;
+                Some((typos, place(meant) != place(&variable), *meant))
+            });
+            let (.., meant) = candidates.min()?;
+            let value = variables.get(&variable)?;
+            // A label that repeats its annotation, or the reverse, does no harm.
+            let is_copy = meant.key() == Some(key) && variables.get(meant) == Some(value);
+            (!is_copy).then(|| Slip {
+                key: variable.clone(),
+                value: value.to_owned(),
+                meant: meant.clone(),
+                class: class.to_owned(),
+            })
+        };
+        let all =
+            ours(labels).map(Variable::NamespaceLabel).chain(ours(annotations).map(Variable::NamespaceAnnotation));
+        all.filter_map(slip).collect()
+    }
+
+    /// The same as [`CompiledClass::bad_values`], for a caller that has no items.
+    pub fn bad_values(&self, class: &str, labels: &Keys, annotations: &Keys) -> Vec<BadValue> {
+        let parts = self.with_included([class]);
+        let is_replaced = |reader: &Reader, from: &ClassKeys| {
+            let hides = |other: &Reader| {
+                other.object == reader.object && (other.when.selector.is_everything() || other.when == reader.when)
+            };
+            let mut rivals = parts.iter().filter(|part| part.name != from.name && part.readers.iter().any(hides));
+            rivals.any(|rival| {
+                self.with_included([rival.name.as_str()]).iter().any(|included| included.name == from.name)
+            })
+        };
+        let readers = parts.iter().flat_map(|part| {
+            part.readers.iter().filter(|reader| !reader.inputs.is_empty() && !is_replaced(reader, part))
+        });
+        let used: BTreeSet<_> = readers.flat_map(|reader| &reader.inputs).collect();
+        inputs::bad_values(used, &Variables::live("", "", labels, annotations, class))
+    }
+
+    fn with_included<'n>(&self, names: impl IntoIterator<Item = &'n str>) -> Vec<&'c ClassKeys> {
+        let mut next: Vec<&ClassKeys> = names.into_iter().filter_map(|name| self.0.get(name).copied()).collect();
+        let mut found = BTreeMap::new();
+        while let Some(class) = next.pop() {
+            if found.insert(&class.name, class).is_none() {
+                next.extend(class.includes.iter().filter_map(|name| self.0.get(name.as_str())));
+            }
+        }
+        found.into_values().collect()
+    }
+}
+
+fn ours(keys: &Keys) -> impl Iterator<Item = String> {
+    keys.keys().filter(|key| key.starts_with(GUARDED_PREFIX) && is_qualified_name(key)).take(MAX_CHECKED).cloned()
+}
+
+/// How many letters of `name` are wrong, if it is likely that `meant` was meant. A false warning fails strict checks, so this is
+/// narrower beside a key that is set: `gpu` beside `cpu` and `zone2` beside `zone1` are other keys, but `gruops` is a typo.
+fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
+    let typos = distance(name, meant)?;
+    let [letters, right_letters] = [name, meant].map(|text| text.replace(|letter: char| letter.is_ascii_digit(), ""));
+    let is_other_key = letters == right_letters || name.get(1..) == meant.get(1..);
+    let is_likely = match typos {
+        0 => true,
+        1 => !(is_set && is_other_key),
+        _ => typos == 2 && !is_set && meant.len() > 5,
+    };
+    is_likely.then_some(typos)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,49 @@
+//! Rewrites common spellings of Helm, so that their errors can show ours.
+
+use super::{CLOSE, OPEN};
+
+/// A longer expression would not fit into a message.
+const MAX_LENGTH: usize = 300;
+
+/// The expression at this column without `{{-`, `quote`, `required`, `index` and `default X Y`, if it has one of them.
+pub(super) fn our_spelling(source: &str, column: usize) -> Option<String> {
+    let (at, _) = source.char_indices().nth(column.checked_sub(1)?)?;
+    let start = source[..at].rfind(OPEN)? + OPEN.len();
+    let (written, _) = source[start..].split_once(CLOSE)?;
+    let trimmed = written.trim_matches('-');
+    let theirs = words(trimmed);
+    let mut stages = theirs.split(|word| word == "|");
+    let mut ours = first_stage(stages.next().filter(|_| written.len() <= MAX_LENGTH)?)?;
+    for stage in
+        stages.filter(|stage| stage.first().is_some_and(|function| function != "quote" && function != "required"))
+    {
+        ours = format!("{ours} | {}", stage.join(" "));
+    }
+    (trimmed != written || ours != theirs.join(" ")).then(|| format!("{OPEN} {ours} {CLOSE}"))
+}
+
+fn first_stage(words: &[String]) -> Option<String> {
+    let (first, arguments) = words.split_first()?;
+    match (first.as_str(), arguments) {
+        ("quote", rest) | ("required", [_, rest @ ..]) => first_stage(rest),
+        ("default", [default, rest @ ..]) => Some(format!("{} | default {default}", first_stage(rest)?)),
+        ("index", [map, key]) => Some(format!("{map}.{}", key.trim_matches('"'))),
+        (variable, []) if variable.starts_with('.') => Some(first.clone()),
+        _ => None,
+    }
+}
+
+/// Splits at blanks, parentheses and bars, but not within quotes. A bar is a word.
+fn words(text: &str) -> Vec<String> {
+    let (mut words, mut word, mut is_quoted) = (Vec::new(), String::new(), false);
+    for letter in text.chars().take(MAX_LENGTH).chain([' ']) {
+        is_quoted ^= letter == '"' && !word.ends_with('\\');
+        if is_quoted || !(letter.is_whitespace() || "()|".contains(letter)) {
+            word.push(letter);
+        } else {
+            words.extend((!word.is_empty()).then(|| std::mem::take(&mut word)));
+            words.extend((letter == '|').then(|| letter.to_string()));
+        }
+    }
+    words
+}
