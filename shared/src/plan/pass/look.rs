@@ -25,7 +25,7 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
     let hosts: Vec<_> =
         Host::ALL.into_iter().filter(is_needed).map(|host| host::object(host, &observed.name)).collect();
     let (unrecorded, mut found) = (unrecorded(situation, intent), Found::new());
-    for object in hosts.iter().chain(&unrecorded) {
+    for object in hosts.iter().chain(&unrecorded).chain(&unconfirmed(observed, intent)) {
         found.insert(object.identity.clone(), read_one(pass, object.clone()).await?);
     }
     for ObjectRef { identity, .. } in &unrecorded {
@@ -43,6 +43,15 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
     note_stuck_access(pass);
     pass.progress.report.failures.extend(known_problems(situation, pass.intent()));
     Ok(found)
+}
+
+/// The objects that an interrupted pass may have created, and that the class no longer has. Those that exist count for the pace
+/// (class.md C47).
+fn unconfirmed(observed: &Observed, intent: &Intent) -> Vec<ObjectRef> {
+    let Some(class) = intent.rendering() else { return Vec::new() };
+    let inventory = observed.status().into_iter().flat_map(|status| &status.inventory);
+    let records = inventory.filter(|entry| !entry.was_created()).map(ObjectRecord::read);
+    records.filter(|record| !class.has(&record.identity)).map(|record| record.reference()).collect()
 }
 
 /// Reports the network policies that exist and cannot be rendered, so that they no longer follow their lists (class.md C50). A bad

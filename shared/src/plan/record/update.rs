@@ -9,7 +9,7 @@ use super::object::{ObjectRecord, State};
 use super::rules::{Obstacles, Recorded, UNKNOWN_KIND};
 use crate::api::{Host, OnDelete};
 use crate::class::rank::Rank;
-use crate::plan::{Convergence, Intent, Observed, Situation};
+use crate::plan::{Convergence, Intent, Observed, Ownership, Situation};
 use crate::reason::Reason;
 
 impl Records {
@@ -18,6 +18,7 @@ impl Records {
         let observed = &situation.observed;
         let mut records = Self::read(observed, intent);
         records.forget_deleted_namespace(intent);
+        records.note_found(found, &observed.name);
         let hosts = compare::with_hosts(&mut records.fields, observed, intent, found);
         records.note_exceptions(situation, intent);
         if !matches!(intent, Intent::Rebuild(..)) {
@@ -69,6 +70,17 @@ impl Records {
             values.extend(situation.unchanged_keys.clone());
         }
         self.values = Some(values);
+    }
+
+    /// Records the UIDs of the objects that an interrupted pass has created.
+    fn note_found(&mut self, found: &Found, home: &str) {
+        for object in self.objects.iter_mut().filter(|object| object.state == State::Reserved) {
+            if let Some(Ok(Some(live))) = found.get(&object.identity)
+                && live.ownership(&object.identity, home, "") == Ownership::Ours
+            {
+                object.state = State::Unverified { uid: live.uid.clone() };
+            }
+        }
     }
 
     /// What was in a deleted namespace is gone. If there is a new one with its name, a backup may have brought it back.

@@ -473,3 +473,13 @@ fn c51_orphan_of_an_included_class_keeps_a_grant_before_the_rollout_arrives() {
     play(&mut world, [edit, Event::Delete("one"), Event::Label(NAMESPACES.to_vec(), USERS, None)]);
     assert_eq!(having(&world, UserA), NAMESPACES);
 }
+
+#[test]
+fn c47_a_guardrail_that_an_interrupted_pass_has_created_counts_for_the_pace() {
+    let base = Spec { mistake: Some((Crew, Mistake::Kind)), ..spec(&[Crew]) };
+    let including = |item| Spec { includes: true, ..spec(&[item]) };
+    let mut world = World::new([base, including(Early), including(Crew)]);
+    play(&mut world, [Event::Write("base", spec(&[Policy])), Event::Label(vec!["n0"], CLASS, Some("two"))]);
+    play(&mut world, [Event::Rewind(0), Event::Write("base", spec(&[Map]))]);
+    assert_eq!(having(&world, Policy), ["n3", "n4"]);
+}
