@@ -6,6 +6,7 @@ pub(crate) mod classes;
 mod deleting;
 mod drift;
 mod fail_safe;
+mod inputs;
 mod kyverno;
 mod mistakes;
 mod move_in;

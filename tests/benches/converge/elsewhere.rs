@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use kube::api::{Patch, PatchParams};
 use nsclass_testkit::install::ensure_namespace;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::class::{self, OBJECTS, Revision};
 use crate::window::{Window, of_namespaces};
@@ -26,34 +26,46 @@ pub(crate) async fn measure(args: &Args) -> Result<()> {
         fleet.namespaces("part-1", half, true).await?;
         fleet.namespaces("part-2", half, true).await?;
     }
-    for (name, is_edit) in [("elsewhere", false), ("elsewhere_edit", true)] {
+    compare("elsewhere", &mut fleets, half, |side, edit| spec(PLACES[side], edit)).await?;
+    one_change(&mut fleets[0]).await
+}
+
+/// Applies and edits a class on two control planes in turns, and prints the rates of the first as a ratio of the second. Each has
+/// `half` namespaces in `part-1`, and as many in `part-2`.
+pub(crate) async fn compare(
+    name: &str,
+    fleets: &mut [Fleet; 2],
+    half: usize,
+    spec: impl Fn(usize, u32) -> Value,
+) -> Result<()> {
+    for (name, is_edit) in [(name.to_owned(), false), (format!("{name}_edit"), true)] {
         let mut sums = [Window::default(); 2];
         for (side, round) in TURNS {
             let fleet = &mut fleets[side];
             fleet.rest().await?;
             let mark = fleet.cp.audit().mark().await?;
-            let generation = revise(fleet, PLACES[side], if is_edit { round } else { 0 }).await?;
+            let generation = fleet.revise(0, spec(side, if is_edit { round } else { 0 })).await?;
             if !is_edit {
                 fleet.open(&format!("part-{round}"), half)?;
             }
             fleet.settled(generation).await?;
             let requests = of_namespaces(&fleet.cp.audit().since(mark).await?);
             let window = Window::of(&requests, if is_edit { fleet.bound } else { half * OBJECTS })?;
-            eprintln!("{:>22}: {window}", PLACES[side]);
+            eprintln!("{:>22}: {window}", [&*name, "control"][side]);
             sums[side] = sums[side].and(window);
         }
         figure(&format!("{name}_ratio"), format!("{:.2}", sums[0].rate() / sums[1].rate()), "ratio");
     }
-    one_change(&mut fleets[0]).await
+    Ok(())
 }
 
-async fn revise(fleet: &Fleet, place: &str, one: u32) -> Result<i64> {
+fn spec(place: &str, one: u32) -> Value {
     let mut items = class::items(Revision { all: 0, one });
     for map in items.iter_mut().filter(|item| item["kind"] == "ConfigMap") {
         map["metadata"] = json!({ "name": "{{ .Namespace.Name }}", "namespace": place });
         map["data"]["team"] = json!("none");
     }
-    fleet.revise(0, json!({ "resources": items })).await
+    json!({ "resources": items })
 }
 
 /// How many reconciles the repair of one object takes.

@@ -14,7 +14,7 @@
 //! 7. [`classes`]: a new class amid 200 other new ones, and their requests at rest.
 //!
 //! The chart is installed, so the controller has its rights and admission policies. Before these steps, [`policies`] measures what the
-//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs, and with `--elsewhere` only [`elsewhere`].
+//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs, and likewise [`elsewhere`] and [`inputs`].
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark talks to the person at the terminal")]
 
 mod against;
@@ -28,6 +28,7 @@ mod elsewhere;
 mod fleet;
 mod garbage;
 mod guarded;
+mod inputs;
 mod plan;
 mod policies;
 mod rates;
@@ -90,6 +91,9 @@ struct Args {
     /// Only compares a class that has one object in another namespace with one that has it at home.
     #[arg(long)]
     elsewhere: bool,
+    /// Only compares a class with inputs with one that reads the same annotations without them.
+    #[arg(long)]
+    inputs: bool,
     /// Passed by `cargo bench`.
     #[arg(long, hide = true)]
     bench: bool,
@@ -105,6 +109,9 @@ async fn main() -> Result<()> {
     }
     if args.elsewhere {
         return elsewhere::measure(&args).await;
+    }
+    if args.inputs {
+        return inputs::measure(&args).await;
     }
     if args.memory_only {
         return restart::memory(&args).await;

@@ -259,7 +259,7 @@ impl Spec {
         if self.rollout == Rollout::GoesOn {
             spec["rollout"]["maxFailing"] = json!(NAMESPACES.len());
         }
-        spec
+        if self.value == 1 { with_inputs(&spec) } else { spec }
     }
 
     fn item(&self, class: &str, item: Item) -> Option<Value> {
@@ -312,6 +312,18 @@ impl Spec {
         }
         Some(object)
     }
+}
+
+/// The same class with inputs, which gives the same objects (C122). Edits and switches go from one spelling to the other.
+fn with_inputs(spec: &Value) -> Value {
+    let items =
+        spec["resources"].to_string().replace(".Namespace.Labels.var.", "var.").replace("var.nsclass.io/", ".Inputs.");
+    let mut spec = spec.clone();
+    spec["resources"] = serde_json::from_str(&items).unwrap();
+    spec["inputs"] = json!({
+        "size": { "enum": ["small", "big"], "default": "small" }, "role": { "enum": ["view", "edit"] }, "users": { "type": "list" },
+    });
+    spec
 }
 
 /// What people have written.

@@ -87,7 +87,7 @@ impl Catalog for Classes {
 }
 
 impl Classes {
-    pub(crate) fn write(&mut self, name: &str, spec: Value, now: Timestamp) {
+    pub fn write(&mut self, name: &str, spec: Value, now: Timestamp) {
         let new = || DynamicObject::new(name, &ApiResource::erase::<NamespaceClass>(&())).into();
         let class = Arc::make_mut(self.objects.entry(name.to_owned()).or_insert_with(new));
         class.metadata.creation_timestamp.get_or_insert(Time(now));
@@ -106,7 +106,8 @@ impl Classes {
 }
 
 impl Operator {
-    pub(crate) fn new() -> Self {
+    #[allow(clippy::new_without_default, reason = "it creates a cluster")]
+    pub fn new() -> Self {
         Self {
             settings: settings().into(),
             now: "2027-01-01T00:00:00Z".parse().unwrap(),
@@ -120,7 +121,7 @@ impl Operator {
     }
 
     /// Another replica leads. It knows only what the API server has.
-    pub(crate) fn change_leader(&mut self) {
+    pub fn change_leader(&mut self) {
         let bindings = self.servers.values().filter_map(Server::known_binding);
         let Config { instance, removals, .. } = &self.settings.config;
         self.paces = Paces::resumed(|visit| bindings.for_each(|it| visit(it)), instance, removals.pace_percent);
@@ -166,7 +167,7 @@ impl Operator {
     }
 
     /// The namespaces as the watch has them.
-    pub(crate) fn scope(&self) -> Arc<Snapshot> {
+    pub fn scope(&self) -> Arc<Snapshot> {
         let mut index = Index::new(self.settings.scope.clone());
         self.servers.values().filter_map(Server::namespace).for_each(|namespace| index.relist_holds(namespace));
         index.relist_done();
@@ -174,7 +175,7 @@ impl Operator {
         index.snapshot()
     }
 
-    pub(crate) fn reconcile_class(&mut self, name: &str, scope: &Snapshot) {
+    pub fn reconcile_class(&mut self, name: &str, scope: &Snapshot) {
         let Some(class) = self.classes.get(name) else { return };
         let caches = Caches { catalog: &self.classes, scope, settings: &self.settings };
         let bindings = self.servers.values().filter_map(Server::known_binding);
@@ -210,12 +211,7 @@ impl Operator {
 
     /// Reconciles a namespace. After so many `requests`, no further one gets through. The caches of namespaces and classes
     /// are those of `cached`, if that is given.
-    pub(crate) fn reconcile_namespace(
-        &mut self,
-        name: &'static str,
-        requests: usize,
-        cached: Option<&Self>,
-    ) -> Progress {
+    pub fn reconcile_namespace(&mut self, name: &'static str, requests: usize, cached: Option<&Self>) -> Progress {
         let classes = cached.unwrap_or(self).classes.clone();
         let basis = |operator: &Self, cached: &Self| {
             let binding = operator.servers[name].known_binding().cloned();
@@ -275,7 +271,8 @@ impl Operator {
             Ok::<_, Infallible>(self.revisions.get(class).and_then(|all| all.get(&revision)).cloned())
         };
         let Ok(wanted) = Wanted::of(&catalog, &history, &self.settings, subject);
-        let (sources, annotations) = (&self.sources(), &BTreeMap::new());
+        let (sources, annotations) =
+            (&self.sources(), &namespace.as_ref().map(ResourceExt::annotations).cloned().unwrap_or_default());
         let lookups = Lookups { kinds: &kinds, sources, annotations, definition_is_going: false };
         let mut situation = wanted.situation(&lookups, self.now);
         situation.observed.suspects = suspects;

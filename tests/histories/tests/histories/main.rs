@@ -3,6 +3,7 @@
 
 mod changed_keys;
 mod crashes;
+mod inputs;
 mod named;
 mod one_namespace;
 

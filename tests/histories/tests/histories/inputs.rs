@@ -1,0 +1,274 @@
+//! Histories of one namespace with typos in its keys, and edits of the declarations of its class (C120 to C122).
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
+use nsclass_histories::model::{CLASS, Item};
+use nsclass_histories::operator::Operator;
+use nsclass_histories::play_random;
+use nsclass_histories::server::Server;
+use nsclass_shared::api::{Host, get_condition};
+use proptest::prelude::*;
+use proptest::sample::select;
+use serde_json::{Value, json};
+
+const NAMESPACE: &str = "n1";
+const PLACES: [&str; 2] = ["annotations", "labels"];
+const YAML_LIST: &str = "- a";
+
+/// How the class declares the input `size`.
+#[derive(Clone, Copy, Debug)]
+struct Size {
+    /// Without one, it is required.
+    default: Option<&'static str>,
+    allows_tiny: bool,
+}
+
+impl Size {
+    fn choices(self) -> &'static [&'static str] {
+        if self.allows_tiny { &["small", "large", "tiny"] } else { &["small", "large"] }
+    }
+
+    /// The quota and the role binding `team` depend on the size, and the role binding `crew` does not.
+    fn class(self) -> Value {
+        let large = json!({ "nsclass.io/when": ".Inputs.size=large" });
+        let quota = |annotations: &Value, pods: u8| {
+            json!({
+                "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute", "annotations": annotations },
+                "spec": { "hard": { "pods": pods, "cpu": "{{ .Inputs.cpu }}" } },
+            })
+        };
+        let grant = |name: &str, annotations: &Value, role: &str| {
+            json!({
+                "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": name, "annotations": annotations },
+                "roleRef": { "kind": "ClusterRole", "name": role },
+                "subjects": [{ "nsclass.io/for-each": ".Inputs.admins", "kind": "Group", "name": "{{ .Item }}" }],
+            })
+        };
+        let always = json!({});
+        json!({
+            "inputs": {
+                "size": { "enum": self.choices(), "default": self.default, "required": self.default.is_none() },
+                "cpu": { "type": "quantity", "default": 8 },
+                "admins": { "type": "list", "required": true },
+            },
+            "resources": [
+                quota(&large, 9), quota(&always, 1),
+                grant("team", &large, "view"), grant("team", &always, "admin"), grant("crew", &always, "view"),
+            ],
+        })
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Event {
+    Set { place: &'static str, name: &'static str, value: Option<&'static str> },
+    Declare(Size),
+    Undo,
+}
+
+fn annotate(name: &'static str, value: &'static str) -> Event {
+    Event::Set { place: "annotations", name, value: Some(value) }
+}
+
+fn event() -> impl Strategy<Value = Event> {
+    let set = |name: &'static str, values: &'static [&'static str]| {
+        (prop::bool::weighted(0.15), prop::option::weighted(0.8, select(values)))
+            .prop_map(move |(is_label, value)| Event::Set { place: PLACES[usize::from(is_label)], name, value })
+    };
+    let size = (prop::option::of(select(&["small", "large"][..])), any::<bool>());
+    prop_oneof![
+        3 => set("size", &["small", "large", "tiny", "Large"]),
+        2 => set("cpu", &["2", "4", "lots"]),
+        4 => set("admins", &["a", "b", "a,b", "b,c", "", YAML_LIST]),
+        3 => size.prop_map(|(default, allows_tiny)| Event::Declare(Size { default, allows_tiny })),
+        1 => Just(Event::Undo),
+    ]
+}
+
+#[derive(Clone)]
+struct World {
+    operator: Operator,
+    /// The class as it is, and as it was before its last edit.
+    declared: [Size; 2],
+}
+
+impl World {
+    fn new() -> Self {
+        let size = Size { default: Some("large"), allows_tiny: true };
+        let mut world = Self { operator: Operator::new(), declared: [size; 2] };
+        world.server().create_namespace(&json!({ CLASS: "one" }));
+        world.play(Event::Declare(size), None);
+        world
+    }
+
+    fn server(&mut self) -> &mut Server {
+        self.operator.servers.get_mut(NAMESPACE).unwrap()
+    }
+
+    /// With `cut`, the leader is killed after so many requests.
+    fn play(&mut self, event: Event, cut: Option<usize>) {
+        match event {
+            Event::Set { place, name, value } => {
+                let patch = json!({ "metadata": { place: { format!("var.nsclass.io/{name}"): value } } });
+                self.server().patch(&Host::Namespace.identity(NAMESPACE), &patch);
+            }
+            Event::Declare(size) => self.declared = [size, self.declared[0]],
+            Event::Undo => self.declared.reverse(),
+        }
+        let operator = &mut self.operator;
+        operator.classes.write("one", self.declared[0].class(), operator.now);
+        if let Some(requests) = cut {
+            operator.reconcile_namespace(NAMESPACE, requests, None);
+            operator.change_leader();
+        }
+        for _ in 0..3 {
+            operator.reconcile_class("one", &operator.scope());
+            operator.reconcile_namespace(NAMESPACE, usize::MAX, None);
+        }
+    }
+
+    fn object(&self, item: Item) -> Option<&Value> {
+        self.operator.servers[NAMESPACE].objects.get(&item.identity(NAMESPACE)).map(|object| &object.json)
+    }
+
+    fn keys(&self, name: &str) -> [Option<&str>; 2] {
+        PLACES.map(|place| {
+            self.object(Item::Level).unwrap()["metadata"][place][format!("var.nsclass.io/{name}")].as_str()
+        })
+    }
+
+    /// The value that the manual gives an input, unless it is bad.
+    fn valid(&self, name: &str) -> Option<&str> {
+        let size = self.declared[0];
+        let value = match (self.keys(name), name) {
+            ([Some(annotation), Some(label)], _) if annotation != label => None,
+            ([None, None], "size") => size.default,
+            ([None, None], "cpu") => Some("8"),
+            ([annotation, label], _) => annotation.or(label),
+        };
+        value.filter(
+            |value| if name == "size" { size.choices().contains(value) } else { !["lots", YAML_LIST].contains(value) },
+        )
+    }
+
+    fn role(&self) -> Option<&str> {
+        self.object(Item::Grant)?["roleRef"]["name"].as_str()
+    }
+
+    fn subjects(&self, grant: Item) -> Option<String> {
+        let subjects = self.object(grant)?["subjects"].as_array().into_iter().flatten();
+        Some(subjects.map(|subject| subject["name"].as_str().unwrap()).collect::<Vec<_>>().join(","))
+    }
+
+    fn says(&self, condition: &str, words: &str) -> bool {
+        let conditions = &self.operator.servers[NAMESPACE].status().unwrap().conditions;
+        get_condition(conditions, condition)
+            .is_some_and(|found| format!("{} {}", found.status, found.message).contains(words))
+    }
+}
+
+/// Each law with its premise and its conclusion.
+fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
+    let bad: Vec<_> = ["admins", "cpu", "size"].into_iter().filter(|name| after.valid(name).is_none()).collect();
+    let (size, cpu) = (after.valid("size"), after.valid("cpu"));
+    let (pods, role) = if size == Some("large") { (9, "view") } else { (1, "admin") };
+    let list = after.keys("admins").into_iter().flatten().next().unwrap_or_default();
+    let admins = if list == YAML_LIST { before.subjects(Item::Crew) } else { Some(list.to_owned()) };
+    let had_access = before.object(Item::Crew).is_some();
+    let has_other_size = before.keys("size") != after.keys("size");
+    let has_quota =
+        after.object(Item::Quota).is_some_and(|quota| quota["spec"]["hard"] == json!({ "pods": pods, "cpu": cpu }));
+    let follows_list = after.subjects(Item::Grant) == admins;
+    // The limit of C121: without a key, only the last apply shows which item gave the grant.
+    let is_reported =
+        |world: &World| world.keys("size") == [None, None] && world.says("AccessRemains", "RoleBinding team");
+    let may_be_unproved =
+        after.keys("size") == [None, None] && before.keys("admins") != after.keys("admins") && is_reported(before);
+    [
+        (
+            "valid keys give what the class says",
+            bad.is_empty(),
+            after.says("Ready", "True") && after.role() == Some(role) && follows_list,
+        ),
+        (
+            "the binding names the first bad keys (C37)",
+            !bad.is_empty(),
+            after.says("Ready", "False")
+                && bad.iter().take(2).all(|name| after.says("Ready", &format!("var.nsclass.io/{name}"))),
+        ),
+        ("an item with valid inputs is applied", size.and(cpu).is_some(), has_quota),
+        (
+            "a bad value changes no guardrail",
+            size.and(cpu).is_none(),
+            before.object(Item::Quota) == after.object(Item::Quota),
+        ),
+        (
+            "the first grants wait",
+            !had_access && !bad.is_empty(),
+            after.object(Item::Crew).is_none() && after.role().is_none(),
+        ),
+        ("a list is followed beside a bad value", had_access && !bad.is_empty(), after.subjects(Item::Crew) == admins),
+        ("a bad value gives no role", size.is_none(), after.role().is_none() || after.role() == before.role()),
+        (
+            "a grant goes when its key becomes bad",
+            size.is_none() && has_other_size && before.role().is_some(),
+            after.role().is_none(),
+        ),
+        (
+            "a grant outlasts its declaration",
+            size.is_none() && !has_other_size && before.role().is_some() && !may_be_unproved,
+            after.role().is_some(),
+        ),
+        (
+            "a kept grant follows its list, or that is reported",
+            !bad.is_empty() && after.role().is_some(),
+            follows_list || is_reported(after),
+        ),
+    ]
+}
+
+#[test]
+fn c121_a_bad_value_gives_no_access_and_removes_no_guardrail_in_every_history() {
+    let events = prop::collection::vec((event(), prop::option::weighted(0.2, 0..8_usize)), 0..14);
+    let start = World::new();
+    let unused = RefCell::new(BTreeSet::from(laws(&start, &start).map(|(law, ..)| law)));
+    play_random(200, &events, |events| {
+        let mut world = start.clone();
+        for (event, cut) in events {
+            let before = world.clone();
+            world.play(event, cut);
+            for (law, _, holds) in laws(&before, &world).into_iter().filter(|(_, premise, _)| *premise) {
+                unused.borrow_mut().remove(law);
+                assert!(holds, "{event:?} breaks a law: {law}");
+            }
+        }
+    });
+    assert_eq!(unused.take(), BTreeSet::new(), "no history meets the premises of these laws");
+}
+
+#[test]
+fn c121_a_grant_keeps_its_role_and_follows_its_list_when_its_default_is_taken_away() {
+    let mut world = World::new();
+    for event in [
+        annotate("admins", "a,b"),
+        Event::Declare(Size { default: None, allows_tiny: true }),
+        annotate("admins", "b,c"),
+    ] {
+        world.play(event, None);
+    }
+    assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b,c")));
+    assert!(!world.says("AccessRemains", "True"));
+}
+
+#[test]
+fn c121_a_group_leaves_although_a_value_is_bad_and_the_binding_is_lost() {
+    let mut world = World::new();
+    world.play(annotate("admins", "a,b"), None);
+    world.play(annotate("cpu", "lots"), None);
+    world.operator.change_leader();
+    world.server().restore();
+    world.server().binding = None;
+    world.play(annotate("admins", "a"), None);
+    assert_eq!(world.subjects(Item::Crew).as_deref(), Some("a"));
+}

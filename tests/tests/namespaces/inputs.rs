@@ -1,0 +1,73 @@
+//! A class with inputs, and typos in the keys of its namespace (class.md C120, C121).
+
+use anyhow::{Result, ensure};
+use kube::api::{DeleteParams, Patch, PatchParams};
+use nsclass_testkit::eventually;
+use serde_json::{Value, json};
+
+use super::classes::stage::{Stage, objects};
+
+const RBAC: &str = "rbac.authorization.k8s.io/v1";
+
+fn class() -> Value {
+    json!({
+        "values": { "cpu": 8 },
+        "inputs": {
+            "admins": { "type": "list", "required": true },
+            "cpu": { "type": "quantity", "default": "{{ .Values.cpu }}" },
+            "open": { "type": "boolean", "default": true },
+        },
+        "resources": [
+            { "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute" }, "spec": { "hard": { "cpu": "{{ .Inputs.cpu }}" } } },
+            {
+                "apiVersion": RBAC, "kind": "RoleBinding",
+                "metadata": { "name": "admins", "annotations": { "nsclass.io/when": ".Inputs.open=true" } },
+                "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view" },
+                "subjects": [{ "nsclass.io/for-each": ".Inputs.admins", "kind": "Group", "name": "{{ .Item }}" }],
+            },
+        ],
+    })
+}
+
+#[tokio::test]
+async fn c120_c121_a_bad_value_holds_back_first_access_keeps_the_quota_and_lets_a_group_leave() -> Result<()> {
+    let world = Stage::open("c121").await?;
+    let quotas = objects(&world, "shop", "v1", "ResourceQuota", "resourcequotas");
+    let grants = objects(&world, "shop", RBAC, "RoleBinding", "rolebindings");
+    let annotate = async |name: &str, value: Option<&str>| {
+        let patch = Patch::Merge(json!({ "metadata": { "annotations": { format!("var.nsclass.io/{name}"): value } } }));
+        world.namespaces().patch(&world.name("shop"), &PatchParams::default(), &patch).await
+    };
+    let has = async |cpu: &str, admins: Option<usize>| {
+        eventually(format!("the quota has {cpu} CPUs, and there are {admins:?} admins"), async || {
+            let (quota, grant) = (quotas.get("compute").await?, grants.get_opt("admins").await?);
+            ensure!(quota.data["spec"]["hard"]["cpu"] == cpu, "{quota:?}");
+            ensure!(
+                grant.as_ref().and_then(|grant| grant.data["subjects"].as_array()).map(Vec::len) == admins,
+                "{grant:?}"
+            );
+            Ok(())
+        })
+        .await
+    };
+    world.class("team", class()).await?;
+    let shop = world.namespace("shop").of_class("team").annotation("var.nsclass.io/admins", "devs,leavers");
+    shop.annotation("var.nsclass.io/cpu", "16GB").create().await?;
+    let message = world.not_ready("shop", "RenderFailed").await?;
+    ensure!(message.contains(r#"var.nsclass.io/cpu cannot be "16GB"; write a quantity"#), "{message}");
+    ensure!(grants.get_opt("admins").await?.is_none() && quotas.get_opt("compute").await?.is_none());
+
+    annotate("cpu", None).await?;
+    has("8", Some(2)).await?;
+    annotate("cpu", Some("2")).await?;
+    has("2", Some(2)).await?;
+
+    annotate("cpu", Some("lots")).await?;
+    annotate("admins", Some("devs")).await?;
+    has("2", Some(1)).await?;
+    quotas.delete("compute", &DeleteParams::default()).await?;
+    has("2", Some(1)).await?;
+
+    annotate("open", Some("True")).await?;
+    has("2", None).await
+}
