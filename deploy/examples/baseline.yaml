@@ -13,6 +13,9 @@ metadata:
 spec:
   # How long the objects are kept after the label is removed. If the label is back in time, nothing is removed.
   optOutDelay: 5m
+  # What each namespace can set. The input NAME is its label or annotation var.nsclass.io/NAME.
+  inputs:
+    team: { description: The group that can edit the namespace }
   resources:
     # Selects all pods and allows nothing, so all traffic needs another policy that allows it. metadata.namespace is
     # omitted, because the operator sets it.
@@ -72,16 +75,15 @@ spec:
             defaultRequest: { cpu: 100m, memory: 128Mi }
             default: { memory: 512Mi }
 
-    # The ClusterRole edit is part of Kubernetes. A label of the namespace names the group that gets it. Tenants must
-    # not be able to set this label, so it must be under var.nsclass.io/. With any other label, the class is refused.
+    # The ClusterRole edit is part of Kubernetes. The input names the group that gets it. Tenants cannot set inputs.
     #
-    # Namespaces without the label do not get this object, because of the annotation nsclass.io/when.
+    # Namespaces without the input do not get this object, because of the annotation nsclass.io/when.
     - apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding
       metadata:
         name: team-edit
         annotations:
-          nsclass.io/when: var.nsclass.io/team
+          nsclass.io/when: .Inputs.team
       roleRef:
         apiGroup: rbac.authorization.k8s.io
         kind: ClusterRole
@@ -89,4 +91,4 @@ spec:
       subjects:
         - apiGroup: rbac.authorization.k8s.io
           kind: Group
-          name: '{{ .Namespace.Labels.var.nsclass.io/team }}'
+          name: '{{ .Inputs.team }}'

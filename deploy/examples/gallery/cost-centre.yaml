@@ -7,6 +7,8 @@ kind: NamespaceClass
 metadata:
   name: cost-centre
 spec:
+  inputs:
+    cost-centre: { required: true, description: Who pays for the namespace }
   resources:
     # Pods can read it as environment variables, with envFrom.
     - apiVersion: v1
@@ -14,6 +16,6 @@ spec:
       metadata:
         name: cost-centre
         labels:
-          example.com/cost-centre: "{{ .Namespace.Labels.var.nsclass.io/cost-centre }}"
+          example.com/cost-centre: "{{ .Inputs.cost-centre }}"
       data:
-        COST_CENTRE: "{{ .Namespace.Labels.var.nsclass.io/cost-centre }}"
+        COST_CENTRE: "{{ .Inputs.cost-centre }}"

@@ -6,6 +6,8 @@ kind: NamespaceClass
 metadata:
   name: gpu
 spec:
+  inputs:
+    gpus: { type: integer, default: 1, description: How many GPUs all pods can request }
   resources:
     - apiVersion: v1
       kind: ResourceQuota
@@ -13,4 +15,4 @@ spec:
         name: gpus
       spec:
         hard:
-          requests.nvidia.com/gpu: '{{ .Namespace.Labels.var.nsclass.io/gpus | default "1" }}'
+          requests.nvidia.com/gpu: '{{ .Inputs.gpus }}'

@@ -7,13 +7,15 @@ kind: NamespaceClass
 metadata:
   name: readers
 spec:
+  inputs:
+    readers: { type: list, description: The groups that can read the namespace }
   resources:
     - apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding
       metadata:
         name: 'reader-{{ .Item }}'
         annotations:
-          nsclass.io/for-each: var.nsclass.io/readers
+          nsclass.io/for-each: .Inputs.readers
       roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
       subjects:
         - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: '{{ .Item }}' }

@@ -1,4 +1,4 @@
-# Quotas of different sizes with one class. The labels are guarded, so teams cannot raise their own quota.
+# Quotas of different sizes with one class. Inputs are guarded, so teams cannot raise their own quota.
 #
 #   kubectl label namespace payments var.nsclass.io/cpu=40 var.nsclass.io/memory=160Gi nsclass.io/name=sized-quota --field-manager=nsclass
 apiVersion: nsclass.io/v1alpha1
@@ -6,6 +6,9 @@ kind: NamespaceClass
 metadata:
   name: sized-quota
 spec:
+  inputs:
+    cpu: { type: quantity, default: 4, description: How much CPU all pods can request }
+    memory: { type: quantity, default: 16Gi, description: How much memory all pods can request }
   resources:
     - apiVersion: v1
       kind: ResourceQuota
@@ -13,8 +16,8 @@ spec:
         name: compute
       spec:
         hard:
-          requests.cpu: '{{ .Namespace.Labels.var.nsclass.io/cpu | default "4" }}'
-          requests.memory: '{{ .Namespace.Labels.var.nsclass.io/memory | default "16Gi" }}'
+          requests.cpu: '{{ .Inputs.cpu }}'
+          requests.memory: '{{ .Inputs.memory }}'
 
     # With this quota, every container needs requests. These are the defaults.
     - apiVersion: v1

@@ -7,7 +7,11 @@ kind: NamespaceClass
 metadata:
   name: argo-project
 spec:
-  values: { region: north, cpu: "8", git: "https://git.example.com" }
+  values: { region: north, cpu: 8, git: "https://git.example.com" }
+  inputs:
+    cpu: { type: quantity, default: '{{ .Values.cpu }}', description: How much CPU all pods can request }
+    groups: { type: list, description: The groups of the team }
+    repos: { type: list, description: The repositories that the project can deploy from }
   namespaceMetadata:
     labels: { region: '{{ .Values.region }}' }
   resources:
@@ -15,13 +19,13 @@ spec:
       kind: ResourceQuota
       metadata: { name: compute }
       spec:
-        hard: { requests.cpu: '{{ .Namespace.Labels.var.nsclass.io/cpu | default .Values.cpu }}' }
+        hard: { requests.cpu: '{{ .Inputs.cpu }}' }
     - apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding
       metadata: { name: team }
       roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
       subjects:
-        - { nsclass.io/for-each: var.nsclass.io/groups, apiGroup: rbac.authorization.k8s.io, kind: Group, name: '{{ .Item }}' }
+        - { nsclass.io/for-each: .Inputs.groups, apiGroup: rbac.authorization.k8s.io, kind: Group, name: '{{ .Item }}' }
     - apiVersion: argoproj.io/v1alpha1
       kind: AppProject
       metadata:
@@ -31,8 +35,8 @@ spec:
         annotations: { nsclass.io/allow-empty: 'spec.sourceRepos, spec.roles[0].groups' }
       spec:
         destinations: [{ name: in-cluster, namespace: '{{ .Namespace.Name }}' }]
-        sourceRepos: ['{{ .Values.git }}/{{ .Namespace.Annotations.var.nsclass.io/repos | each }}.git']
+        sourceRepos: ['{{ .Values.git }}/{{ .Inputs.repos | each }}.git']
         roles:
           - name: developer
-            groups: ['sso:{{ .Namespace.Annotations.var.nsclass.io/groups | each }}']
+            groups: ['sso:{{ .Inputs.groups | each }}']
             policies: ['p, proj:team-{{ .Namespace.Name }}:developer, applications, *, team-{{ .Namespace.Name }}/*, allow']

@@ -7,10 +7,12 @@ metadata:
   name: flux-tenant
 spec:
   values: { environment: staging }
+  inputs:
+    channel: { default: '{{ .Namespace.Name }}', description: The value of the label channel }
   namespaceMetadata:
     labels:
       environment: '{{ .Values.environment }}'
-      channel: '{{ .Namespace.Labels.var.nsclass.io/channel | default .Namespace.Name }}'
+      channel: '{{ .Inputs.channel }}'
   resources:
     - apiVersion: v1
       kind: ServiceAccount

@@ -8,6 +8,9 @@ metadata:
   name: gateway-certificate
 spec:
   values: { domain: apps.example.com, issuer: public }
+  inputs:
+    hosts: { type: list, default: ['{{ .Namespace.Name }}'], description: Hosts under the domain of the cluster }
+    other-names: { type: list, description: Full DNS names in other domains }
   namespaceMetadata:
     labels: { pod-security.kubernetes.io/enforce: restricted }
   resources:
@@ -18,5 +21,5 @@ spec:
         secretName: 'team-{{ .Namespace.Name }}-tls'
         issuerRef: { kind: ClusterIssuer, name: '{{ .Values.issuer }}' }
         dnsNames:
-          - '{{ .Namespace.Annotations.var.nsclass.io/hosts | default .Namespace.Name | each }}.{{ .Values.domain }}'
-          - '{{ .Namespace.Annotations.var.nsclass.io/other-names | each }}'
+          - '{{ .Inputs.hosts | each }}.{{ .Values.domain }}'
+          - '{{ .Inputs.other-names | each }}'

@@ -4,6 +4,8 @@ metadata: { name: team-space }
 spec:
   # Each cluster patches these.
   values: { region: unknown, pods: "10" }
+  inputs:
+    developers: { type: list, description: The groups that get the role developer }
   rollout: { steps: [1, 50%], pause: 30s }
   namespaceMetadata:
     labels: { region: '{{ .Values.region }}' }
@@ -18,4 +20,4 @@ spec:
       metadata: { name: developers }
       roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: developer }
       subjects:
-        - { nsclass.io/for-each: var.nsclass.io/developers, kind: Group, name: '{{ .Item }}' }
+        - { nsclass.io/for-each: .Inputs.developers, kind: Group, name: '{{ .Item }}' }

@@ -8,12 +8,12 @@ use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::discovery::{self, pinned_kind};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::v1alpha1::NamespaceClass;
-use nsclass_shared::class::CompiledClass;
 use nsclass_shared::class::finding::sentences;
 use nsclass_shared::class::guarded::GuardedKeys;
 use nsclass_shared::class::policy::Policy;
 use nsclass_shared::class::render::Rendered;
 use nsclass_shared::class::variables::Variables;
+use nsclass_shared::class::{CompiledClass, ReadClass};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
 use nsclass_shared::names::CLASS_LABEL;
@@ -49,8 +49,7 @@ impl Discovered {
 
 fn compiled(name: &str) -> Result<CompiledClass<'static>> {
     let class: NamespaceClass = class(name)?;
-    let items: Vec<_> = class.spec.resources.iter().map(|item| item.0.clone()).collect();
-    Ok(CompiledClass::compile(&class.name_any(), &items))
+    Ok(ReadClass::of_value(&class.name_any(), json!(class.spec))?.compiled)
 }
 
 fn namespace_of(class: &str) -> Result<Namespace> {
