@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::{InventoryEntry, Item, NamespaceClassBinding};
-use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL, WHEN_ANNOTATION};
+use nsclass_shared::names::{GUARDED_PREFIX, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL, WHEN_ANNOTATION};
 use nsclass_shared::scope::Selector;
 use serde_json::Value;
 
@@ -59,6 +59,8 @@ impl Demo<'_> {
         let labels = self.cluster.namespace(&namespace).await?.and_then(|it| it.metadata.labels).unwrap_or_default();
         let applies = |item: &Item| {
             let when = item.0["metadata"]["annotations"][WHEN_ANNOTATION].as_str();
+            // In the examples, the inputs of conditions are labels without a default.
+            let when = when.map(|when| when.replace(".Inputs.", GUARDED_PREFIX));
             when.is_none_or(|when| when.parse::<Selector>().is_ok_and(|when| when.matches(&labels)))
         };
         let resources = self.cluster.class(&class_name).await?.context("the class is gone")?.spec.resources;

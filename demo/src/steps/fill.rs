@@ -40,14 +40,11 @@ pub async fn play(demo: &Demo<'_>) -> Result<()> {
 
     demo.screen.say(&format!("What {} has now:", demo.name("payments")));
     demo.show_contents(&payments);
-    demo.check_now(
-        "the group in RoleBinding team-edit came from the namespace's guarded label: team-blue",
-        async || {
-            let group = value(&payments, "RoleBinding team-edit", "/subjects/0/name")?;
-            ensure!(group == "team-blue", "{group}");
-            Ok(())
-        },
-    )
+    demo.check_now("the group in RoleBinding team-edit came from an input of the namespace: team-blue", async || {
+        let group = value(&payments, "RoleBinding team-edit", "/subjects/0/name")?;
+        ensure!(group == "team-blue", "{group}");
+        Ok(())
+    })
     .await?;
     demo.check_now("the text of ConfigMap about-this-namespace names its namespace", async || {
         let name = value(&registry, "ConfigMap about-this-namespace", "/data/namespace")?;
