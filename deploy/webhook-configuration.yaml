@@ -1,6 +1,7 @@
 # Template of the webhook configuration. The chart puts it into the ConfigMap nsclass-webhook-configuration, and the
 # leading controller creates and repairs the configuration (admission.md A24). The controller adds the CA bundle, the
-# namespace of the Service, a namespace selector for namespaced kinds, and a condition that excludes its own writes.
+# namespace of the Service, a namespace selector for namespaces and namespaced kinds, and a condition that excludes its
+# own writes.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -129,3 +130,32 @@ webhooks:
   matchConditions:
   - name: spec-changed
     expression: request.operation != 'UPDATE' || object.metadata.generation != oldObject.metadata.generation
+# Only warns about mistyped keys and bad values (admission.md A29). The chart keeps its failurePolicy and its timeout.
+- name: namespaces.nsclass.io
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  sideEffects: None
+  timeoutSeconds: 1
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      name: nsclass-webhook
+      port: 443
+      path: /admit/namespaces
+  rules:
+  - apiGroups: [""]
+    apiVersions: [v1]
+    resources: [namespaces]
+    operations: [CREATE, UPDATE]
+    scope: Cluster
+  objectSelector:
+    matchExpressions:
+    - { key: nsclass.io/name, operator: Exists }
+    # The namespace selector excludes it too, but during an upgrade, an older controller adds none here.
+    - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system] }
+  matchConditions:
+  # Compares whole maps, because a search for our prefix would have no limit (admission.md A26).
+  - name: keys-changed
+    expression: >-
+      request.operation != 'UPDATE' || object.metadata.?labels != oldObject.metadata.?labels ||
+      object.metadata.?annotations != oldObject.metadata.?annotations

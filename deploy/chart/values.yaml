@@ -107,6 +107,9 @@ webhook:
   url: ""
   # Whether users need the permissions that their classes use.
   authorChecks: true
+  # Warns about mistyped keys and bad values when a namespace with a class is written. Such a write is never refused and
+  # waits at most one second, whatever failurePolicy and timeoutSeconds say.
+  namespaceWarnings: true
   # How many reviews are processed at the same time. Further ones fail immediately.
   maxInFlight: 256
   # How long reviews are accepted after SIGTERM.

@@ -4,6 +4,7 @@ mod classes;
 mod deletion;
 mod includes;
 mod items;
+mod namespaces;
 mod process;
 mod raw;
 mod replicas;

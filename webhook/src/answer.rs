@@ -17,7 +17,7 @@ pub enum Answer {
     Unjudged,
     /// The request is allowed.
     Allowed {
-        /// Warnings for the user, at most 120 characters each.
+        /// Warnings for the user, at most 120 characters each, or 256 about a namespace.
         warnings: Vec<String>,
     },
     /// The request is denied.

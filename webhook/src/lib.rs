@@ -7,7 +7,7 @@
 //! discovery ─▶ kinds ──────────────────────────────────────────────────────┤
 //! OpenAPI ─▶ schemas ──────────────────────────────────────────────────────┤
 //! revision watch ─▶ hashes of items ───────────────────────────────────────┤
-//! class watch ─▶ includes ─────────────────────────────────────────────────┤
+//! class watch ─▶ includes, keys ───────────────────────────────────────────┤
 //! SubjectAccessReviews about the author of a class ◀───────────────────────┘
 //! ```
 //! [`run`] connects the parts.
@@ -19,6 +19,7 @@ pub mod classes;
 pub mod failure;
 pub mod http;
 pub mod metrics;
+mod namespaces;
 mod ready;
 pub mod review;
 pub mod run;

@@ -21,6 +21,7 @@ use crate::{
     classes::{self, Classes, ItemChecks, StoredClasses},
     http::App,
     metrics::Metrics,
+    namespaces::NamespaceWarnings,
     ready::Ready,
     scope::LiveScope,
     self_check::SelfCheck,
@@ -68,6 +69,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     let of_classes = webhook.author_checks.then(|| authors.clone());
     let of_classes = Classes::new(settings.clone(), kinds.clone(), of_classes).among(stored.clone());
     let validators = Validators::new(Arc::new(LiveScope::new(scope.clone(), client.clone())), metrics.clone())
+        .with_warnings(NamespaceWarnings { settings: settings.clone(), classes: stored.clone() })
         .register(classes::PATH, of_classes.checking(items.clone()).with_roles(roles.clone(), client.clone()))
         .register(writeback::PROVIDERS, writeback::providers(settings.clone()))
         .register(writeback::TARGETS, writeback::targets(settings.clone()))

@@ -11,6 +11,7 @@ use crate::{
     answer::Answer,
     failure::Failure,
     metrics::Metrics,
+    namespaces::{self, NamespaceWarnings, NamespaceWrite},
     review::{Kind, Request},
     validator::Validator,
 };
@@ -29,12 +30,13 @@ pub struct Validators {
     scope: Arc<dyn ScopeView>,
     metrics: Metrics,
     by_path: BTreeMap<&'static str, Box<dyn Validator>>,
+    namespaces: Option<NamespaceWarnings>,
 }
 
 impl Validators {
     /// Creates an empty set.
     pub fn new(scope: Arc<dyn ScopeView>, metrics: Metrics) -> Self {
-        Self { scope, metrics, by_path: BTreeMap::new() }
+        Self { scope, metrics, by_path: BTreeMap::new(), namespaces: None }
     }
 
     /// Adds a validator, at a path such as `/admit/namespaceclasses`.
@@ -44,9 +46,14 @@ impl Validators {
         self
     }
 
+    /// Also warns about writes of namespaces.
+    pub(crate) fn with_warnings(self, namespaces: NamespaceWarnings) -> Self {
+        Self { namespaces: Some(namespaces), ..self }
+    }
+
     /// The paths of all validators.
     pub fn paths(&self) -> impl Iterator<Item = &'static str> {
-        self.by_path.keys().copied()
+        self.by_path.keys().copied().chain(self.namespaces.is_some().then_some(namespaces::PATH))
     }
 
     /// Runs the validator at `path`, if the namespace is in scope.
@@ -54,15 +61,23 @@ impl Validators {
     /// # Errors
     /// If there is no validator at this path, the request is about another kind, or the validator failed.
     pub async fn answer(&self, path: &str, request: &Request<'_>) -> Result<Answer, Failure> {
-        let validator = self.by_path.get(path).ok_or(Failure::NoSuchPath)?;
-        let (group, kind) = validator.kind();
-        if !is(&request.kind, group, kind) {
-            return Err(Failure::WrongKind { expected: format!("{kind} of group {group:?}") });
+        if let (namespaces::PATH, Some(warnings)) = (path, &self.namespaces) {
+            ensure_kind(&request.kind, ("", "Namespace"))?;
+            return Ok(self.warn(warnings, request));
         }
+        let validator = self.by_path.get(path).ok_or(Failure::NoSuchPath)?;
+        ensure_kind(&request.kind, validator.kind())?;
         if !request.namespace.is_empty() && !self.is_ours(&request.namespace).await? {
             return Ok(Answer::Unjudged);
         }
         validator.judge(request).await
+    }
+
+    fn warn(&self, warnings: &NamespaceWarnings, request: &Request<'_>) -> Answer {
+        let Some(write) = NamespaceWrite::of(request) else { return Answer::Unjudged };
+        let is_ours = warnings.verdict(&write) == Verdict::InScope;
+        self.metrics.gate.with_label_values(&[if is_ours { "in_scope" } else { "out_of_scope" }]).inc();
+        if is_ours { Answer::Allowed { warnings: warnings.about(&write) } } else { Answer::Unjudged }
     }
 
     async fn is_ours(&self, namespace: &str) -> Result<bool, Failure> {
@@ -92,6 +107,9 @@ impl Validators {
     }
 }
 
-fn is(asked: &Kind<'_>, group: &str, kind: &str) -> bool {
-    asked.group == group && asked.kind == kind
+fn ensure_kind(asked: &Kind<'_>, (group, kind): (&str, &str)) -> Result<(), Failure> {
+    if asked.group != group || asked.kind != kind {
+        return Err(Failure::WrongKind { expected: format!("{kind} of group {group:?}") });
+    }
+    Ok(())
 }

@@ -10,6 +10,8 @@ nothing. Every template that reads one of the translated values includes it firs
 {{- $_ := merge .Values (dict "removals" (dict "pacePercent" 10) "policies" (dict "protectFirst" "Off")) -}}
 {{- $_ := merge .Values (dict "writeback" (dict "audit" (dict "secret" "nsclass-audit" "port" 9444 "waitSeconds" 35))) -}}
 {{- $_ := merge .Values (dict "webhook" (dict "port" 8443 "adminPort" 8080)) -}}
+{{- /* `merge` would replace false. */ -}}
+{{- $_ := set .Values.webhook "namespaceWarnings" (dig "namespaceWarnings" true .Values.webhook) -}}
 
 {{- with .Values.git -}}
 {{- $writeback := $.Values.writeback | default dict -}}

@@ -82,3 +82,17 @@ pub async fn ask_about_classes(
     until_rule_denies("a class cannot create namespaces", async || classes.create(&dry, &probe).await).await?;
     Ok(InstalledWebhook { configurations, name })
 }
+
+/// Registers only the webhook for namespaces, at `url` and with its real timeout. The API server calls it a moment later.
+///
+/// # Errors
+/// When the server refuses.
+pub async fn ask_about_namespaces(cp: &ControlPlane, url: &str, ca: &str) -> Result<()> {
+    let mut configuration: Value = serde_saphyr::from_str(TEMPLATE)?;
+    let hooks = configuration["webhooks"].as_array_mut().context("no webhooks")?;
+    hooks.retain(|hook| hook["name"] == "namespaces.nsclass.io");
+    hooks.first_mut().context("no webhook for namespaces")?["clientConfig"] =
+        json!({ "url": url, "caBundle": ByteString(ca.as_bytes().to_vec()) });
+    cp.apply_yaml(&configuration.to_string()).await?;
+    Ok(())
+}

@@ -13,6 +13,7 @@
 mod client;
 mod largest;
 mod load;
+mod namespaces;
 mod preemption;
 mod review;
 mod sink;
@@ -52,6 +53,9 @@ struct Args {
     /// Measures only the memory for the largest reviews.
     #[arg(long)]
     worst: bool,
+    /// Measures only what the warnings add to a write of a namespace.
+    #[arg(long)]
+    namespace_writes: bool,
     /// Runs the sink, with the certificate in this directory.
     #[arg(long, hide = true)]
     sink: Option<PathBuf>,
@@ -72,6 +76,9 @@ fn main() -> Result<()> {
 async fn measure(args: &Args) -> Result<()> {
     let cp = ControlPlane::start(Options::default()).await?;
     let world = World::new(&cp, "bench");
+    if args.namespace_writes {
+        return namespaces::measure(&cp, &world).await;
+    }
     eprintln!("making {} namespaces", args.namespaces);
     stream::iter(0..args.namespaces)
         .map(|i| {

@@ -40,7 +40,7 @@ fn grant([kind, role]: [&str; 2], subject: &str) -> Value {
 }
 
 /// The warnings of a request that must be allowed.
-async fn warnings(client: Client, method: Method, uri: String, body: &Value) -> Result<String> {
+pub(super) async fn warnings(client: Client, method: Method, uri: String, body: &Value) -> Result<String> {
     let media = if method == Method::PATCH { "application/merge-patch+json" } else { "application/json" };
     let request = Request::builder().method(method).uri(uri).header(CONTENT_TYPE, media);
     let response = client.send(request.body(serde_json::to_vec(body)?.into())?).await?;

@@ -1,9 +1,11 @@
 //! What a change of a class means together with the other classes (admission.md A01, class.md C61).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use nsclass_shared::class::{
     finding::{Finding, Reason, Severity},
+    keys::ClassKeys,
     path::FieldPath,
     rights::{Right, State},
 };
@@ -12,7 +14,7 @@ use nsclass_shared::text::first_few;
 /// The limit of the schema. Only a review that does not come from the API server can have more.
 const MAX_INCLUDES: usize = 20;
 
-/// The part of a stored class that concerns other classes.
+/// The part of a stored class that concerns other classes, or the keys of its namespaces.
 #[derive(Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub(super) struct Outline {
@@ -24,6 +26,8 @@ pub(super) struct Outline {
     pub(super) waits_for_health: bool,
     /// The permissions to suspend it.
     pub(super) to_suspend: Vec<Right>,
+    /// Nothing if the class cannot be read.
+    pub(super) keys: Option<Arc<ClassKeys>>,
 }
 
 /// The stored classes by name.

@@ -30,7 +30,7 @@ impl ItemChecks {
     ) -> Vec<Finding> {
         let Some(last) = self.schemas.last() else { return vec![not_checked()] };
         let is_new = |item: &CompiledItem<'_>| {
-            old.is_some_and(|old| old.items().iter().all(|other| other.manifest() != item.manifest()))
+            old.is_some_and(|old| !old.items().iter().any(|other| other.is_same_as(item)))
                 && self.revisions.lack(new.name(), item)
         };
         let mut findings = Vec::from_iter(last.failure.is_some().then(not_checked));

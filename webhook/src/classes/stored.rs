@@ -13,7 +13,7 @@ use kube::{
 };
 use nsclass_shared::{
     api::v1alpha1::NamespaceClass,
-    class::rights::to_suspend,
+    class::{keys::ClassKeys, rights::to_suspend},
     mutex::lock,
     runtime::{WATCH_SECONDS, watch_in_pages},
 };
@@ -40,6 +40,18 @@ impl StoredClasses {
 
     pub(super) fn read<T>(&self, inspect: impl FnOnce(&Graph) -> T) -> Option<T> {
         lock(&self.0).as_ref().map(inspect)
+    }
+
+    /// What each class reads of its namespaces. The caller compares keys without holding the lock.
+    pub(crate) fn keys(&self) -> Vec<Arc<ClassKeys>> {
+        self.read(|graph| graph.0.values().filter_map(|class| class.keys.clone()).collect()).unwrap_or_default()
+    }
+
+    #[cfg(test)]
+    pub(crate) fn only(class: TextObject) -> Self {
+        let stored = Self::default();
+        stored.on_event(Event::Apply(class), &mut Graph::default());
+        stored
     }
 
     /// Follows the classes until shutdown.
@@ -87,5 +99,6 @@ fn outline(object: &TextObject) -> Outline {
         waits_for_health: class.class.as_ref().is_ok_and(|class| class.compiled.waits_for_health()),
         deleting: object.meta().deletion_timestamp.is_some(),
         to_suspend: to_suspend(&class),
+        keys: class.class.as_ref().ok().map(|class| Arc::new(ClassKeys::of(&class.compiled))),
     }
 }

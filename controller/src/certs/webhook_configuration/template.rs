@@ -80,7 +80,7 @@ fn fill(webhook: &mut Value, filling: &Filling<'_>) {
     if client["service"].is_object() {
         client["service"]["namespace"] = json!(filling.operator_namespace);
     }
-    if rules::is_namespaced(webhook) {
+    if rules::follows_scope(webhook) {
         webhook["namespaceSelector"] = filling.reach.selector(["kube-system", filling.operator_namespace]);
     }
     if let Some(user) = filling.own_user {

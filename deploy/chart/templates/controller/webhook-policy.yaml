@@ -29,9 +29,16 @@ spec:
       {{- end }}
     reason: Forbidden
     message: the controller registers only the address of its own webhook
-  - expression: object.?webhooks.orValue([]).all(hook, hook.?rules.orValue([]).all(rule, rule.apiGroups == ['nsclass.io']))
+  - expression: >-
+      object.?webhooks.orValue([]).all(hook, hook.?rules.orValue([]).all(rule,
+      {{- if .Values.webhook.namespaceWarnings }}
+      (rule.apiGroups == [''] && rule.resources == ['namespaces'] && rule.operations == ['CREATE', 'UPDATE'] &&
+      hook.failurePolicy == 'Ignore' && hook.timeoutSeconds == 1) ||
+      {{- end }}
+      rule.apiGroups == ['nsclass.io']))
     reason: Forbidden
     message: the controller registers webhooks only for the API group nsclass.io
+      {{- if .Values.webhook.namespaceWarnings }}, and for CREATE and UPDATE of namespaces with Ignore and a timeout of 1 s{{ end }}
 ---
 {{ include "nsclass.denyingBinding" (list . (printf "%s-own-webhook" $cluster)) }}
 {{- end }}

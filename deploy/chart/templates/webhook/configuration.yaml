@@ -6,9 +6,14 @@ of it and keeps it so (admission.md A24). Else it is the configuration, whole, s
 {{- $webhook := .Values.webhook -}}
 {{- $name := include "nsclass.webhookName" . -}}
 {{- $configuration := .Files.Get "files/webhook-configuration.yaml" | fromYaml -}}
+{{- $warnings := "namespaces.nsclass.io" -}}
 {{- range $configuration.webhooks -}}
+{{- if ne .name $warnings -}}
 {{- $_ := set . "failurePolicy" $webhook.failurePolicy -}}
 {{- $_ := set . "timeoutSeconds" $webhook.timeoutSeconds -}}
+{{- else if not $webhook.namespaceWarnings -}}
+{{- $_ := set $configuration "webhooks" (without $configuration.webhooks .) -}}
+{{- end -}}
 {{- if $webhook.url -}}
 {{- $_ := set . "clientConfig" (dict "url" (printf "%s%s" ($webhook.url | trimSuffix "/") .clientConfig.service.path)) -}}
 {{- else -}}
@@ -38,7 +43,7 @@ data:
 {{- if $.Values.certificates.files.caBundle -}}
 {{- $_ := set .clientConfig "caBundle" (b64enc $.Values.certificates.files.caBundle) -}}
 {{- end -}}
-{{- if eq (first .rules).scope "Namespaced" -}}
+{{- if or (eq (first .rules).scope "Namespaced") (eq .name $warnings) -}}
 {{- $_ := set . "namespaceSelector" $selector -}}
 {{- end -}}
 {{- $_ := set . "matchConditions" (append (.matchConditions | default list) $own) -}}

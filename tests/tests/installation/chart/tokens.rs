@@ -176,7 +176,7 @@ async fn ensure_rights(cp: &ControlPlane, row: &Row, rights: &[&str], expected: 
     Ok(())
 }
 
-/// The controller can register a webhook at the address `ours` for our kinds, and no other.
+/// The controller can register a webhook at the address `ours` for our kinds and for warnings about namespaces, and no other.
 async fn registers_only(cp: &ControlPlane, ours: &Value, others: &[&Value]) -> Result<()> {
     let api = Api::<ValidatingWebhookConfiguration>::all(as_account(cp, "controller").await?);
     let configuration = |name: &str, address: &Value, groups: &[&str]| {
@@ -193,6 +193,23 @@ async fn registers_only(cp: &ControlPlane, ours: &Value, others: &[&Value]) -> R
     let wider = [configuration(name, ours, &["nsclass.io", ""]), configuration(name, ours, &["*"])];
     for wrong in wider.into_iter().chain(others.iter().map(|address| configuration(name, address, &group))) {
         let wrong = ValidatingWebhookConfiguration { webhooks: wrong?.webhooks, ..stored.clone() };
+        until_rule_denies("the controller registers", async || api.replace(name, &DRY, &wrong).await).await?;
+    }
+    let mut warns = json!(stored);
+    let hook = &mut warns["webhooks"][0];
+    (hook["failurePolicy"], hook["timeoutSeconds"]) = (json!("Ignore"), json!(1));
+    hook["rules"][0] = json!({ "apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["namespaces"] });
+    api.replace(name, &DRY, &from_value(warns.clone())?).await?;
+    for (field, value) in [
+        ("/failurePolicy", json!("Fail")),
+        ("/timeoutSeconds", json!(2)),
+        ("/rules/0/apiGroups", json!(["*"])),
+        ("/rules/0/resources", json!(["namespaces", "secrets"])),
+        ("/rules/0/operations", json!(["CREATE", "UPDATE", "DELETE"])),
+    ] {
+        let mut wrong = warns.clone();
+        *wrong["webhooks"][0].pointer_mut(field).context(field)? = value;
+        let wrong = from_value(wrong)?;
         until_rule_denies("the controller registers", async || api.replace(name, &DRY, &wrong).await).await?;
     }
     Api::<ValidatingWebhookConfiguration>::all(cp.admin()).delete(name, &DeleteParams::default()).await?;

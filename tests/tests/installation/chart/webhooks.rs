@@ -68,6 +68,31 @@ fn a24_the_chart_and_the_leader_create_the_same_webhook_configuration() -> Resul
     Ok(())
 }
 
+#[test]
+fn a29_namespaces_get_ignore_and_one_second_with_all_certificates_unless_warnings_are_off() -> Result<()> {
+    let hooks = |chart: &Rendered| -> Result<Vec<Value>> {
+        let configuration: Value = match chart.get("ConfigMap", "nsclass-webhook-configuration") {
+            Ok(map) => serde_saphyr::from_str(map["data"]["webhook-configuration.yaml"].as_str().context("no text")?)?,
+            Err(_) => chart.get(CONFIGURATION, NAME)?.clone(),
+        };
+        configuration["webhooks"].as_array().cloned().context("no webhooks")
+    };
+    for source in [&[][..], &BY_FILES, &[BY_CERT_MANAGER]] {
+        let mut others = hooks(&Rendered::with(source)?)?;
+        let hook = others.pop().context("no webhooks")?;
+        ensure!(hook["name"] == "namespaces.nsclass.io", "{hook}");
+        ensure!(hook["failurePolicy"] == "Ignore" && hook["timeoutSeconds"] == 1, "{hook}");
+
+        let off = Rendered::with(&[source, &["webhook.namespaceWarnings=false"]].concat())?;
+        assert_eq!(hooks(&off)?, others);
+        if source.is_empty() {
+            let policy = off.get("ValidatingAdmissionPolicy", "nsclass-default-own-webhook")?;
+            ensure!(!policy.to_string().contains("namespaces"), "{policy}");
+        }
+    }
+    Ok(())
+}
+
 /// A webhook that would receive every Secret.
 fn spy(name: &str) -> Result<DynamicObject> {
     Ok(serde_json::from_value(json!({

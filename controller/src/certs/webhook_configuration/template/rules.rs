@@ -1,7 +1,7 @@
 //! Validates templates, so that the cluster and the operator can always start while all webhook replicas are down.
 
 use nsclass_shared::names;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::TemplateError;
 
@@ -23,9 +23,9 @@ pub(super) fn check(template: &Value) -> Result<(), TemplateError> {
     webhooks.iter().enumerate().try_for_each(|(index, webhook)| check_webhook(&format!("webhooks[{index}]"), webhook))
 }
 
-/// Whether the webhook validates namespaced objects.
-pub(super) fn is_namespaced(webhook: &Value) -> bool {
-    rules_of(webhook).any(|rule| rule["scope"] == "Namespaced")
+/// Whether the webhook gets the scope as its selector: it is for namespaced objects, or for namespaces.
+pub(super) fn follows_scope(webhook: &Value) -> bool {
+    rules_of(webhook).any(|rule| rule["scope"] == "Namespaced" || rule["resources"] == json!(["namespaces"]))
 }
 
 fn check_webhook(path: &str, webhook: &Value) -> Result<(), TemplateError> {
@@ -114,7 +114,7 @@ fn check_rules(path: &str, webhook: &Value) -> Result<(), TemplateError> {
         "must be Fail or Ignore",
     )?;
     ensure(
-        webhook["namespaceSelector"].is_null() || !is_namespaced(webhook),
+        webhook["namespaceSelector"].is_null() || !follows_scope(webhook),
         format!("{path}.namespaceSelector"),
         "must be omitted; the operator derives it from its scope",
     )

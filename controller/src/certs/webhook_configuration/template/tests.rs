@@ -76,3 +76,13 @@ fn a16_webhooks_of_namespaced_kinds_get_the_scope_as_selector() {
         assert_eq!(rendered["webhooks"][0]["namespaceSelector"], reach.selector(["kube-system", "ops"]));
     }
 }
+
+#[test]
+fn a29_the_webhook_for_namespaces_gets_the_scope_and_skips_the_controller() {
+    let reach = Reach::Named(["a".to_owned()].into());
+    let rendered = Template::parse(SHIPPED).unwrap().render(&Filling { own_user: Some("me"), ..filling(&reach) });
+    let webhooks = rendered["webhooks"].as_array().unwrap();
+    let webhook = webhooks.iter().find(|webhook| webhook["name"] == "namespaces.nsclass.io").unwrap();
+    assert_eq!(webhook["namespaceSelector"], reach.selector(["kube-system", "ops"]));
+    assert_eq!(webhook["matchConditions"][1]["expression"], "request.userInfo.username != 'me'");
+}

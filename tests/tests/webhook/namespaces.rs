@@ -1,0 +1,93 @@
+//! Warnings about the keys of a namespace. No write of a namespace is refused.
+
+use anyhow::{Result, ensure};
+use http::Method;
+use nsclass_testkit::webhook::{ServingFiles, Webhook, ask_about_namespaces};
+use nsclass_testkit::{ControlPlane, Options, World, eventually};
+use serde_json::{Value, json};
+
+use crate::webhook::items::warnings;
+use crate::webhook::stage::{Stage, config_map, says};
+
+const NAMESPACES: &str = "/api/v1/namespaces";
+
+/// Creates the class `team`, and waits until a new namespace gets a warning about an input of the class that it includes.
+async fn create_classes(world: &World) -> Result<()> {
+    let mut item = config_map("a");
+    item["data"] = json!({ "admins": "{{ .Inputs.admins }}", "tier": "{{ .Inputs.tier }}" });
+    let inputs = json!({ "admins": { "required": true }, "tier": { "enum": ["dev", "prod"], "default": "prod" } });
+    world.class("base", json!({ "inputs": inputs, "resources": [item] })).await?;
+    world.class("team", json!({ "includes": [world.name("base")] })).await?;
+    let labels = json!({ "nsclass.io/name": world.name("team") });
+    let new = json!({ "metadata": { "generateName": world.name("new"), "labels": labels } });
+    eventually("a new namespace gets a warning", async || {
+        let said = warnings(world.client(), Method::POST, format!("{NAMESPACES}?dryRun=All"), &new).await?;
+        says(&said, &["var.nsclass.io/admins is required", &format!("nsclass explain {}", world.name("new"))])
+    })
+    .await
+}
+
+/// The warnings about a change of metadata, which must be allowed.
+async fn patch(world: &World, namespace: &str, metadata: Value) -> Result<String> {
+    warnings(world.client(), Method::PATCH, format!("{NAMESPACES}/{namespace}"), &json!({ "metadata": metadata })).await
+}
+
+fn key(name: &str, value: &str) -> Value {
+    json!({ "annotations": { format!("var.nsclass.io/{name}"): value } })
+}
+
+#[tokio::test]
+async fn a29_a_write_gets_warnings_about_the_slips_and_bad_values_that_it_introduces() -> Result<()> {
+    let stage = Stage::open("a29").await?;
+    create_classes(&stage).await?;
+    stage.namespace("shop").of_class("team").annotation("var.nsclass.io/admins", "ops").create().await?;
+    let write = async |metadata| patch(&stage, &stage.name("shop"), metadata).await;
+
+    let slip = "does not read var.nsclass.io/admnis; did you mean var.nsclass.io/admins?";
+    says(&write(key("admnis", "devs")).await?, &[slip])?;
+    // The API server drops a warning that has a line break.
+    let said = write(key("tier", "q\na")).await?;
+    says(&said, &["var.nsclass.io/tier cannot be", "nsclass explain"])?;
+    ensure!(said.lines().count() == 1 && !said.contains("prod"), "{said}");
+    assert_eq!(write(key("admins", "devs")).await?, "");
+
+    let said = write(json!({ "labels": { "nsclass.io/name": stage.name("base") } })).await?;
+    says(&said, &[slip, "var.nsclass.io/tier cannot be"])?;
+    assert_eq!(write(json!({ "labels": { "nsclass.io/name": null } })).await?, "");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a29_only_keys_of_namespaces_with_a_class_are_sent_and_no_failure_refuses_them() -> Result<()> {
+    let (cp, files) = (ControlPlane::start(Options::default()).await?, ServingFiles::new()?);
+    let (webhook, world) = (Webhook::start(&cp, &files, "").await?, World::new(&cp, "a29"));
+    let (shop, url) = (world.name("shop"), format!("https://{}/admit/namespaces", webhook.address()));
+    world.namespace("shop").of_class("team").create().await?;
+    ask_about_namespaces(&cp, &url, files.ca()).await?;
+    create_classes(&world).await?;
+
+    let calls = async || webhook.metric(r#"nsclass_admission_gate_total{outcome="in_scope"}"#).await;
+    let before = calls().await?;
+    world.namespace("plain").annotation("var.nsclass.io/tier", "qa").create().await?;
+    patch(&world, "kube-system", json!({ "labels": { "nsclass.io/name": world.name("team") } })).await?;
+    patch(&world, &shop, json!({ "finalizers": ["example.com/keep"] })).await?;
+    ensure!(before.is_some() && calls().await? == before, "the webhook was called");
+
+    webhook.program().pause()?;
+    assert_eq!(patch(&world, &shop, key("tier", "hangs")).await?, "");
+    webhook.program().resume()?;
+
+    // An older replica does not know the path.
+    ask_about_namespaces(&cp, &format!("{url}-unknown"), files.ca()).await?;
+    eventually("the path is unknown", async || {
+        patch(&world, &format!("{shop}?dryRun=All"), key("tier", "qa")).await?;
+        ensure!(webhook.metric(r#"nsclass_admission_failures_total{category="no_such_path"}"#).await?.is_some());
+        Ok(())
+    })
+    .await?;
+    assert_eq!(patch(&world, &shop, key("tier", "old")).await?, "");
+
+    webhook.program().kill()?;
+    assert_eq!(patch(&world, &shop, key("tier", "down")).await?, "");
+    Ok(())
+}
