@@ -88,7 +88,7 @@ pub(crate) enum Command {
         #[command(subcommand)]
         command: FolderCommand,
     },
-    /// Render the objects of a class for a namespace, without a cluster
+    /// Render and check the objects of classes for namespaces, without a cluster
     Render(Render),
     /// Show what a change of classes or namespaces would do, without changing anything
     Plan(Plan),

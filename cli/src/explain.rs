@@ -12,6 +12,7 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Event;
+use nsclass_shared::class::inputs::InputValue;
 use nsclass_shared::plan::failure_message;
 
 use crate::cluster::block_on;
@@ -29,7 +30,7 @@ use objects::fields;
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass explain payments                            # its class, and the state of every object
+  nsclass explain payments                            # its class, its inputs, and the state of every object
   nsclass explain payments networkpolicy/allow-dns    # where each field of an object comes from
   nsclass explain -n payments netpol/allow-dns        # the same
 
@@ -124,6 +125,18 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     }
     if let Some(at) = removal {
         out.line(format!("The objects are removed at {at:.0}, except those with onDelete: Orphan"))?;
+    }
+    if !explanation.inputs.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Inputs")))?;
+    }
+    for InputValue { name, class, description, value, source, bad, .. } in &explanation.inputs {
+        let mark = if bad.is_none() { out.paint(Style::Good, "ok") } else { out.paint(Style::Bad, "!!") };
+        let value = value.as_ref().map(|value| format!(": {value:?}")).unwrap_or_default();
+        let from = (explanation.class_name.as_ref() != Some(class)).then(|| format!(", for NamespaceClass {class}"));
+        out.line(format!("  {mark} {name}{value} ({source}){}", from.unwrap_or_default()))?;
+        if !description.is_empty() {
+            out.line(format!("       {}", one_line(description.trim())))?;
+        }
     }
     out.line(format!("\n{}", out.paint(Style::Strong, "Objects")))?;
     for Explained { identity, faults, others, kept_because, .. } in objects {

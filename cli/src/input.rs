@@ -1,6 +1,7 @@
 //! How every command reads files and standard input: as kubectl does (class.md C83).
 
 mod documents;
+pub(crate) mod schema;
 mod url;
 
 use std::fs::File;
@@ -123,6 +124,7 @@ pub(crate) fn read_or_skip(
     for document in all.iter().filter(|document| !document.value["kind"].is_string()) {
         print_warning(&format!("{}: this document has no kind, so it is not an object", document.place("")));
     }
+    all.iter().flat_map(Document::changed_spellings).for_each(|warning| print_warning(&warning));
     Ok(all)
 }
 

@@ -1,6 +1,7 @@
 //! Prints results. A command writes its lines for people and its data for programs, and `--output` decides which appear.
 
 use std::io::{self, BufWriter, IsTerminal, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Result;
 use clap::ValueEnum;
@@ -129,6 +130,7 @@ impl Output {
 
     /// Prints a line to standard error that begins with a word in colour.
     pub(crate) fn complain(&self, style: Style, word: &str, text: &str) {
+        HAS_WARNED.fetch_or(matches!(style, Style::Warning), Ordering::Relaxed);
         // If standard error is closed, there is nothing left to do.
         let _ = writeln!(io::stderr(), "{}", self.printable(&format!("{}: {text}", self.paint_error(style, word))));
     }
@@ -161,8 +163,16 @@ fn unless_closed(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|error| if error.kind() == io::ErrorKind::BrokenPipe { Ok(()) } else { Err(error) })
 }
 
+static HAS_WARNED: AtomicBool = AtomicBool::new(false);
+
+/// Whether this process has printed a warning to standard error.
+pub(crate) fn has_warned() -> bool {
+    HAS_WARNED.load(Ordering::Relaxed)
+}
+
 /// Prints a warning to standard error.
 pub(crate) fn print_warning(text: &str) {
+    HAS_WARNED.store(true, Ordering::Relaxed);
     // If standard error is closed, there is nothing left to do.
     let _ = writeln!(io::stderr(), "warning: {}", escape::terminal(text));
 }

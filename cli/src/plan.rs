@@ -14,10 +14,10 @@ mod check;
 mod effect;
 mod files;
 mod homes;
+mod lists;
 mod manifests;
 mod print;
 mod report;
-mod schema;
 mod summary;
 mod timing;
 
@@ -133,7 +133,7 @@ enum Format {
 enum FailOn {
     /// An object cannot be applied
     Blocked,
-    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, a namespace loses its Pod Security level, or an edit of a class takes the last subject from a role binding
+    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, a namespace loses its Pod Security level, or an edit of a class takes the last subject from a role binding or empties a repeated list
     Removals,
 }
 
@@ -182,7 +182,12 @@ async fn plan(command: &Plan) -> Result<Report> {
     let (mut namespaces, (bindings, notes)) = tokio::try_join!(reader.namespaces(only), reader.bindings(only))?;
     reader.notes.extend(notes);
     let mut environment = reader.environment(&command.operator, classes.values().chain(changed.values())).await?;
-    let mut server = Server { client: reader.client.clone(), kinds: reader.kinds.clone(), controller: None };
+    let mut server = Server {
+        client: reader.client.clone(),
+        kinds: reader.kinds.clone(),
+        controller: None,
+        new_namespaces: BTreeSet::new(),
+    };
     if classes.values().chain(changed.values()).any(access::has_role_bindings) {
         environment.roles =
             KnownRoles::read(&server.client, &files.cluster_roles, |note| reader.notes.push(note)).await;
@@ -196,6 +201,8 @@ async fn plan(command: &Plan) -> Result<Report> {
     let written = files.namespaces()?;
     let guarded = &environment.settings.guarded;
     let mut written = manifests::apply(&reader.client, written, &mut namespaces, guarded, &mut reader.notes).await?;
+    let new = namespaces.iter().filter(|namespace| namespace.creation_timestamp().is_none());
+    server.new_namespaces = new.map(ResourceExt::name_any).collect();
     let removed = manifests::removed(&namespaces, &written, guarded);
     reader.notes.extend(manifests::warning(&removed));
     if !written.is_empty() {
@@ -356,6 +363,9 @@ fn compare<'a>(
                 } else if suspension(&next.catalog, &new, binding.map(Arc::as_ref)).is_some() {
                     groups.suspended.push(name.clone());
                 }
+                for slip in next.slips(&new) {
+                    groups.slips.entry(slip.to_string()).or_default().push(name.clone());
+                }
                 groups.add(&name, comparison.effect(&old, &new, binding));
             }
         }
@@ -374,7 +384,9 @@ fn compare<'a>(
     });
     let bound = |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
     let mut report = groups.report(bound, environment.settings.config.removals.pace_percent);
-    if report.access.iter().any(|access| access.change == access::Direction::Loses) {
+    report.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
+    if !report.emptied_lists.is_empty() || report.access.iter().any(|access| access.change == access::Direction::Loses)
+    {
         report
             .notes
             .extend(access::mistyped_keys(&edit.changed, cluster.namespaces.iter().chain(edit.namespaces.values())));

@@ -42,6 +42,7 @@ pub(super) struct Class {
     pub(super) items: Vec<[String; 2]>,
     pub(super) includes: Vec<String>,
     pub(super) values: Vec<String>,
+    pub(super) inputs: Vec<String>,
     pub(super) rollout: Option<Rollout>,
 }
 
@@ -95,6 +96,7 @@ impl Cluster {
             rollout: serde_json::from_value(class.data["spec"]["rollout"].clone()).ok(),
             // Only their keys, because a value can fill a Secret.
             values: class.data["spec"]["values"].as_object().into_iter().flat_map(|all| all.keys().cloned()).collect(),
+            inputs: class.data["spec"]["inputs"].as_object().into_iter().flat_map(|all| all.keys().cloned()).collect(),
             includes: serde_json::from_value(class.data["spec"]["includes"].clone()).unwrap_or_default(),
         });
     }

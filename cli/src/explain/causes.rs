@@ -4,13 +4,13 @@ use kube::ResourceExt;
 use nsclass_shared::api::conditions::NAMESPACES_SELECTED;
 use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, get_condition};
 use nsclass_shared::class::schema::nearest;
-use nsclass_shared::names::{CLASS_LABEL, HOME_LABEL, PROTECTED_LABEL};
 use nsclass_shared::reason::Remark;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::Catalog;
 use serde_json::Value;
 
 use crate::preview::classes::{Classes, class_of};
+use crate::preview::keys::mistyped_class_label;
 
 /// Why a namespace without a binding does not get the class that it requests, or that selects it.
 pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Option<String> {
@@ -34,7 +34,7 @@ pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Op
     })
 }
 
-/// The nearest right words for the name of the class, for its label, and for the keys that items lack.
+/// The nearest right words for the name of the class, for its label, for the keys that items lack, and for slips.
 pub(super) fn typos(
     namespace: &WatchedNamespace,
     binding: Option<&NamespaceClassBinding>,
@@ -51,16 +51,9 @@ pub(super) fn typos(
                 typos.extend(meant.map(|meant| format!("there is no class {missing}; did you mean {meant}?")));
             }
         }
-        None if namespace.labels().contains_key(CLASS_LABEL) => {}
-        None if namespace.annotations().contains_key(CLASS_LABEL) => {
-            typos.push(format!("{CLASS_LABEL} is an annotation here; did you mean a label?"));
-        }
-        None => {
-            let labels = namespace.labels().keys().map(String::as_str);
-            let written = nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key)));
-            typos.extend(written.map(|written| format!("it has the label {written}; did you mean {CLASS_LABEL}?")));
-        }
+        None => typos.extend(mistyped_class_label(namespace)),
     }
+    let mut slips = classes.slips(&classes.labelled(namespace));
     let version = class_of(namespace).map(|class| classes.version(class, namespace, binding));
     let lacking: Vec<String> = version.iter().flat_map(|version| classes.lacking_keys(version, namespace)).collect();
     for wanted in lacking.iter().map(String::as_str) {
@@ -71,10 +64,12 @@ pub(super) fn typos(
             let same_name = keys().filter(|key| *key != wanted && key.rsplit('/').next() == Some(name));
             nearest(wanted, same_name).map(str::to_owned)
         });
+        slips.retain(|slip| slip.key.key() != written.as_deref());
         typos.extend(written.map(|written| {
             format!("an item needs the key {wanted}, and it has {written}; did you mean the same key?")
         }));
     }
+    typos.extend(slips.iter().map(ToString::to_string));
     typos.dedup();
     typos
 }

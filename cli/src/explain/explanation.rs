@@ -6,6 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt;
 use nsclass_shared::api::conditions;
 use nsclass_shared::api::{Exception, Revision, get_condition};
+use nsclass_shared::class::inputs::InputValue;
 use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
@@ -19,6 +20,7 @@ use super::claims::Claims;
 use super::look::Seen;
 use crate::preview::classes::{Classes, class_of};
 use crate::preview::existing::ExistingObjects;
+use crate::preview::keys::variables;
 
 /// Why a namespace has its objects, and what is wrong with them.
 pub(crate) struct Explanation {
@@ -32,6 +34,7 @@ pub(crate) struct Explanation {
     pub(crate) ready: Option<Condition>,
     /// When all objects are removed.
     pub(crate) removal: Option<Timestamp>,
+    pub(crate) inputs: Vec<InputValue>,
     pub(crate) objects: Vec<Explained>,
     pub(crate) exceptions: Vec<Exception>,
     /// What the operator could not do now.
@@ -73,10 +76,17 @@ impl Explanation {
                 "message": message, "remedy": reason.remedy(),
             })
         };
+        let input = |InputValue { name, class, description, value, source, bad, .. }: &InputValue| {
+            json!({
+                "name": name, "class": class, "value": value, "source": source.to_string(), "description": description,
+                "problem": bad.as_ref().map(ToString::to_string),
+            })
+        };
         json!({
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
             "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": self.notes,
             "claims": self.claims, "exceptions": self.exceptions,
+            "inputs": self.inputs.iter().map(input).collect::<Value>(),
             "objects": self.objects.iter().map(object).collect::<Value>(),
             "failures": self.failures.iter().map(failure).collect::<Value>(),
             "events": self.events.iter().map(|it| json!({ "reason": it.reason, "message": it.message })).collect::<Value>(),
@@ -117,9 +127,11 @@ impl Seen {
         let (changes, failures, waiting, decisions) =
             simulation.map(|it| (it.changes, it.failures, it.waiting, it.decisions)).unwrap_or_default();
         let requested = namespace.as_ref().and_then(|it| Some((class_of(it)?, it)));
-        let parts = requested
-            .map(|(class, namespace)| classes.parts(&classes.version(class, namespace, binding.as_deref()), namespace))
-            .unwrap_or_default();
+        let version =
+            requested.map(|(class, namespace)| (classes.version(class, namespace, binding.as_deref()), namespace));
+        let parts = version.as_ref().map(|(version, namespace)| classes.parts(version, namespace)).unwrap_or_default();
+        let compiled = version.as_ref().and_then(|(version, _)| version.class()).zip(namespace.as_ref());
+        let inputs = compiled.map(|(class, namespace)| class.input_values(&variables(namespace, class)));
         let from = |object: &ObjectIdentity, class: Option<&str>| {
             let is_requested = class.is_none() || class == requested.map(|(class, _)| class);
             let part = parts.get(object).filter(|_| is_requested);
@@ -134,8 +146,7 @@ impl Seen {
         // While the operator writes nothing, an object can differ from its manifest without any admission.
         let held = [Reason::Suspended, Reason::LicenceRequired, Reason::OutOfScope];
         let is_held = binding.as_ref().is_some_and(|it| NamespaceSummary::of(it).says(&held));
-        if let Some((class, namespace)) = requested.filter(|(_, namespace)| is_known(namespace) && !is_held) {
-            let version = classes.version(class, namespace, binding.as_deref());
+        if let Some((version, namespace)) = version.filter(|(_, namespace)| is_known(namespace) && !is_held) {
             for found in found.iter().filter(|found| !changes.contains_key(&found.object.identity)) {
                 let origin = classes.origin(&version, namespace, &found.object.identity);
                 notes.extend(origin.and_then(|origin| found.changed_by_admission(&origin.manifest)));
@@ -179,6 +190,7 @@ impl Seen {
             revision: status.and_then(|status| status.revision).map(|revision| (revision, is_earlier)),
             ready: status.and_then(|status| get_condition(&status.conditions, conditions::READY)).cloned(),
             removal: binding.as_ref().and_then(|it| Some(it.leaves_at()?).max(status?.waits_until())),
+            inputs: inputs.unwrap_or_default(),
             objects,
             exceptions,
             failures,

@@ -175,6 +175,44 @@ impl Document {
         Ok(metadata.into_response_partial())
     }
 
+    /// A warning for each value, default and entry of an enum in a class that YAML does not read as it is written, such as `010`.
+    pub(crate) fn changed_spellings(&self) -> Vec<String> {
+        let spec = &self.value["spec"];
+        let keys = |field: &str| spec[field].as_object().into_iter().flatten().map(|(key, _)| key.as_str());
+        let of_inputs =
+            keys("inputs").flat_map(|name| ["default", "enum"].map(|field| vec!["spec", "inputs", name, field]));
+        let paths: Vec<_> = keys("values").map(|key| vec!["spec", "values", key]).chain(of_inputs).collect();
+        if self.value["kind"] != "NamespaceClass" || paths.is_empty() {
+            return Vec::new();
+        }
+        let Ok(file) = yaml::parse(self.source.text.as_bytes()) else { return Vec::new() };
+        let root = file.documents.iter().find(|document| !document.is_empty());
+        let root = root.and_then(|it| {
+            self.pointer().split('/').skip(1).try_fold(&it.root, |node, step| Some(child(node, step)?.1))
+        });
+        let mut warnings = Vec::new();
+        for path in paths {
+            let Some(node) = root.and_then(|root| root.at(&path)) else { continue };
+            let value = path.iter().fold(&self.value, |value, key| &value[key]);
+            let elements = node.as_sequence().into_iter().flat_map(|list| &list.items).map(|item| &item.node);
+            for (node, value) in elements.zip(value.as_array().into_iter().flatten()).chain([(node, value)]) {
+                let read = (value.is_number() || value.is_boolean()).then(|| value.to_string());
+                if let Some((written, read)) = node.as_str().zip(read).filter(|(written, read)| written != read) {
+                    let (place, path) = (self.source.at(file.position(node.span.start).line), path.join("."));
+                    warnings.push(format!(
+                        "{place}: {path}: YAML reads {written} as {read}; write {read}, or \"{written}\" in quotes"
+                    ));
+                }
+            }
+        }
+        warnings
+    }
+
+    /// An error of this class, which begins with the path of its field, with file and line.
+    pub(crate) fn locate(&self, class: &str, error: &str) -> String {
+        format!("{}: NamespaceClass {class}: {error}", self.place(error.split([' ', ':']).next().unwrap_or_default()))
+    }
+
     /// `FILE:LINE` of a field such as `spec.resources[0].kind`, or of the nearest one that exists.
     pub(crate) fn place(&self, path: &str) -> String {
         let line = || {

@@ -90,7 +90,7 @@ pub(super) fn emptied(
     changes.iter().filter(is_emptied).map(|(object, _)| object.readable()).collect()
 }
 
-/// Notes about the keys in grants that no namespace has.
+/// Notes about the keys in grants and lists that no namespace has.
 pub(super) fn mistyped_keys<'n>(
     classes: &BTreeMap<String, DynamicObject>,
     namespaces: impl Iterator<Item = &'n WatchedNamespace>,
@@ -99,8 +99,9 @@ pub(super) fn mistyped_keys<'n>(
     let (keys, mut notes): (BTreeSet<&str>, _) = (keys.map(String::as_str).collect(), BTreeSet::new());
     for (name, class) in classes {
         let Ok(class) = ReadClass::of_value(name, class.data["spec"].clone()) else { continue };
-        for item in class.compiled.items().iter().filter(|item| item.gvk().group == RBAC_GROUP) {
-            let used = item.holders().chain(item.leaves().iter().flat_map(|leaf| leaf.template.variables()));
+        for item in class.compiled.items() {
+            let leaves = item.leaves().iter().filter(|_| item.gvk().group == RBAC_GROUP);
+            let used = item.holders().chain(leaves.flat_map(|leaf| leaf.template.variables()));
             for key in used.filter_map(|variable| variable.key()).filter(|key| !keys.contains(key)) {
                 let offer = nearest(key, keys.iter().copied()).map(|it| format!("; did you mean {it}?"));
                 notes.insert(format!(

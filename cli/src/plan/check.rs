@@ -1,7 +1,7 @@
 //! Sends the writes of a simulation to the API server as dry runs (`--check`), so that it finds conflicts, quotas and
 //! admission policies.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use futures::{StreamExt, stream};
 use kube::api::{DynamicObject, Patch, PatchParams, ValidationDirective};
@@ -16,6 +16,7 @@ use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::ServedKinds;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::text::first_few;
 use serde_json::{Value, json};
 
 use super::bind::Controller;
@@ -34,6 +35,8 @@ pub(super) struct Server {
     pub(super) client: Client,
     pub(super) kinds: ServedKinds,
     pub(super) controller: Option<Controller>,
+    /// The namespaces that the files create. The API server refuses every dry run in them.
+    pub(super) new_namespaces: BTreeSet<String>,
 }
 
 /// Adds what the API server refuses to the groups, and splits those whose namespaces differ in that.
@@ -54,9 +57,18 @@ pub(super) async fn ask(
         let problems = server.problems(next.simulation(&labelled, cluster.bindings.get(&name))).await;
         (name, problems)
     };
+    let is_new = |name: &String| server.new_namespaces.contains(name);
+    // A namespace that exists says more about its group.
+    report.groups.iter_mut().for_each(|group| group.namespaces.sort_by_key(is_new));
     let each = if check == Check::All { usize::MAX } else { 1 };
     let asked: Vec<String> =
         report.groups.iter().flat_map(|group| group.namespaces.iter().take(each).cloned()).collect();
+    if asked.iter().any(is_new) {
+        let names = first_few(asked.iter().filter(|name| is_new(name)), ", ");
+        report
+            .notes
+            .push(format!("the API server cannot check the objects in a namespace that does not exist yet: {names}"));
+    }
     let mut pending = stream::iter(asked.iter().cloned().map(&problems)).buffer_unordered(CHECKED_AT_ONCE);
     let mut answers = HashMap::new();
     while let Some((name, problems)) = pending.next().await {
@@ -84,12 +96,18 @@ impl Server {
             (Step::Apply { object, manifest, precondition, force }, _) => {
                 self.apply(object, manifest, precondition, *force).await
             }
+            _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,
             (Step::Read(object), _) => Some(self.read(object).await),
             (_, Some((object, patch))) => Some(self.patch(object, patch).await),
             (_, None) => None,
         };
         simulation.run_asking(&ExistingObjects::new(), ask).await;
         simulation.problems()
+    }
+
+    fn lacks_namespace_of(&self, ObjectRef { identity, .. }: &ObjectRef) -> bool {
+        let itself = (Host::of(identity) == Some(Host::Namespace)).then_some(&identity.name);
+        itself.or(identity.namespace.as_ref()).is_some_and(|name| self.new_namespaces.contains(name))
     }
 
     /// Nothing for copies, because the data of their sources is not read.
@@ -107,6 +125,9 @@ impl Server {
             && let Some(refusal) = controller.refusal(manifest).await
         {
             return Some(Outcome::Refused(refusal));
+        }
+        if self.lacks_namespace_of(object) {
+            return None;
         }
         let (api, resource) = match self.api(object).await {
             Ok(found) => found,

@@ -1,6 +1,7 @@
 //! What a change of the cluster does in one namespace.
 
-use std::collections::{BTreeMap, HashMap};
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use kube::ResourceExt;
@@ -8,7 +9,7 @@ use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{FROM_ANNOTATION, RENDERED_ANNOTATION};
-use nsclass_shared::plan::{ClassState, Decision};
+use nsclass_shared::plan::{ClassState, Decision, is_role_binding};
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::Version;
 use serde::Serialize;
@@ -16,6 +17,7 @@ use serde_json::{Value, json};
 use similar::TextDiff;
 
 use super::access::{self, Direction};
+use super::lists;
 use crate::preview::classes::{Classes, General, class_of, with_variables};
 use crate::preview::existing::ExistingObjects;
 use crate::preview::grant::Grant;
@@ -114,6 +116,8 @@ pub(crate) struct Compared {
     pub(crate) access: Vec<(Direction, Grant)>,
     /// The role bindings from which an edit of the class takes the last subject.
     pub(crate) emptied: Vec<String>,
+    /// The repeated lists of other objects that it empties.
+    pub(crate) emptied_lists: BTreeSet<String>,
 }
 
 /// The cluster before and after a change.
@@ -175,7 +179,15 @@ impl Comparison<'_> {
         let as_it_was = || self.now.rendered(&old, before, stored);
         let access = access::changes(&differing, as_it_was, stored, self.existing, &then.failures);
         let edited = if had == has { &differing[..] } else { &[] };
-        let emptied = access::emptied(edited, || [as_it_was(), self.next.rendered(&new, before, stored)]);
+        let rendered = LazyCell::new(|| [as_it_was(), self.next.rendered(&new, before, stored)]);
+        let emptied = access::emptied(edited, || (*rendered).clone());
+        let of_others = edited.iter().filter(|(object, _)| !is_role_binding(object)).filter_map(|(object, change)| {
+            let simulation::Change::Updated(applied) = change else { return None };
+            let items = [self.now.item(&old, before, object)?, self.next.item(&new, after, object)?];
+            Some(lists::emptied(items, applied, || rendered.each_ref().map(|all| all.get(object).cloned())))
+        });
+        let emptied_lists = of_others.flatten().collect();
+        drop(rendered);
         let had_manifests = if held.is_empty() { BTreeMap::new() } else { self.now.manifests([&old, &new], before) };
         let kept = |(object, decision): (&ObjectIdentity, &Decision)| Kept {
             object: title(object, had_manifests.get(object), &after.name_any()),
@@ -191,7 +203,7 @@ impl Comparison<'_> {
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
             earlier_revision,
         };
-        Compared { effect: Some(effect), pending, access, emptied }
+        Compared { effect: Some(effect), pending, access, emptied, emptied_lists }
     }
 
     /// The earlier revision that a namespace has until the rollout of the change reaches it, and what that does.

@@ -14,8 +14,7 @@ use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::url_segment;
 use serde_json::{Value, json};
 
-use super::schema;
-use crate::input::{self, Document, Recursion};
+use crate::input::{self, Document, Recursion, schema};
 use crate::output::print_warning;
 use crate::preview::items::BlockedItem;
 
@@ -53,7 +52,7 @@ impl Files {
             let Some(kind) = document.value["kind"].as_str().map(str::to_owned) else { continue };
             let name = document.value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
             let same_kind = if kind == "NamespaceClass" || is_misspelled(&document.value) {
-                errors.extend(schema::errors(&document.value).iter().map(|error| located(&document, &name, error)));
+                errors.extend(schema::errors(&document.value).iter().map(|error| document.locate(&name, error)));
                 &mut classes
             } else if document.is_namespace() {
                 &mut namespaces
@@ -85,7 +84,7 @@ impl Files {
     pub(super) fn locate(&self, error: Error) -> Error {
         let Some(InvalidClasses(errors)) = error.downcast_ref() else { return error };
         let lines: Option<Vec<_>> =
-            errors.iter().map(|(name, error)| Some(located(self.classes.get(name)?, name, error))).collect();
+            errors.iter().map(|(name, error)| Some(self.classes.get(name)?.locate(name, error))).collect();
         lines.map_or(error, |lines| anyhow!(lines.join("\nerror: ")))
     }
 
@@ -110,8 +109,4 @@ impl Files {
         }
         Ok(notes)
     }
-}
-
-fn located(document: &Document, name: &str, error: &str) -> String {
-    format!("{}: NamespaceClass {name}: {error}", document.place(error.split([' ', ':']).next().unwrap_or_default()))
 }

@@ -24,6 +24,9 @@ pub(crate) struct Report {
     /// The role bindings from which an edit of a class takes the last subject, each with its namespaces.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) emptied: BTreeMap<String, Vec<String>>,
+    /// The repeated lists of other kinds that an edit of a class empties, each with its namespaces.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) emptied_lists: BTreeMap<String, Vec<String>>,
     /// For each changed class, the namespaces that its selector matches and that have another class.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) other_class: BTreeMap<String, Vec<String>>,
@@ -91,6 +94,8 @@ pub(crate) struct Groups {
     effects: HashMap<Effect, Vec<String>>,
     pending: BTreeMap<String, Vec<String>>,
     emptied: BTreeMap<String, Vec<String>>,
+    emptied_lists: BTreeMap<String, Vec<String>>,
+    pub(crate) slips: BTreeMap<String, Vec<String>>,
     access: BTreeMap<(Direction, Grant), Vec<String>>,
     pub(crate) other_class: BTreeMap<String, Vec<String>>,
     pub(crate) suspended: Vec<String>,
@@ -98,9 +103,16 @@ pub(crate) struct Groups {
 }
 
 impl Groups {
-    pub(crate) fn add(&mut self, namespace: &str, Compared { effect, pending, access, emptied }: Compared) {
+    pub(crate) fn add(
+        &mut self,
+        namespace: &str,
+        Compared { effect, pending, access, emptied, emptied_lists }: Compared,
+    ) {
         for object in emptied {
             self.emptied.entry(object).or_default().push(namespace.to_owned());
+        }
+        for list in emptied_lists {
+            self.emptied_lists.entry(list).or_default().push(namespace.to_owned());
         }
         for change in access {
             self.access.entry(change).or_default().push(namespace.to_owned());
@@ -121,6 +133,8 @@ impl Groups {
         }
         append(&mut self.pending, others.pending);
         append(&mut self.emptied, others.emptied);
+        append(&mut self.emptied_lists, others.emptied_lists);
+        append(&mut self.slips, others.slips);
         append(&mut self.access, others.access);
         append(&mut self.other_class, others.other_class);
     }
@@ -133,6 +147,8 @@ impl Groups {
             groups: groups.collect(),
             access: access.collect(),
             emptied: self.emptied,
+            emptied_lists: self.emptied_lists,
+            notes: self.slips.iter().map(|(slip, names)| format!("in {}, {slip}", first_few(names, ", "))).collect(),
             other_class: self.other_class,
             suspended: self.suspended,
             out_of_scope: self.out_of_scope,

@@ -78,6 +78,7 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
         .then(|| format!("{}, when the suspension ends", first_few(&report.removed_on_resume, ", ")));
     let emptied = report.emptied.iter().map(|(object, namespaces)| format!("{object} in {}", places(namespaces)));
     let emptied = (!report.emptied.is_empty()).then(|| format!("all subjects of {}", first_few(emptied, "; ")));
+    let lists = report.emptied_lists.iter().map(|(list, names)| format!("all elements of {list} in {}", places(names)));
     let mut kept = BTreeMap::<_, Vec<&String>>::new();
     for Group { namespaces, effect } in &report.groups {
         for object in &effect.kept {
@@ -87,7 +88,13 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
     let kept = kept.into_iter().map(|((object, reason), namespaces)| {
         format!("{object} leaves its class in {}, but is kept for now, because {reason}", places(&namespaces))
     });
-    expired.into_iter().chain(kept).chain(emptied).chain(resumed).chain(report.wrong_orders.iter().map(order))
+    expired
+        .into_iter()
+        .chain(kept)
+        .chain(emptied)
+        .chain(lists)
+        .chain(resumed)
+        .chain(report.wrong_orders.iter().map(order))
 }
 
 /// The last line of a plan with changes.

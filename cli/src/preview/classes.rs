@@ -5,7 +5,7 @@ mod manifests;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -14,6 +14,7 @@ use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::claims::{Home, Rules};
 use nsclass_shared::class::copy::Sources;
+use nsclass_shared::class::keys::Slip;
 use nsclass_shared::class::selection::{Choice, Selecting};
 use nsclass_shared::config::Settings;
 use nsclass_shared::kinds::Kinds;
@@ -26,6 +27,7 @@ use nsclass_shared::wanted::{
     Catalog, ClassSnapshot, Lookups, ParsedClass, Subject, Wanted, class_after_deletion, class_label, selecting,
 };
 
+use super::keys::{ReadKeys, ValueCheck};
 use super::roles::KnownRoles;
 use super::simulation::Simulation;
 use manifests::GeneralManifests;
@@ -72,6 +74,7 @@ pub(crate) struct Classes<'a> {
     pub(crate) names: Vec<String>,
     selecting: Vec<Selecting>,
     general: Mutex<GeneralManifests>,
+    keys: OnceLock<ReadKeys>,
     /// The revisions that a change has just replaced.
     replaced: BTreeMap<String, ParsedClass>,
 }
@@ -83,7 +86,15 @@ impl<'a> Classes<'a> {
         let selecting =
             objects.values().filter_map(|class| selecting(&catalog, &environment.settings, class)).collect();
         let names = objects.keys().cloned().collect();
-        Self { environment, catalog, names, selecting, general: Mutex::default(), replaced: BTreeMap::new() }
+        Self {
+            environment,
+            catalog,
+            names,
+            selecting,
+            general: Mutex::default(),
+            keys: OnceLock::new(),
+            replaced: BTreeMap::new(),
+        }
     }
 
     /// The classes after a change, when the rollouts that it starts are over.
@@ -211,7 +222,29 @@ impl<'a> Classes<'a> {
         namespace: &'n WatchedNamespace,
         binding: Option<&Arc<NamespaceClassBinding>>,
     ) -> Simulation<'n> {
-        Simulation::new(self.situation(namespace, binding), namespace, self.environment.roles.clone())
+        let values = class_of(namespace).map(|class| ValueCheck {
+            version: self.version(class, namespace, binding.map(Arc::as_ref)),
+            guarded: self.environment.settings.guarded.clone(),
+        });
+        Simulation::new(self.situation(namespace, binding), namespace, self.environment.roles.clone(), values)
+    }
+
+    /// The keys of such a namespace that look like slips.
+    pub(crate) fn slips(&self, namespace: &WatchedNamespace) -> Vec<Slip> {
+        let Some(class) = class_of(namespace).filter(|_| self.is_in_scope(namespace)) else { return Vec::new() };
+        self.keys.get_or_init(|| ReadKeys::of(&self.catalog)).slips(
+            class,
+            namespace,
+            &self.environment.settings.guarded,
+        )
+    }
+
+    /// The warnings about a class as a whole, such as a value that nothing reads.
+    pub(crate) fn warnings(&self, name: &str) -> Vec<String> {
+        let class = self.catalog.get(name).and_then(|class| self.catalog.parsed(&class).compiled.ok());
+        let findings = class.iter().flat_map(|class| class.findings());
+        let warnings = findings.filter(|finding| !finding.is_error() && finding.item.is_none());
+        warnings.map(|warning| format!("NamespaceClass {name}: {warning}")).collect()
     }
 }
 

@@ -58,7 +58,7 @@ pub(crate) async fn check(
         let old = stored.get(*name).map(|class| items_of(name, class)).unwrap_or_default();
         for item in items {
             for mistake in schemas.check(item, kinds.scope(item.gvk())) {
-                if mistake.is_error() && old.iter().all(|other| other.manifest() != item.manifest()) {
+                if mistake.is_error() && old.iter().all(|other| !other.is_same_as(item)) {
                     blocked.push(BlockedItem::new(name, mistake));
                 } else {
                     notes.push(format!("NamespaceClass {name}: {mistake}"));

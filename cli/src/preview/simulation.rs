@@ -1,4 +1,4 @@
-//! Runs the operator's reconcile of one namespace against an API server that accepts everything.
+//! Runs the operator's reconcile of one namespace against an API server that accepts everything except bad values.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +21,7 @@ use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
 
 use super::existing::{Existing, ExistingObjects};
+use super::keys::ValueCheck;
 use super::roles::KnownRoles;
 
 /// The most passes of one simulation. Leaving a class takes two: one that waits, and one that removes.
@@ -51,6 +52,7 @@ impl Change {
 pub(crate) struct Simulation<'a> {
     situation: Situation,
     roles: KnownRoles,
+    values: Option<ValueCheck>,
     /// With the keys that were set on it.
     namespace: Cow<'a, WatchedNamespace>,
     /// Objects that an earlier simulation left behind.
@@ -71,9 +73,15 @@ pub(crate) struct Simulation<'a> {
 }
 
 impl<'a> Simulation<'a> {
-    pub(crate) fn new(situation: Situation, namespace: &'a WatchedNamespace, roles: KnownRoles) -> Self {
+    pub(crate) fn new(
+        situation: Situation,
+        namespace: &'a WatchedNamespace,
+        roles: KnownRoles,
+        values: Option<ValueCheck>,
+    ) -> Self {
         Self {
             roles,
+            values,
             binding: situation.observed.binding.clone(),
             situation,
             namespace: Cow::Borrowed(namespace),
@@ -246,6 +254,10 @@ struct Assumed<'s, 'a, F> {
 
 impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
     async fn send(&mut self, step: &Step) -> Outcome {
+        let Simulation { values, namespace, .. } = &*self.simulation;
+        if let Some(refusal) = values.as_ref().and_then(|values| values.refusal(step, namespace)) {
+            return Outcome::Refused(refusal);
+        }
         // The API server still has an object that was deleted here in order to create it again.
         let was_deleted =
             step.object().is_some_and(|it| self.simulation.changes.get(&it.identity) == Some(&Change::Deleted));

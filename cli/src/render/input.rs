@@ -1,50 +1,64 @@
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+//! Reads the classes and the namespaces to render.
 
-use anyhow::{Context, Result, bail};
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+use kube::core::{ObjectMeta, PartialObjectMetaExt};
+use nsclass_shared::names::NAMESPACE_NAME_LABEL;
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::class_of;
 use serde_json::Value;
 
-use super::Namespace;
-use crate::input::{self, Recursion, all_shown as shown};
+use super::Render;
+use crate::input::{self, Document, all_shown as shown};
+use crate::output::print_warning;
 
-/// The class to render, and the namespace to render it for.
+/// The UID for a namespace that has none in its file.
+const NO_UID: &str = "00000000-0000-0000-0000-000000000000";
+
 #[derive(Debug)]
 pub(super) struct Input {
-    pub(super) class_name: String,
-    /// The specs of this class and of those that it can include, by name.
-    pub(super) classes: BTreeMap<String, Value>,
-    pub(super) namespace: Namespace,
+    pub(super) classes: BTreeMap<String, Document>,
+    pub(super) namespaces: Vec<WatchedNamespace>,
 }
 
-/// Reads the class and the namespace, from two files or from one. Of several classes, it is the one that no other
-/// includes.
-pub(super) fn read(class: &[PathBuf], namespace: &[PathBuf], recursion: Recursion) -> Result<Input> {
-    let values =
-        |paths| input::read(paths, recursion).map(|all| all.into_iter().map(|it| it.value).collect::<Vec<_>>());
-    let (own, place) = (values(class)?, if namespace.is_empty() { class } else { namespace });
-    let others = (place != class).then(|| values(place)).transpose()?;
-    let mut classes = BTreeMap::new();
-    for found in own.iter().filter(|document| document["kind"] == "NamespaceClass") {
-        classes.insert(name(found, "NamespaceClass").with_context(|| shown(class))?, found["spec"].clone());
+impl Input {
+    pub(super) fn read(Render { class, namespace, recursion, strict, .. }: &Render) -> Result<Self> {
+        let (own, place) = (input::read(class, *recursion)?, if namespace.is_empty() { class } else { namespace });
+        let others = (place != class).then(|| input::read(place, *recursion)).transpose()?;
+        let classes = by_name("NamespaceClass", &own)?;
+        ensure!(!classes.is_empty(), "{}: there is no NamespaceClass in it", shown(class));
+        let namespaces = by_name("Namespace", others.as_ref().unwrap_or(&own))?;
+        ensure!(
+            !namespaces.is_empty() || (*strict && others.is_none()),
+            "{}: there is no Namespace in it",
+            shown(place)
+        );
+        let namespaces =
+            namespaces.values().map(|found| namespace_of(&found.value).with_context(|| found.place("metadata")));
+        Ok(Self { classes, namespaces: namespaces.collect::<Result<_>>()? })
     }
-    let is_included = |class: &Value| {
-        let mut includes = classes.values().filter_map(|spec| spec["includes"].as_array());
-        includes.any(|names| names.contains(&class["metadata"]["name"]))
-    };
-    let candidates = own.iter().filter(|document| !is_included(document));
-    let found = the_only("NamespaceClass", candidates).with_context(|| shown(class))?;
-    let class_name = name(found, "NamespaceClass").with_context(|| shown(class))?;
-    let found = the_only("Namespace", others.as_ref().unwrap_or(&own).iter()).with_context(|| shown(place))?;
-    Ok(Input { class_name, classes, namespace: namespace_of(found).with_context(|| shown(place))? })
+
+    /// The class for a single namespace, which needs no label then: the only one that no other class includes. Nothing if the namespace
+    /// requests one of the others.
+    pub(super) fn only_class(&self) -> Option<&str> {
+        let includes =
+            || self.classes.values().filter_map(|class| class.value["spec"]["includes"].as_array()).flatten();
+        let outer: Vec<_> = self.classes.keys().filter(|name| !includes().any(|included| included == *name)).collect();
+        let (&[class], [namespace]) = (&outer[..], &self.namespaces[..]) else { return None };
+        class_of(namespace).is_none_or(|label| label == class || !self.classes.contains_key(label)).then_some(class)
+    }
 }
 
-fn the_only<'a>(kind: &str, documents: impl Iterator<Item = &'a Value>) -> Result<&'a Value> {
-    let found: Vec<&Value> = documents.filter(|document| document["kind"] == kind).collect();
-    match found[..] {
-        [only] => Ok(only),
-        [] => bail!("there is no {kind} in it"),
-        _ => bail!("there are {} objects of kind {kind} in it; pass a file with only one", found.len()),
+fn by_name(kind: &str, documents: &[Document]) -> Result<BTreeMap<String, Document>> {
+    let mut all = BTreeMap::new();
+    for document in documents.iter().filter(|document| document.value["kind"] == kind) {
+        let name = name(&document.value, kind).with_context(|| document.place(""))?;
+        if let Some(earlier) = all.insert(name.clone(), document.clone()) {
+            print_warning(&format!("{}: a later document replaces {kind} {name}", earlier.place("")));
+        }
     }
+    Ok(all)
 }
 
 fn name(object: &Value, kind: &str) -> Result<String> {
@@ -52,7 +66,7 @@ fn name(object: &Value, kind: &str) -> Result<String> {
     Ok(name.with_context(|| format!("the {kind} has no metadata.name"))?.to_owned())
 }
 
-fn namespace_of(object: &Value) -> Result<Namespace> {
+fn namespace_of(object: &Value) -> Result<WatchedNamespace> {
     let map = |field: &str| {
         let value = &object["metadata"][field];
         if value.is_null() {
@@ -60,10 +74,15 @@ fn namespace_of(object: &Value) -> Result<Namespace> {
         }
         serde_json::from_value(value.clone()).with_context(|| format!("metadata.{field}: not a map of strings"))
     };
-    Ok(Namespace {
-        name: name(object, "Namespace")?,
-        uid: object["metadata"]["uid"].as_str().map(str::to_owned),
-        labels: map("labels")?,
-        annotations: map("annotations")?,
-    })
+    let (name, mut labels) = (name(object, "Namespace")?, map("labels")?);
+    // The API server adds this label.
+    labels.insert(NAMESPACE_NAME_LABEL.to_owned(), name.clone());
+    let metadata = ObjectMeta {
+        name: Some(name),
+        uid: Some(object["metadata"]["uid"].as_str().unwrap_or(NO_UID).to_owned()),
+        labels: Some(labels),
+        annotations: Some(map("annotations")?),
+        ..ObjectMeta::default()
+    };
+    Ok(metadata.into_response_partial())
 }

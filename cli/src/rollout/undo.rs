@@ -7,6 +7,7 @@ use anyhow::{Context, Result, bail};
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, Revision};
+use nsclass_shared::wanted::spec_of_revision;
 use serde_json::Value;
 
 use super::{Class, classes, manifest, object, revisions, specs};
@@ -72,7 +73,7 @@ async fn read(client: &Client, names: impl Iterator<Item = &String>, live: &mut 
 }
 
 fn has_spec(class: &DynamicObject, spec: &Value) -> bool {
-    class.data["spec"] == with_other_fields(spec.clone(), class)
+    spec_of_revision(&class.data["spec"]) == spec_of_revision(spec)
 }
 
 /// The spec of a revision, with the fields of the class that are in no revision.
@@ -117,4 +118,18 @@ async fn restore(client: &Client, of: &str, class: &DynamicObject, spec: &Value,
         }
     }
     Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn c74_a_class_with_integers_has_the_revision_in_which_they_are_quoted() {
+        let spec = |cpu: Value| json!({ "values": { "cpu": cpu }, "inputs": { "cpu": { "default": cpu } } });
+        let class = serde_json::from_value(object("team", &spec(json!(8)))).unwrap();
+        assert!(has_spec(&class, &spec(json!("8"))) && !has_spec(&class, &spec(json!("9"))));
+    }
 }

@@ -87,7 +87,7 @@ fn all_errors_are_printed_together_and_no_objects() {
     let (code, objects, errors) = render(directory.path(), &["-f", "class.yaml", "-n", "namespace.yaml"], "");
     assert_eq!((code, objects.as_str()), (1, ""));
     insta::assert_snapshot!(errors, @r#"
-    error: spec.resources[0].data.team (v1/ConfigMap about): ".Namespace.Lables.team" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false" (RenderFailed)
+    error: spec.resources[0].data.team (v1/ConfigMap about): ".Namespace.Lables.team" is not a variable (at character 4); the variables are .Namespace.Name, .Namespace.UID, .Namespace.Labels.<key>, .Namespace.Annotations.<key>, .Class.Name, .Inputs.<name in spec.inputs> and .Values.<key of spec.values>; for literal braces write {{ "{{" }}, or annotate the item with nsclass.io/template: "false" (RenderFailed)
     error: spec.resources[1].metadata.ownerReferences (rbac.authorization.k8s.io/v1/ClusterRole "reader-{{ .Namespace.Name }}"): a class cannot set it: the binding owns the objects of a class; remove the field (InvalidManifest)
     "#);
 }
@@ -189,4 +189,78 @@ fn a19_a_wrong_field_or_kind_gets_a_warning_without_a_cluster() {
             .starts_with("warning: spec.resources[0].date (v1/ConfigMap about): unknown field (did you mean data?)")
     );
     assert!(lines[1].starts_with("warning: spec.resources[1].kind") && lines[1].contains("did you mean ClusterRole?"));
+}
+
+const WITH_INPUTS: &str = "apiVersion: nsclass.io/v1alpha1
+kind: NamespaceClass
+metadata: { name: team }
+spec:
+  namespaceSelector: { matchLabels: { var.nsclass.io/tenant: web } }
+  values: { pods: 10 }
+  inputs:
+    cpu: { type: quantity, default: 8, enum: [8, 500m] }
+  resources:
+  - apiVersion: v1
+    kind: ResourceQuota
+    metadata: { name: compute }
+    spec:
+      hard:
+        cpu: '{{ .Inputs.cpu }}'
+        pods: '{{ .Values.pods }}'
+        services: '{{ .Namespace.Labels.var.nsclass.io/services | default \"1\" | int }}'
+        memory: '{{ .Namespace.Labels.var.nsclass.io/memory | default \"1Gi\" }}'
+";
+
+/// Renders for the namespaces `ns-0`, `ns-1` and so on, which have these labels.
+fn render_for(classes: &str, labels: &[&str], flags: &[&str]) -> (i32, String, String) {
+    let namespace =
+        |(index, labels)| format!("---\nkind: Namespace\nmetadata: {{ name: ns-{index}, labels: {{ {labels} }} }}\n");
+    let namespaces: String = labels.iter().enumerate().map(namespace).collect();
+    render(Path::new("."), &[&["-f", "-"], flags].concat(), &format!("{classes}{namespaces}"))
+}
+
+#[test]
+fn each_namespace_gets_the_class_of_its_label_or_of_a_selector() {
+    let classes = format!("{CLASS}---\n{WITH_INPUTS}");
+    let labels = ["nsclass.io/name: std, team: blue", "var.nsclass.io/tenant: web", ""];
+    let (code, objects, errors) = render_for(&classes, &labels, &["--strict"]);
+    assert_eq!((code, errors.as_str()), (0, "note: Namespace ns-2 has no class\n"));
+    assert!(
+        objects.contains("# Namespace ns-0: v1/ConfigMap") && objects.contains("# Namespace ns-1: v1/ResourceQuota"),
+        "{objects}"
+    );
+    let (code, objects, errors) = render_for(&classes, &["nsclass.io/name: teem", labels[1]], &[]);
+    assert_eq!((code, objects.as_str()), (1, ""));
+    assert_eq!(errors, "error: Namespace ns-0: NamespaceClass teem is not in the files; did you mean team?\n");
+    assert_eq!(render_for(&classes, &[], &["--strict"]), (0, String::new(), String::new()));
+}
+
+#[test]
+fn c121_a_bad_value_is_named_once_with_its_key() {
+    for key in ["var.nsclass.io/cpu", "var.nsclass.io/memory"] {
+        let (code, objects, errors) = render_for(WITH_INPUTS, &[&format!("{key}: lots")], &[]);
+        assert_eq!((code, objects.as_str(), errors.matches("lots").count()), (1, "", 1), "{errors}");
+        assert!(errors.contains(&format!("the label {key}")), "{errors}");
+    }
+    let (code, _, errors) = render_for(&WITH_INPUTS.replace("pods: 10", "pods: 1.5"), &[""], &[]);
+    assert!(code == 1 && errors.contains("spec.values.pods") && errors.contains("quotes"), "{errors}");
+}
+
+#[test]
+fn c123_slips_and_changed_spellings_fail_only_a_strict_check() {
+    for (right, wrong, labels, words) in [
+        ("", "", "var.nsclass.io/cpus: 500m", "did you mean var.nsclass.io/cpu?"),
+        ("", "", "nsclass.io/name: teem", "did you mean team?"),
+        ("", "", "nsclass.io/nmae: team", "did you mean nsclass.io/name?"),
+        ("default: 8", "default: 8, requried: true", "", "requried: unknown field; did you mean required?"),
+        ("pods: 10", "pods: 1_000", "", "input:6: spec.values.pods: YAML reads 1_000 as 1000"),
+        ("default: 8", "default: 010", "", "spec.inputs.cpu.default: YAML reads 010 as 8"),
+        ("500m", "0x10", "", "spec.inputs.cpu.enum: YAML reads 0x10 as 16"),
+        ("inputs:", "inputs:\n    a.b: { default: yes }", "", "YAML reads yes as true"),
+    ] {
+        let class = WITH_INPUTS.replacen(right, wrong, 1);
+        assert_eq!(render_for(&class, &[labels], &[]).0, 0, "{words}");
+        let (code, objects, errors) = render_for(&class, &[labels], &["--strict"]);
+        assert!(code == 1 && objects.is_empty() && errors.contains(words), "{words}: {errors}");
+    }
 }

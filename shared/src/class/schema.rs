@@ -7,6 +7,7 @@ mod compiled;
 mod document;
 mod fields;
 mod kind;
+mod rendered;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -101,6 +101,7 @@ async fn c80_a_class_that_the_api_server_refuses_fails_with_file_and_line() -> R
         ("spec:", "spec:\n  rollout:\n    step: [1]", 6),
         ("spec:", "spec:\n  rollout: { steps: [200%] }", 4),
         ("spec:", "spec:\n  drift: repair", 5),
+        ("spec:", "spec:\n  values: { cpu: 1.5 }", 5),
         ("spec:", "spec:\n  includes: []", 5),
         ("spec:", "spec:\n  includes: [a, a]", 5),
         ("spec:", "spec:\n  optOutDelay: 3d", 4),
@@ -120,6 +121,7 @@ async fn c80_a_class_that_the_api_server_refuses_fails_with_file_and_line() -> R
 async fn c84_a_plan_for_a_pull_request_says_only_what_it_knows_and_text_stays_text() -> Result<()> {
     let terminal = Terminal::open("pull").await?;
     let world = World::new(terminal.cp, "pull");
+    terminal.cp.apply_yaml(&serde_saphyr::from_multiple::<Value>(OBJECTS)?[1].to_string()).await?;
     for short in ["a", "b", "c"] {
         world.namespace(short).of_class("std").annotation("note", "<h1>`[a](b)\u{1b}").create().await?;
     }
@@ -148,5 +150,37 @@ async fn c84_a_plan_for_a_pull_request_says_only_what_it_knows_and_text_stays_te
     let lines: Vec<&str> = said.lines().filter(|line| line.contains("<h1>")).collect();
     ensure!(matches!(lines[..], [line] if line.starts_with("- blocked: `` ") && line.ends_with(" ``")), "{said}");
     ensure!(!said.contains('\u{1b}'), "{said}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c121_a_plan_tells_a_good_new_namespace_from_a_bad_one_and_explain_lists_inputs() -> Result<()> {
+    let terminal = Terminal::open("inputs").await?;
+    let world = World::new(terminal.cp, "inputs");
+    let class = json!({
+        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": world.name("std") },
+        "spec": {
+            "inputs": { "cpu": { "default": 8, "description": "Cores of the team" } },
+            "namespaceMetadata": { "labels": { "level": "high" } },
+            "resources": [{
+                "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute" },
+                "spec": { "hard": { "cpu": "{{ .Inputs.cpu }}" } },
+            }],
+        },
+    });
+    for (cpu, code, words) in [("2", 0, "does not exist yet"), ("lots", 3, "the label var.nsclass.io/cpu")] {
+        let labels = json!({ "nsclass.io/name": world.name("std"), "var.nsclass.io/cpu": cpu });
+        let namespace = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": world.name("new"), "labels": labels } });
+        terminal.write("new.json", format!("{class}{namespace}"))?;
+        says(&terminal.nsclass("plan -f @/new.json --check --fail-on blocked").exits_with(code).await?, &[words])?;
+    }
+
+    terminal.cp.apply_yaml(&class.to_string()).await?;
+    world.namespace("a").of_class("std").annotation("var.nsclass.io/cpus", "2").create().await?;
+    let explain = |more: &str| terminal.nsclass(&format!("explain {}{more}", world.name("a")));
+    let words = ["ok cpu: \"8\" (default)", "Cores of the team", "did you mean var.nsclass.io/cpu?"];
+    says(&explain("").exits_with(1).await?, &words)?;
+    let data: Value = serde_json::from_str(&explain(" -o json").exits_with(1).await?)?;
+    ensure!(data["inputs"][0]["value"] == "8" && data["inputs"][0]["source"] == "default", "{data}");
     Ok(())
 }

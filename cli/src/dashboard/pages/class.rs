@@ -116,6 +116,7 @@ fn items(view: &View<'_>, class: &Class) -> Markup {
             ul.rows {
                 @for [kind, name] in &class.items { li.row { strong { (name) } span.kind { (kind) } } }
                 @for key in &class.values { li.row { strong { (key) } span.kind { "value" } } }
+                @for key in &class.inputs { li.row { strong { (key) } span.kind { "input" } } }
                 @for name in &class.includes {
                     li { a.row href=(view.class(name)) { strong { (name) } span.kind { "included class" } } }
                 }

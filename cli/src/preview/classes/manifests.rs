@@ -19,6 +19,7 @@ use nsclass_shared::wanted::{Target, Version, last_applied};
 use serde_json::Value;
 
 use super::Classes;
+use crate::preview::keys::variables;
 
 /// Stands for the name of a namespace. It is short, and valid wherever a real name is.
 const ANY_NAME: &str = "zz9zz";
@@ -94,7 +95,7 @@ impl Classes<'_> {
     pub(crate) fn lacking_keys(&self, version: &Version, namespace: &WatchedNamespace) -> Vec<String> {
         let Some(class) = version.class() else { return Vec::new() };
         let target = Target::of(namespace, None);
-        let variables = Variables::live(target.name, target.uid, target.labels, namespace.annotations(), class.name());
+        let variables = variables(namespace, class);
         let withheld =
             version.rendered(target, &self.environment.lookups(namespace), &self.environment.settings).withheld;
         let items = class.items().iter().filter(|item| withheld.iter().any(|it| it.item == *item.item_ref()));
@@ -175,6 +176,17 @@ impl Classes<'_> {
     }
 
     /// The item that an object of a namespace comes from.
+    pub(crate) fn item<'v>(
+        &self,
+        version: &'v Version,
+        namespace: &WatchedNamespace,
+        object: &ObjectIdentity,
+    ) -> Option<&'v CompiledItem<'v>> {
+        let class = version.class()?;
+        class.item_for(object, &variables(namespace, class), &self.environment.settings.guarded)
+    }
+
+    /// Where the fields of such an object come from.
     pub(crate) fn origin(
         &self,
         version: &Version,

@@ -18,30 +18,39 @@ const CHECKED_ELSEWHERE: [&str; 3] = ["apiVersion", "kind", "metadata"];
 
 /// The first mistakes in the fields of an item, as errors.
 pub(super) fn check(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding> {
+    let error =
+        |Mistake { path, message, remedy }| item.item_ref().error(Reason::InvalidManifest, &path, message, remedy);
+    mistakes(item, None, document).into_iter().map(error).collect()
+}
+
+/// The first mistakes in an item, or the first wrong values in an object that was `rendered` from it.
+pub(super) fn mistakes(item: &CompiledItem<'_>, rendered: Option<&Json<'_>>, document: &Document) -> Vec<Mistake> {
     let shape = document.kinds.get(item.gvk()).and_then(|name| document.shapes.get(name));
-    let (Some(Shape::Map { fields, others }), Json::Map(manifest)) = (shape, item.manifest()) else {
+    let (Some(Shape::Map { fields, others }), Json::Map(manifest)) = (shape, rendered.unwrap_or(item.manifest()))
+    else {
         return Vec::new();
     };
-    let is_template = metadata::is_template(item.manifest());
-    let mut walk = Walk { document, is_template, repeats: item.repeats(), path: Vec::new(), mistakes: Vec::new() };
+    let only_values = rendered.is_some();
+    let is_template = rendered.is_none() && metadata::is_template(item.manifest());
+    let mut walk =
+        Walk { document, is_template, only_values, repeats: item.repeats(), path: Vec::new(), mistakes: Vec::new() };
     for (key, value) in manifest.iter().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
         walk.entry(key, value, fields, others.as_deref());
     }
-    let error =
-        |Mistake { path, message, remedy }| item.item_ref().error(Reason::InvalidManifest, &path, message, remedy);
-    walk.mistakes.into_iter().map(error).collect()
+    walk.mistakes
 }
 
-struct Mistake {
-    path: FieldPath,
+pub(super) struct Mistake {
+    pub(super) path: FieldPath,
     /// It has the nearest word, because a warning of the API server has no room for the remedy.
-    message: String,
+    pub(super) message: String,
     remedy: &'static str,
 }
 
 struct Walk<'a> {
     document: &'a Document,
     is_template: bool,
+    only_values: bool,
     repeats: &'a [Repeat],
     /// Borrowed, because few paths are reported.
     path: Vec<At<'a>>,
@@ -61,6 +70,7 @@ impl<'a> Walk<'a> {
         self.path.push(At::Key(key));
         match fields.iter().find(|(name, _)| name == key).map(|(_, shape)| shape).or(others) {
             Some(shape) => self.value(value, shape),
+            None if self.only_values => {}
             None if key == FOR_EACH_ANNOTATION => self.report("use {{ .Item }}, or remove the key", || {
                 "repeats only an element of a list that uses .Item".to_owned()
             }),

@@ -11,6 +11,7 @@ mod guide;
 mod lock;
 mod markdown;
 mod reference;
+mod schemas;
 mod tree;
 mod yaml;
 
@@ -35,6 +36,7 @@ struct Generator {
 
 const GENERATORS: &[Generator] = &[
     Generator { dir: "deploy/crds", files: crds::files },
+    Generator { dir: "deploy/schemas", files: schemas::files },
     Generator { dir: "deploy/policies", files: lock::policy },
     Generator { dir: "deploy/chart/files/crds", files: crds::files },
     Generator { dir: "deploy/chart/files/policies", files: chart::policies },

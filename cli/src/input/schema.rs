@@ -27,7 +27,7 @@ static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
 });
 
 /// Each error, as `PATH: WHAT`.
-pub(super) fn errors(class: &Value) -> Vec<String> {
+pub(crate) fn errors(class: &Value) -> Vec<String> {
     let mut errors = Vec::new();
     check(class, &SCHEMA, "", &mut errors);
     let is_label = |part: &str| {
@@ -81,8 +81,12 @@ fn problem(value: &Value, schema: &Value) -> Option<String> {
         Value::Bool(_) => ("boolean", 0, ""),
         _ => ("", 0, ""),
     };
+    let quotes = if value.is_number() || value.is_boolean() { "; put the value in double quotes" } else { "" };
+    if schema["x-kubernetes-int-or-string"] == true && !value.is_string() && !value.is_i64() {
+        return Some(format!("must be a string or an integer{quotes}"));
+    }
     if let Some(wanted) = schema["type"].as_str().filter(|wanted| *wanted != kind) {
-        return Some(format!("must be of type {wanted}"));
+        return Some(format!("must be of type {wanted}{}", if wanted == "string" { quotes } else { "" }));
     }
     if let Some(allowed) = schema["enum"].as_array().filter(|allowed| !allowed.contains(value)) {
         return Some(format!("must be {}", allowed.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" or ")));

@@ -1,0 +1,83 @@
+//! What is wrong with the labels and annotations of a namespace.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use kube::ResourceExt;
+use nsclass_shared::api::Host;
+use nsclass_shared::class::CompiledClass;
+use nsclass_shared::class::guarded::GuardedKeys;
+use nsclass_shared::class::keys::{ClassKeys, KeyCatalog, Slip};
+use nsclass_shared::class::schema::{Schemas, nearest};
+use nsclass_shared::class::variables::Variables;
+use nsclass_shared::names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, PROTECTED_LABEL};
+use nsclass_shared::plan::{Refusal, Step};
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::text::first_few;
+use nsclass_shared::wanted::{Catalog, Target, Version};
+
+/// The type of a built-in field never changes, so these can judge values for every version of Kubernetes.
+pub(crate) static SCHEMAS: LazyLock<Schemas> = LazyLock::new(Schemas::compiled_in);
+
+pub(crate) fn variables<'a>(namespace: &'a WatchedNamespace, class: &'a CompiledClass<'_>) -> Variables<'a> {
+    let Target { name, uid, labels, .. } = Target::of(namespace, None);
+    Variables::live(name, uid, labels, namespace.annotations(), class.name())
+}
+
+/// The keys that each class reads.
+pub(crate) struct ReadKeys(Vec<ClassKeys>);
+
+impl ReadKeys {
+    pub(crate) fn of(catalog: &impl Catalog) -> Self {
+        let classes = catalog.all().into_iter().filter_map(|class| catalog.parsed(&class).compiled.ok());
+        Self(classes.map(|class| ClassKeys::of(&class)).collect())
+    }
+
+    pub(crate) fn slips(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<Slip> {
+        KeyCatalog::from_iter(&self.0).slips(class, namespace.labels(), namespace.annotations(), guarded)
+    }
+}
+
+/// Names the key that was probably meant to be the class label.
+pub(crate) fn mistyped_class_label(namespace: &WatchedNamespace) -> Option<String> {
+    if namespace.labels().contains_key(CLASS_LABEL) {
+        return None;
+    }
+    if namespace.annotations().contains_key(CLASS_LABEL) {
+        return Some(format!("{CLASS_LABEL} is an annotation here; did you mean a label?"));
+    }
+    let labels = namespace.labels().keys().map(String::as_str).filter(|key| !key.starts_with(GUARDED_PREFIX));
+    let written = nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key)))?;
+    Some(format!("it has the label {written}; did you mean {CLASS_LABEL}?"))
+}
+
+/// Refuses the writes of a simulation that have a bad value. The API server would too, but it cannot name the key.
+pub(crate) struct ValueCheck {
+    pub(super) version: Version,
+    pub(super) guarded: GuardedKeys,
+}
+
+impl ValueCheck {
+    pub(super) fn refusal(&self, step: &Step, namespace: &WatchedNamespace) -> Option<Refusal> {
+        let class = self.version.class()?;
+        let variables = variables(namespace, class);
+        let errors = match step {
+            Step::Apply { object, manifest, .. } => SCHEMAS.check_rendered(
+                class.item_for(&object.identity, &variables, &self.guarded)?,
+                manifest,
+                &variables,
+            ),
+            Step::Replace { object, .. } if Host::of(&object.identity) == Some(Host::Namespace) => {
+                // A level that no key is behind is left to the API server, like a constant one.
+                let none = BTreeMap::new();
+                let without_keys = Variables::live(variables.namespace(), "", &none, &none, class.name());
+                let mut errors = class.check_security_levels(&variables);
+                errors.retain(|error| !class.check_security_levels(&without_keys).contains(error));
+                errors
+            }
+            _ => return None,
+        };
+        let sentences = errors.iter().map(|error| format!("{}: {}; {}", error.path, error.message, error.remedy));
+        Some(Refusal { reason: errors.first()?.reason, message: first_few(sentences, ". ") })
+    }
+}
