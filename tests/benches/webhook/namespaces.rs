@@ -20,7 +20,8 @@ pub(crate) async fn measure(cp: &ControlPlane, world: &World) -> Result<()> {
     world.namespace("control").create().await?;
     ask_about_namespaces(cp, &format!("https://{}/admit/namespaces", webhook.address()), files.ca()).await?;
     eventually("the webhook warns", async || {
-        ensure!(is_warned(world, "member?dryRun=All", "lots").await?, "no warning");
+        is_warned(world, "member", "8").await?;
+        ensure!(is_warned(world, "member", "lots").await?, "no warning");
         Ok(())
     })
     .await?;
