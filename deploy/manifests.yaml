@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -38,10 +38,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -66,10 +66,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -88,10 +88,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -124,10 +124,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -138,10 +138,10 @@ metadata:
   name: nsclass-config
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -200,10 +200,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -351,6 +351,41 @@ data:
         scope: Cluster
       sideEffects: None
       timeoutSeconds: 3
+    - admissionReviewVersions:
+      - v1
+      clientConfig:
+        service:
+          name: nsclass-webhook
+          path: /admit/namespaces
+          port: 443
+      failurePolicy: Ignore
+      matchConditions:
+      - expression: request.operation != 'UPDATE' || object.metadata.?labels != oldObject.metadata.?labels
+          || object.metadata.?annotations != oldObject.metadata.?annotations
+        name: keys-changed
+      matchPolicy: Equivalent
+      name: namespaces.nsclass.io
+      objectSelector:
+        matchExpressions:
+        - key: nsclass.io/name
+          operator: Exists
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+          - kube-system
+      rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - namespaces
+        scope: Cluster
+      sideEffects: None
+      timeoutSeconds: 1
 
 ---
 # Source: nsclass/templates/cluster/crds.yaml
@@ -364,8 +399,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -630,8 +665,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -886,8 +921,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1245,8 +1280,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1420,8 +1455,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1631,8 +1666,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -1747,9 +1782,58 @@ spec:
                 minItems: 1
                 type: array
                 x-kubernetes-list-type: set
+              inputs:
+                additionalProperties:
+                  description: The declaration of one input.
+                  properties:
+                    default:
+                      description: 'The value for a namespace without the key: a string,
+                        an integer, a boolean or a list. It can use `.Values.<key>`.
+                        That of a list, or of a string without `enum`, can also use
+                        `.Namespace.Name`. It never replaces a bad value.'
+                      x-kubernetes-preserve-unknown-fields: true
+                    description:
+                      description: What the input is for. `nsclass explain` shows
+                        it.
+                      maxLength: 1024
+                      type: string
+                    enum:
+                      description: The only values that are allowed, as strings or
+                        integers. A list cannot have this.
+                      items:
+                        anyOf:
+                        - {}
+                        - {}
+                        maxLength: 4096
+                        x-kubernetes-int-or-string: true
+                      maxItems: 100
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    required:
+                      description: Whether each namespace must have the key. A required
+                        input cannot have a default.
+                      type: boolean
+                    type:
+                      description: 'What a value must be: `string` (the default),
+                        `integer`, `boolean`, `quantity` or `list`.'
+                      enum:
+                      - string
+                      - integer
+                      - boolean
+                      - quantity
+                      - list
+                      type: string
+                  type: object
+                description: What this class takes from each namespace, at most 100.
+                  The input NAME is the annotation or label `var.nsclass.io/NAME`,
+                  which tenants cannot set. Items and `namespaceMetadata` use it as
+                  `.Inputs.NAME`. An item that reads a bad value is not applied.
+                maxProperties: 100
+                type: object
               namespaceMetadata:
                 description: |-
-                  Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values cannot contain variables. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
+                  Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values can use variables that tenants cannot set. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
 
                   If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
                 properties:
@@ -1845,9 +1929,9 @@ spec:
                     && self != '' && duration(self) <= duration('720h')
               resources:
                 description: |-
-                  The manifests of the objects that each namespace of the class gets: at most 100 items and 1 MiB in total, including those of `includes`. Two items cannot be the same object (group, kind and name). Their order does not matter. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
+                  The manifests of the objects that each namespace of the class gets: at most 100 items and 1 MiB in total, including those of `includes`. If several items are for the same object (group, kind, namespace and name), the first whose `nsclass.io/when` matches is used. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
 
-                  String values can contain variables in double braces: `.Namespace.Name`, `.Namespace.UID`, `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default for a label or annotation that some namespaces do not have: `{{ .Namespace.Labels.tier | default "small" }}`. If the expression is the whole value, it can end in `| int` or `| bool` to produce a number or a boolean.
+                  String values can contain variables in double braces: `.Inputs.<name>`, `.Values.<key>`, `.Namespace.Name`, `.Namespace.UID`, `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default for a label or annotation that some namespaces do not have: `{{ .Namespace.Labels.tier | default "small" }}`. If the expression is the whole value, it can end in `| int` or `| bool` to produce a number or a boolean.
                 items:
                   description: A Kubernetes manifest. apiVersion, kind and metadata.name
                     are required. Everything else is kept as written, and the API
@@ -1871,13 +1955,11 @@ spec:
                         does not replace variables in this item; nsclass.io/on-delete=Orphan
                         (or Delete) overrides onDelete of the class for this object;
                         nsclass.io/exact=true removes fields that others add to this
-                        object; nsclass.io/when=''var.nsclass.io/gpu in (small, large)''
-                        creates the object only in namespaces whose labels match;
-                        nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies
-                        that object; nsclass.io/keys=ca.crt copies only these keys;
-                        nsclass.io/for-each=var.nsclass.io/admins creates one object
-                        for each element of the list in that annotation or label of
-                        the namespace.'
+                        object; nsclass.io/when=''.Inputs.gpu in (small, large)''
+                        creates the object only in namespaces that match; nsclass.io/from=NAMESPACE/NAME
+                        on a Secret or ConfigMap copies that object; nsclass.io/keys=ca.crt
+                        copies only these keys; nsclass.io/for-each=.Inputs.admins
+                        creates one object for each element of the list in that input.'
                       properties:
                         name:
                           description: Name of the object. It can contain variables.
@@ -1995,11 +2077,15 @@ spec:
                 type: object
               values:
                 additionalProperties:
+                  anyOf:
+                  - {}
+                  - {}
                   maxLength: 4096
-                  type: string
+                  x-kubernetes-int-or-string: true
                 description: Constants that the items and `namespaceMetadata` of this
                   class use as `.Values.<key>`. At most 100, each with at most 4096
-                  characters.
+                  characters. Each is a string or an integer, so put booleans and
+                  decimal fractions in quotes.
                 maxProperties: 100
                 type: object
             type: object
@@ -2200,8 +2286,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2456,10 +2542,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2474,10 +2560,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2498,10 +2584,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2516,10 +2602,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2532,10 +2618,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2548,10 +2634,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2565,10 +2651,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2591,10 +2677,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2608,10 +2694,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2624,10 +2710,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2641,10 +2727,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2658,10 +2744,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2676,10 +2762,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2702,10 +2788,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2728,10 +2814,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2751,10 +2837,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -2806,7 +2892,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.4.0
+        image: nsclass:0.5.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -2851,10 +2937,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2904,7 +2990,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.4.0
+        image: nsclass:0.5.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -2956,10 +3042,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -2986,10 +3072,10 @@ metadata:
   name: nsclass-controller-default
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -3001,8 +3087,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3046,8 +3132,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3084,8 +3170,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3212,8 +3298,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3267,8 +3353,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3442,8 +3528,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3486,8 +3572,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3578,10 +3664,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -3601,9 +3687,13 @@ spec:
       hook.clientConfig.service.namespace == 'nsclass-system')
     reason: Forbidden
     message: the controller registers only the address of its own webhook
-  - expression: object.?webhooks.orValue([]).all(hook, hook.?rules.orValue([]).all(rule, rule.apiGroups == ['nsclass.io']))
+  - expression: >-
+      object.?webhooks.orValue([]).all(hook, hook.?rules.orValue([]).all(rule,
+      (rule.apiGroups == [''] && rule.resources == ['namespaces'] && rule.operations == ['CREATE', 'UPDATE'] &&
+      hook.failurePolicy == 'Ignore' && hook.timeoutSeconds == 1) ||
+      rule.apiGroups == ['nsclass.io']))
     reason: Forbidden
-    message: the controller registers webhooks only for the API group nsclass.io
+    message: the controller registers webhooks only for the API group nsclass.io, and for CREATE and UPDATE of namespaces with Ignore and a timeout of 1 s
 
 ---
 # Source: nsclass/templates/cluster/policies.yaml
@@ -3614,8 +3704,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3631,8 +3721,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3648,8 +3738,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3665,8 +3755,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3682,8 +3772,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3699,8 +3789,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3716,8 +3806,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: nsclass-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: nsclass-0.5.0
   name: nsclass-lock
 spec:
   matchResources:
@@ -3786,10 +3876,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.4.0
+    helm.sh/chart: nsclass-0.5.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: nsclass-default-own-webhook

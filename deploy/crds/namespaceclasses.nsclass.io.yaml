@@ -126,9 +126,56 @@ spec:
                   type: string
                   maxLength: 63
                   minLength: 1
+              inputs:
+                description: >-
+                  What this class takes from each namespace, at most 100. The input NAME is the
+                  annotation or label `var.nsclass.io/NAME`, which tenants cannot set. Items and
+                  `namespaceMetadata` use it as `.Inputs.NAME`. An item that reads a bad value is not
+                  applied.
+                type: object
+                additionalProperties:
+                  description: The declaration of one input.
+                  type: object
+                  properties:
+                    description:
+                      description: What the input is for. `nsclass explain` shows it.
+                      type: string
+                      maxLength: 1024
+                    type:
+                      description: "What a value must be: `string` (the default), `integer`, `boolean`, `quantity` or `list`."
+                      type: string
+                      enum:
+                      - string
+                      - integer
+                      - boolean
+                      - quantity
+                      - list
+                    default:
+                      description: "The value for a namespace without the key: a string, an integer, a boolean or a list. It can use `.Values.<key>`. That of a list, or of a string without `enum`, can also use `.Namespace.Name`. It never replaces a bad value."
+                      x-kubernetes-preserve-unknown-fields: true
+                    enum:
+                      description: >-
+                        The only values that are allowed, as strings or integers. A list cannot have
+                        this.
+                      type: array
+                      maxItems: 100
+                      minItems: 1
+                      x-kubernetes-list-type: atomic
+                      items:
+                        anyOf:
+                        - {}
+                        - {}
+                        maxLength: 4096
+                        x-kubernetes-int-or-string: true
+                    required:
+                      description: >-
+                        Whether each namespace must have the key. A required input cannot have a
+                        default.
+                      type: boolean
+                maxProperties: 100
               namespaceMetadata:
                 description: |-
-                  Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values cannot contain variables. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
+                  Labels and annotations that each namespace of the class gets itself, such as `pod-security.kubernetes.io/enforce`. Values can use variables that tenants cannot set. In the namespace, only users with the verb `manage` on its binding can change these keys. They are removed with the objects of the class.
 
                   If another field manager already set one of the keys to another value, that key is not set, and the binding names that manager. With `adoption: Adopt`, the class takes the key over. Keys under `nsclass.io`, guarded keys and labels that the operator's scope selects by are refused.
                 type: object
@@ -225,9 +272,9 @@ spec:
                     duration(self) <= duration('720h')
               resources:
                 description: |-
-                  The manifests of the objects that each namespace of the class gets: at most 100 items and 1 MiB in total, including those of `includes`. Two items cannot be the same object (group, kind and name). Their order does not matter. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
+                  The manifests of the objects that each namespace of the class gets: at most 100 items and 1 MiB in total, including those of `includes`. If several items are for the same object (group, kind, namespace and name), the first whose `nsclass.io/when` matches is used. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
 
-                  String values can contain variables in double braces: `.Namespace.Name`, `.Namespace.UID`, `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default for a label or annotation that some namespaces do not have: `{{ .Namespace.Labels.tier | default "small" }}`. If the expression is the whole value, it can end in `| int` or `| bool` to produce a number or a boolean.
+                  String values can contain variables in double braces: `.Inputs.<name>`, `.Values.<key>`, `.Namespace.Name`, `.Namespace.UID`, `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default for a label or annotation that some namespaces do not have: `{{ .Namespace.Labels.tier | default "small" }}`. If the expression is the whole value, it can end in `| int` or `| bool` to produce a number or a boolean.
                 type: array
                 maxItems: 100
                 minItems: 1
@@ -256,7 +303,7 @@ spec:
                       maxLength: 63
                       minLength: 1
                     metadata:
-                      description: "Name, labels and annotations of the object. These annotations are options for the operator: nsclass.io/template=false does not replace variables in this item; nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; nsclass.io/exact=true removes fields that others add to this object; nsclass.io/when='var.nsclass.io/gpu in (small, large)' creates the object only in namespaces whose labels match; nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; nsclass.io/keys=ca.crt copies only these keys; nsclass.io/for-each=var.nsclass.io/admins creates one object for each element of the list in that annotation or label of the namespace."
+                      description: "Name, labels and annotations of the object. These annotations are options for the operator: nsclass.io/template=false does not replace variables in this item; nsclass.io/on-delete=Orphan (or Delete) overrides onDelete of the class for this object; nsclass.io/exact=true removes fields that others add to this object; nsclass.io/when='.Inputs.gpu in (small, large)' creates the object only in namespaces that match; nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; nsclass.io/keys=ca.crt copies only these keys; nsclass.io/for-each=.Inputs.admins creates one object for each element of the list in that input."
                       type: object
                       required:
                       - name
@@ -365,11 +412,15 @@ spec:
               values:
                 description: >-
                   Constants that the items and `namespaceMetadata` of this class use as
-                  `.Values.<key>`. At most 100, each with at most 4096 characters.
+                  `.Values.<key>`. At most 100, each with at most 4096 characters. Each is a string or an
+                  integer, so put booleans and decimal fractions in quotes.
                 type: object
                 additionalProperties:
-                  type: string
+                  anyOf:
+                  - {}
+                  - {}
                   maxLength: 4096
+                  x-kubernetes-int-or-string: true
                 maxProperties: 100
           status:
             description: The state of the namespaces of this class. Only the controller writes it.

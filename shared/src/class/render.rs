@@ -29,6 +29,7 @@ use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name};
 use crate::identity::{GroupKind, Gvk, ObjectIdentity};
 use crate::kinds::{Kinds, Scope};
 pub(crate) use access::gives_access;
+pub(crate) use fallback::has_undecided_role;
 
 /// The result of rendering a class for a namespace.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -109,7 +110,16 @@ impl CompiledClass<'_> {
         kinds: &dyn Kinds,
         guarded: &GuardedKeys,
     ) -> Rendered {
-        Renderer { class: self, policy, kinds, guarded, today: *today, is_applied: &|_| false }.render(recorded)
+        Renderer {
+            class: self,
+            policy,
+            kinds,
+            guarded,
+            today: *today,
+            keys_in_binding: recorded.copied(),
+            is_applied: &|_| false,
+        }
+        .render(recorded)
     }
 
     /// [`Self::render_under`] the default policy.
@@ -164,6 +174,8 @@ pub(crate) struct Renderer<'a> {
     pub(crate) kinds: &'a dyn Kinds,
     pub(crate) guarded: &'a GuardedKeys,
     pub(crate) today: Variables<'a>,
+    /// The recorded keys, also those of the previous class. They show whether a bad value is new.
+    pub(crate) keys_in_binding: Option<Variables<'a>>,
     /// Whether exactly this object was applied last.
     pub(crate) is_applied: &'a dyn Fn(&RenderedObject) -> bool,
 }

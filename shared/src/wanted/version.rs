@@ -158,6 +158,7 @@ impl Version {
             kinds: lookups.kinds,
             guarded: &settings.guarded,
             today: target.variables(lookups, class.name()),
+            keys_in_binding: target.bound().and_then(|bound| target.recorded(bound)),
             is_applied: &|object| {
                 let only = Rendered { objects: vec![object.clone()], ..Rendered::default() };
                 as_last_applied(only, &target.owner(class)).iter().any(|object| target.has_applied(object))

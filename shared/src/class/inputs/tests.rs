@@ -6,7 +6,7 @@ use crate::class::finding::sentences;
 use crate::class::guarded::GuardedKeys;
 use crate::class::policy::Policy;
 use crate::class::render::Rendered;
-use crate::class::rights::change::{State, needed};
+use crate::class::rights::{State, needed};
 use crate::class::{CompiledClass, ReadClass, compose};
 use crate::testing::{Blue, config_map, group, role_binding, scope};
 use crate::wanted::ParsedClass;

@@ -68,7 +68,7 @@ fn c19_c69_a_list_is_guarded_and_names_its_objects() {
     for (item, words) in [
         (each("admins", "{{ .Item }}"), "only from a guarded key"),
         (each(".Namespace.Labels.admins", "{{ .Item }}"), "only from a guarded key"),
-        (each(".Namespace.Name", "{{ .Item }}"), "does not name a label"),
+        (each(".Namespace.Name", "{{ .Item }}"), "does not name an input, a label"),
         (each(ADMINS, "all"), "add {{ .Item }} to the name"),
         (config_map("{{ .Item }}", json!({})), ".Item needs a list"),
         (role_binding(json!([group("{{ .Namespace.Labels.a | sha256sum | trunc 3 }}")])), "guarded keys, not"),

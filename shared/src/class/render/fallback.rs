@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value;
+
 use super::attempt::{Attempt, Cause, Failure, Rejection};
 use super::object::{self, Made};
 use super::{NAME, Rendered, RenderedObject, Renderer, Withheld, access, gives_access, name, unnamed, values};
@@ -46,6 +48,7 @@ impl Renderer<'_> {
         for failure in failures {
             self.withhold(failure, recorded, &mut all);
         }
+        merge_undecided_role_bindings(&mut all.withheld);
         all.withheld.extend(rejected.into_iter().map(|(object, rejection)| withhold_rejected(object, rejection)));
         all.withheld.sort_by_key(|withheld| withheld.item.index);
         // What fails keeps its recorded values, but access follows its lists and conditions.
@@ -59,7 +62,7 @@ impl Renderer<'_> {
         {
             copy_keys(&input.keys, Some(&self.today), &mut all.values);
         }
-        self.replace_bad_values(recorded, &mut all.values);
+        self.replace_bad_values(&mut all.values);
         all
     }
 
@@ -70,9 +73,9 @@ impl Renderer<'_> {
     }
 
     /// Puts the recorded keys in the place of bad ones. A bad value is never recorded, or the next rendering would trust it.
-    fn replace_bad_values(&self, recorded: Option<&Variables<'_>>, values: &mut Values) {
+    fn replace_bad_values(&self, values: &mut Values) {
         for used in self.class.inputs.iter().filter(|used| used.input.is_bad(&self.today)) {
-            copy_keys(&used.input.keys, recorded, values);
+            copy_keys(&used.input.keys, self.keys_in_binding.as_ref(), values);
         }
     }
 
@@ -101,7 +104,7 @@ impl Renderer<'_> {
         let today = item.variables(&self.today).at(element.as_deref());
         let recorded = recorded.map(|recorded| item.variables(recorded).at(element.as_deref()));
         let mut valid_values = self.class.values(&self.today);
-        self.replace_bad_values(recorded.as_ref(), &mut valid_values);
+        self.replace_bad_values(&mut valid_values);
         let failed = FailedItem { renderer: self, item, today, recorded, valid: today.with_recorded(&valid_values) };
 
         // What it keeps.
@@ -169,24 +172,39 @@ impl FailedItem<'_> {
         let recorded = self.values(&self.recorded.unwrap_or(*valid));
         let mut with_inputs = recorded.clone();
         copy_keys(item.inputs().into_iter().flat_map(|input| &input.keys), Some(valid), &mut with_inputs);
-        let (made, values) =
+        let (mut made, values) =
             Some(render(with_inputs)).filter(|(made, _)| made.object.is_some()).unwrap_or_else(|| render(recorded));
-        if self.is_known_to_fit() || self.gave_the_object(&made) { (made, values) } else { Default::default() }
+        if self.is_known_to_fit() || self.gave_the_object(&made) {
+            return (made, values);
+        }
+        // In doubt the object stays as it is, but groups can still leave a role binding.
+        let knows_subjects = renderer
+            .bad_inputs(item)
+            .iter()
+            .all(|input| input.kind != InputType::List || valid.keys_of(input) != [None, None]);
+        match &mut made.object {
+            Some(object) if is_role_binding(item.gvk()) && knows_subjects => object.manifest["roleRef"] = Value::Null,
+            _ => return Default::default(),
+        }
+        (made, values)
     }
 
-    /// Whether the recorded keys say that the namespace gets this item, and with which values. They do not if a bad value has no
-    /// recorded one: its default may never have been in use here. A role binding just loses the subjects that read such a value.
+    /// Whether the recorded keys say that the namespace gets this item, and with which values. For that, each bad value needs a recorded
+    /// one that is still allowed. A default may never have been in use here, and a value that the class has renamed would fall through
+    /// to the next item. A role binding just loses the subjects that read a value which it never had.
     fn is_known_to_fit(&self) -> bool {
         let Self { renderer, item, valid, .. } = self;
-        let is_harmless = |input: &Input| {
-            is_role_binding(item.gvk())
-                && input.kind != InputType::List
-                && item.condition_inputs().all(|other| **other != *input)
+        let is_known = |input: &Input| match valid.keys_of(input) {
+            [None, None] => {
+                is_role_binding(item.gvk())
+                    && input.kind != InputType::List
+                    && item.condition_inputs().all(|other| **other != *input)
+            }
+            [Some(annotation), Some(label)] if annotation != label && input.kind != InputType::List => false,
+            [Some(value), _] | [_, Some(value)] => input.allows(value),
         };
         let bad = renderer.bad_inputs(item);
-        bad.is_empty()
-            || (item.applies(valid, renderer.guarded) == Holds::Yes
-                && bad.into_iter().all(|input| valid.keys_of(input) != [None, None] || is_harmless(input)))
+        bad.is_empty() || (item.applies(valid, renderer.guarded) == Holds::Yes && bad.into_iter().all(is_known))
     }
 
     /// Whether the hash in the inventory proves that the object is from this item and the recorded keys.
@@ -208,6 +226,29 @@ impl FailedItem<'_> {
         let template = self.item.leaves().iter().find(|leaf| leaf.path.matches(&NAME)).map(|leaf| &leaf.template);
         let is_bad = template.is_some_and(|template| template.inputs().any(|input| input.is_bad(&self.today)));
         if is_bad { None } else { name(self.item, &self.today) }
+    }
+}
+
+/// Whether this is a role binding whose role a bad value leaves open. It is never applied, and only says which subjects may stay.
+pub(crate) fn has_undecided_role(manifest: &Value) -> bool {
+    manifest.get("roleRef") == Some(&Value::Null)
+        && manifest["apiVersion"].as_str().is_some_and(|version| version.starts_with(RBAC_GROUP))
+}
+
+/// Several items can be that of one role binding. If it is not known which, a subject stays while one of them names it.
+fn merge_undecided_role_bindings(withheld: &mut [Withheld]) {
+    for at in 0..withheld.len() {
+        let Some(object) = withheld[at].last.take_if(|object| has_undecided_role(&object.manifest)) else { continue };
+        let mut others = withheld.iter_mut().filter(|other| !other.withdrawn).filter_map(|other| other.last.as_mut());
+        match others.find(|other| other.identity == object.identity) {
+            Some(other) if has_undecided_role(&other.manifest) => {
+                let lists =
+                    [&*other, &object].into_iter().filter_map(|binding| binding.manifest["subjects"].as_array());
+                other.manifest["subjects"] = lists.flatten().cloned().collect();
+            }
+            Some(_) => {}
+            None => withheld[at].last = Some(object),
+        }
     }
 }
 

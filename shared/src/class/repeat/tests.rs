@@ -150,7 +150,7 @@ fn c19_c76_a_list_is_guarded_and_not_nested() {
     outer["spec"]["ingress"][0][FOR_EACH_ANNOTATION] = json!(ROBOTS);
     for (item, words) in [
         (role_binding(json!([each("admins", group("{{ .Item }}"))])), "only from a guarded key"),
-        (role_binding(json!([each("{{ .Item }}", group("a"))])), "does not name a label"),
+        (role_binding(json!([each("{{ .Item }}", group("a"))])), "does not name an input, a label"),
         (role_binding(json!([each(ADMINS, group("{{ .Item }}{{ .Namespace.Labels.a }}"))])), "guarded keys, not"),
         (role_binding(json!([each(ADMINS, group("system:{{ .Item }}"))])), "system user or group"),
         (role_binding(json!([each(ADMINS, group("{{ .Item }}")), group("{{ .Item }}")])), ".Item needs a list"),

@@ -3,6 +3,7 @@
 use super::{Pass, Stop};
 use crate::api::Host;
 use crate::class::rank::Rank;
+use crate::class::render::has_undecided_role;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::host;
 use crate::plan::live::role_binding::is_role_binding;
@@ -68,7 +69,7 @@ fn note_stuck_access<C>(pass: &mut Pass<'_, C>) {
             record.rank() == Rank::Grant && !situation.bad_values.is_empty() && !access.no_longer_gives(&record);
         let items = || access.waiting.iter().filter(|item| item.is_named(&record.identity));
         if (is_kept_grant || Rank::is_network_policy(&entry.group_kind()))
-            && items().all(|item| item.follows().is_none())
+            && items().all(|item| item.follows().is_none_or(|object| has_undecided_role(&object.manifest)))
             && let Some(item) = items().find(|item| item.reason == Reason::RenderFailed)
         {
             stuck.push((entry.identity(), Refusal { reason: item.reason, message: item.message.clone() }));

@@ -21,17 +21,21 @@ const YAML_LIST: &str = "- a";
 struct Size {
     /// Without one, it is required.
     default: Option<&'static str>,
+    /// The name of the largest size.
+    large: &'static str,
     allows_tiny: bool,
 }
 
 impl Size {
-    fn choices(self) -> &'static [&'static str] {
-        if self.allows_tiny { &["small", "large", "tiny"] } else { &["small", "large"] }
+    const FIRST: Self = Self { default: Some("large"), large: "large", allows_tiny: true };
+
+    fn choices(self) -> Vec<&'static str> {
+        ["small", self.large].into_iter().chain(self.allows_tiny.then_some("tiny")).collect()
     }
 
     /// The quota and the role binding `team` depend on the size, and the role binding `crew` does not.
     fn class(self) -> Value {
-        let large = json!({ "nsclass.io/when": ".Inputs.size=large" });
+        let large = json!({ "nsclass.io/when": format!(".Inputs.size={}", self.large) });
         let quota = |annotations: &Value, pods: u8| {
             json!({
                 "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute", "annotations": annotations },
@@ -76,12 +80,18 @@ fn event() -> impl Strategy<Value = Event> {
         (prop::bool::weighted(0.15), prop::option::weighted(0.8, select(values)))
             .prop_map(move |(is_label, value)| Event::Set { place: PLACES[usize::from(is_label)], name, value })
     };
-    let size = (prop::option::of(select(&["small", "large"][..])), any::<bool>());
+    let size = (0..3_usize, select(&["large", "large", "big"][..]), any::<bool>()).prop_map(
+        |(default, large, allows_tiny)| Size {
+            default: [None, Some("small"), Some(large)][default],
+            large,
+            allows_tiny,
+        },
+    );
     prop_oneof![
         3 => set("size", &["small", "large", "tiny", "Large"]),
         2 => set("cpu", &["2", "4", "lots"]),
         4 => set("admins", &["a", "b", "a,b", "b,c", "", YAML_LIST]),
-        3 => size.prop_map(|(default, allows_tiny)| Event::Declare(Size { default, allows_tiny })),
+        3 => size.prop_map(Event::Declare),
         1 => Just(Event::Undo),
     ]
 }
@@ -95,7 +105,7 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let size = Size { default: Some("large"), allows_tiny: true };
+        let size = Size::FIRST;
         let mut world = Self { operator: Operator::new(), declared: [size; 2] };
         world.server().create_namespace(&json!({ CLASS: "one" }));
         world.play(Event::Declare(size), None);
@@ -172,7 +182,7 @@ impl World {
 fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
     let bad: Vec<_> = ["admins", "cpu", "size"].into_iter().filter(|name| after.valid(name).is_none()).collect();
     let (size, cpu) = (after.valid("size"), after.valid("cpu"));
-    let (pods, role) = if size == Some("large") { (9, "view") } else { (1, "admin") };
+    let (pods, role) = if size == Some(after.declared[0].large) { (9, "view") } else { (1, "admin") };
     let list = after.keys("admins").into_iter().flatten().next().unwrap_or_default();
     let admins = if list == YAML_LIST { before.subjects(Item::Crew) } else { Some(list.to_owned()) };
     let had_access = before.object(Item::Crew).is_some();
@@ -180,11 +190,12 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
     let has_quota =
         after.object(Item::Quota).is_some_and(|quota| quota["spec"]["hard"] == json!({ "pods": pods, "cpu": cpu }));
     let follows_list = after.subjects(Item::Grant) == admins;
-    // The limit of C121: without a key, only the last apply shows which item gave the grant.
-    let is_reported =
-        |world: &World| world.keys("size") == [None, None] && world.says("AccessRemains", "RoleBinding team");
-    let may_be_unproved =
-        after.keys("size") == [None, None] && before.keys("admins") != after.keys("admins") && is_reported(before);
+    // The limit of C121: if it is not known which item gave the grant, groups only leave.
+    let is_named = |group: &str| admins.as_ref().is_some_and(|admins| admins.contains(group));
+    let [had, has] = [before, after].map(|world| world.subjects(Item::Grant).unwrap_or_default());
+    let is_reduced =
+        has.split(',').all(is_named) && had.split(',').filter(|group| is_named(group)).all(|group| has.contains(group));
+    let is_reported = size.is_none() && after.says("AccessRemains", "RoleBinding team");
     [
         (
             "valid keys give what the class says",
@@ -217,13 +228,13 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
         ),
         (
             "a grant outlasts its declaration",
-            size.is_none() && !has_other_size && before.role().is_some() && !may_be_unproved,
+            size.is_none() && !has_other_size && before.role().is_some(),
             after.role().is_some(),
         ),
         (
             "a kept grant follows its list, or that is reported",
             !bad.is_empty() && after.role().is_some(),
-            follows_list || is_reported(after),
+            follows_list || (is_reduced && is_reported),
         ),
     ]
 }
@@ -250,11 +261,9 @@ fn c121_a_bad_value_gives_no_access_and_removes_no_guardrail_in_every_history() 
 #[test]
 fn c121_a_grant_keeps_its_role_and_follows_its_list_when_its_default_is_taken_away() {
     let mut world = World::new();
-    for event in [
-        annotate("admins", "a,b"),
-        Event::Declare(Size { default: None, allows_tiny: true }),
-        annotate("admins", "b,c"),
-    ] {
+    for event in
+        [annotate("admins", "a,b"), Event::Declare(Size { default: None, ..Size::FIRST }), annotate("admins", "b,c")]
+    {
         world.play(event, None);
     }
     assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b,c")));
@@ -271,4 +280,36 @@ fn c121_a_group_leaves_although_a_value_is_bad_and_the_binding_is_lost() {
     world.server().binding = None;
     world.play(annotate("admins", "a"), None);
     assert_eq!(world.subjects(Item::Crew).as_deref(), Some("a"));
+}
+
+#[test]
+fn c121_a_value_that_an_edit_or_a_switch_renames_gives_no_other_role_and_locks_no_group_out() {
+    let renamed = Size { default: None, large: "big", ..Size::FIRST };
+    for is_switch in [false, true] {
+        let mut world = World::new();
+        world.play(annotate("admins", "a,b"), None);
+        world.play(annotate("size", "large"), None);
+        if is_switch {
+            let operator = &mut world.operator;
+            operator.classes.write("two", renamed.class(), operator.now);
+            world
+                .server()
+                .patch(&Host::Namespace.identity(NAMESPACE), &json!({ "metadata": { "labels": { CLASS: "two" } } }));
+            world.operator.reconcile_class("two", &world.operator.scope());
+        }
+        world.play(Event::Declare(renamed), None);
+        world.play(annotate("admins", "b,c"), None);
+        assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b")));
+        assert!(world.says("AccessRemains", "RoleBinding team"));
+    }
+}
+
+#[test]
+fn c121_a_grant_follows_its_list_under_a_stricter_enum() {
+    let mut world = World::new();
+    let stricter = Event::Declare(Size { allows_tiny: false, ..Size::FIRST });
+    for event in [annotate("admins", "a,b"), annotate("size", "tiny"), stricter, annotate("admins", "b,c")] {
+        world.play(event, None);
+    }
+    assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("admin"), Some("b,c")));
 }

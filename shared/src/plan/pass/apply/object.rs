@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::api::{Adoption, Drift, Immutable};
 use crate::class::rank::Rank;
+use crate::class::render::has_undecided_role;
 use crate::names::{ADOPT_FOR_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION};
 use crate::plan::input::exceptions::{names_object, released};
 use crate::plan::live::role_binding::is_role_binding;
@@ -147,7 +148,7 @@ pub(super) async fn apply(
 
 impl<C: Cluster> Object<'_, '_, C> {
     async fn attempt(&mut self, attempt: Attempt) -> Result<Applied, Break> {
-        if let Some(refusal) = self.lack_of_permit() {
+        if let Some(refusal) = self.own_refusal() {
             return Err(match self.after_failed_write(Outcome::Refused(refusal.clone())).await {
                 Break::Retry(_) => Break::Fail(refusal),
                 end => end,
@@ -425,10 +426,16 @@ impl<C: Cluster> Object<'_, '_, C> {
         ownership == Ownership::Ours || (ownership == Ownership::Foreign && self.is_usurped)
     }
 
-    /// Without its permit, an object in another namespace is treated as if the API server refused its manifest.
-    fn lack_of_permit(&self) -> Option<Refusal> {
-        let refusal = || Refusal { reason: Reason::ApplyFailed, message: "policy.permit no longer allows it".into() };
-        self.pass.situation.unpermitted.contains(&self.desired.identity).then(refusal)
+    /// Why the object is treated as if the API server refused its manifest. A role binding can then only lose subjects.
+    fn own_refusal(&self) -> Option<Refusal> {
+        let (reason, message) = if self.pass.situation.unpermitted.contains(&self.desired.identity) {
+            (Reason::ApplyFailed, "policy.permit no longer allows it")
+        } else if has_undecided_role(&self.desired.manifest) {
+            (Reason::RenderFailed, "it keeps its role, and gains no subject")
+        } else {
+            return None;
+        };
+        Some(Refusal { reason, message: message.into() })
     }
 
     fn repairs(&self) -> bool {

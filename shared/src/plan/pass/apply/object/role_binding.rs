@@ -52,7 +52,7 @@ impl<C: Cluster> Object<'_, '_, C> {
 
     /// Why the new role binding cannot work, unless tenants control that.
     async fn obstacle_to_new_role(&mut self) -> Option<Refusal> {
-        if let Some(refusal) = self.lack_of_permit() {
+        if let Some(refusal) = self.own_refusal() {
             return Some(refusal);
         }
         let role = role_of(&self.desired.manifest);
