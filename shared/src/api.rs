@@ -60,5 +60,5 @@ pub use window::{BadWindow, CommitWindow};
 
 /// A class with every field of its CRD.
 pub mod v1alpha1 {
-    pub use super::class::{ClassSpec, NamespaceClass};
+    pub use crate::api::class::{ClassSpec, NamespaceClass};
 }

@@ -220,7 +220,7 @@ fn render_for(classes: &str, labels: &[&str], flags: &[&str]) -> (i32, String, S
 }
 
 #[test]
-fn each_namespace_gets_the_class_of_its_label_or_of_a_selector() {
+fn c124_each_namespace_gets_the_class_of_its_label_or_of_a_selector() {
     let classes = format!("{CLASS}---\n{WITH_INPUTS}");
     let labels = ["nsclass.io/name: std, team: blue", "var.nsclass.io/tenant: web", ""];
     let (code, objects, errors) = render_for(&classes, &labels, &["--strict"]);
