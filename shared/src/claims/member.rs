@@ -9,7 +9,9 @@ use serde_json::{Value, json};
 use super::{ClaimReason, Decision, Home, Rules, Unlicensed, Write, home_of, life};
 use crate::api::{Assessment, NamespaceClaim};
 use crate::class::list;
-use crate::names::{CLAIMS_PREFIX, CLASS_LABEL, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL};
+use crate::names::{
+    CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL,
+};
 use crate::plan::is_suspended;
 use crate::scope::{Verdict, WatchedNamespace};
 use crate::wanted::class_of;
@@ -41,18 +43,24 @@ pub(super) fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace,
     if is_home(home) {
         copy_keys(namespace, home, rules);
     } else if home.creation_timestamp().zip(namespace.creation_timestamp()).is_some_and(|(home, own)| home <= own) {
-        copy_keys(namespace, &without_additions(home, namespace), rules);
+        copy_keys(namespace, &without_additions(home, namespace, rules), rules);
     }
 }
 
 /// The home with only those keys, and elements of lists, that the namespace has inherited.
-fn without_additions(home: &WatchedNamespace, namespace: &WatchedNamespace) -> WatchedNamespace {
+fn without_additions(home: &WatchedNamespace, namespace: &WatchedNamespace, rules: Rules<'_>) -> WatchedNamespace {
+    let specs = class_of(namespace).map(|class| rules.catalog.specs(class)).unwrap_or_default();
+    let has_default = |name: &str| specs.values().any(|spec| !spec["inputs"][name]["default"].is_null());
     let inherited = namespace.annotations().get(INHERITED_ANNOTATION).map_or("", String::as_str);
     let [labels, annotations] = [ResourceExt::labels, ResourceExt::annotations].map(|of| {
         let (theirs, own): (&BTreeMap<String, String>, _) = (of(home), of(namespace));
-        let common =
-            inherited.split(',').filter_map(|key| Some((key.to_owned(), common(own.get(key)?, theirs.get(key)?)?)));
-        Some(common.collect())
+        let kept = |key: &str| {
+            let own = own.get(key)?;
+            // Without its key, an input would get its default, which can give more.
+            let empty = || key.strip_prefix(GUARDED_PREFIX).is_some_and(has_default).then(String::new);
+            Some((key.to_owned(), theirs.get(key).and_then(|theirs| common(own, theirs)).or_else(empty)?))
+        };
+        Some(inherited.split(',').filter_map(kept).collect())
     });
     ObjectMeta { labels, annotations, ..ObjectMeta::default() }.into_response_partial()
 }

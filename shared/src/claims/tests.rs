@@ -284,6 +284,24 @@ fn c112_a_former_home_only_withdraws_unless_it_is_newer_than_the_namespace() {
     }
 }
 
+#[test]
+fn c112_a_former_home_gives_no_default_of_an_input() {
+    let (key, mut class) = ("var.nsclass.io/readers", class());
+    class["inputs"] = json!({ "readers": { "type": "list", "default": ["everyone"] } });
+    for value in [Some("b"), None] {
+        let mut home = home("cpu=9", &["blue--a"]);
+        merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ key: "a" }));
+        settle(&mut home, &class, 0);
+        home.members.get_mut("blue--a").unwrap().metadata.creation_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
+        let own = home.namespace.as_mut().unwrap();
+        own.metadata.creation_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
+        merge(own.labels_mut(), &json!({ "claims.nsclass.io/std": null }));
+        merge(own.annotations_mut(), &json!({ key: value }));
+        settle(&mut home, &class, 0);
+        assert_eq!(home.members["blue--a"].annotations()[key], "");
+    }
+}
+
 /// Changes the claim `blue--a`, whose class allows 9 hours. Returns the ttl of its namespace, the hour of its end, and the reason.
 fn push(home: &mut Home, ttl: &str, renewal: &str, hours: i64) -> String {
     let spec = &mut home.claims.get_mut("blue--a").unwrap().spec;
