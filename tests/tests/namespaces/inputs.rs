@@ -1,11 +1,13 @@
 //! A class with inputs, and typos in the keys of its namespace (class.md C120, C121).
 
 use anyhow::{Result, ensure};
+use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
+use nsclass_shared::api::NamespaceClassBinding;
 use nsclass_testkit::eventually;
 use serde_json::{Value, json};
 
-use super::classes::stage::{Stage, objects};
+use super::classes::stage::{Stage, follows, objects};
 
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
 
@@ -70,4 +72,29 @@ async fn c120_c121_a_bad_value_holds_back_first_access_keeps_the_quota_and_lets_
 
     annotate("open", Some("True")).await?;
     has("2", None).await
+}
+
+#[tokio::test]
+async fn c45_c121_a_lost_binding_hides_no_grant_although_every_item_fails() -> Result<()> {
+    let world = Stage::open("c121-lost").await?;
+    let grants = objects(&world, "shop", RBAC, "RoleBinding", "rolebindings");
+    let mut spec = class();
+    spec["resources"] = json!([spec["resources"][1]]);
+    spec["inputs"]["open"] = json!({});
+    spec["resources"][0]["metadata"]["annotations"]["nsclass.io/when"] = json!(".Inputs.open!=false");
+    let first = world.class("team", spec.clone()).await?;
+    let shop = world.namespace("shop").of_class("team").annotation("var.nsclass.io/admins", "devs");
+    shop.annotation("var.nsclass.io/open", "yes").create().await?;
+    follows(&world, "shop", &first).await?;
+    spec["inputs"]["open"] = json!({ "type": "boolean" });
+    world.class("team", spec).await?;
+    world.not_ready("shop", "RenderFailed").await?;
+    grants.get("admins").await?;
+
+    Api::<NamespaceClassBinding>::all(world.client()).delete(&world.name("shop"), &DeleteParams::default()).await?;
+    eventually("the role binding is gone", async || {
+        ensure!(grants.get_opt("admins").await?.is_none());
+        Ok(())
+    })
+    .await
 }

@@ -4,6 +4,7 @@ use super::{Pass, Stop};
 use crate::api::Host;
 use crate::class::rank::Rank;
 use crate::class::render::has_undecided_role;
+use crate::class::rights::RBAC_GROUP;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::host;
 use crate::plan::live::role_binding::is_role_binding;
@@ -41,9 +42,32 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
             pass.fail(Some(identity), Reason::Unrecorded, message.to_owned());
         }
     }
+    note_lost_binding(pass).await?;
     note_stuck_access(pass);
     pass.progress.report.failures.extend(known_problems(situation, pass.intent()));
     Ok(found)
+}
+
+/// A pass usually learns that the binding was lost when it applies an object that exists (class.md C45). A bad value can fail every
+/// item, and the grants would then stay unnoticed.
+async fn note_lost_binding(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
+    let Situation { observed, bad_values, .. } = pass.situation;
+    if observed.binding.is_some() || bad_values.is_empty() {
+        return Ok(());
+    }
+    let failed = pass.intent().rendering().into_iter().flat_map(|class| &class.waiting);
+    let failed = failed.filter(|item| item.kind.is(RBAC_GROUP, "RoleBinding"));
+    let grants: Vec<_> = failed
+        .filter_map(|item| Some(ObjectIdentity::new(&item.kind, Some(&observed.name), item.name.as_ref()?)))
+        .collect();
+    for identity in grants {
+        if let Ok(Some(live)) =
+            read_one(pass, ObjectRef { identity: identity.clone(), version: "v1".to_owned() }).await?
+        {
+            pass.progress.report.lost |= live.ownership(&identity, &observed.name, "") == Ownership::Ours;
+        }
+    }
+    Ok(())
 }
 
 /// The objects that an interrupted pass may have created, and that the class no longer has. Those that exist count for the pace
