@@ -6,7 +6,7 @@ use super::{Pass, Stop, apply};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::record::rules::Obstacles;
-use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Ownership, Waiting};
+use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Ownership, Refusal, Waiting};
 use crate::reason::Reason;
 
 /// What a pass knows about the guardrails.
@@ -36,6 +36,18 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     if guardrail_failed {
         pass.meet(Obstacles { guardrail_failed, ..pass.obstacles });
         pass.records.set_removal_begun(true);
+        note_kept_policies(pass);
+    }
+}
+
+/// An old network policy that a bad value keeps can allow traffic that the valid keys no longer do (class.md C121).
+fn note_kept_policies<C>(pass: &mut Pass<'_, C>) {
+    let Some(bad) = pass.situation.bad_values.first() else { return };
+    let why = Refusal { reason: Reason::RenderFailed, message: bad.to_string() };
+    for object in pass.records.objects.iter().filter(|object| object.lifecycle.decision.is_held_back()) {
+        if object.state.was_created() && Rank::is_network_policy(&object.identity.group_kind()) {
+            pass.progress.note_remaining_access(&object.identity, None, &why);
+        }
     }
 }
 

@@ -33,7 +33,7 @@ impl Size {
         ["small", self.large].into_iter().chain(self.allows_tiny.then_some("tiny")).collect()
     }
 
-    /// The quota and the role binding `team` depend on the size, and the role binding `crew` does not.
+    /// The policy, the quota and the role binding `team` depend on the size, and the role binding `crew` does not.
     fn class(self) -> Value {
         let large = json!({ "nsclass.io/when": format!(".Inputs.size={}", self.large) });
         let quota = |annotations: &Value, pods: u8| {
@@ -57,6 +57,7 @@ impl Size {
                 "admins": { "type": "list", "required": true },
             },
             "resources": [
+                { "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "deny", "annotations": large } },
                 quota(&large, 9), quota(&always, 1),
                 grant("team", &large, "view"), grant("team", &always, "admin"), grant("crew", &always, "view"),
             ],
@@ -312,4 +313,14 @@ fn c121_a_grant_follows_its_list_under_a_stricter_enum() {
         world.play(event, None);
     }
     assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("admin"), Some("b,c")));
+}
+
+#[test]
+fn c121_a_network_policy_that_another_bad_value_keeps_is_reported() {
+    let mut world = World::new();
+    world.play(annotate("cpu", "lots"), None);
+    world.play(annotate("size", "small"), None);
+    assert!(world.object(Item::Policy).is_some() && world.says("AccessRemains", "NetworkPolicy deny"));
+    world.play(annotate("cpu", "2"), None);
+    assert!(world.object(Item::Policy).is_none() && !world.says("AccessRemains", "True"));
 }
