@@ -42,19 +42,29 @@ impl Input {
     /// The class for a single namespace, which needs no label then: the only one that no other class includes. Nothing if the namespace
     /// requests one of the others.
     pub(super) fn only_class(&self) -> Option<&str> {
-        let includes =
-            || self.classes.values().filter_map(|class| class.value["spec"]["includes"].as_array()).flatten();
-        let outer: Vec<_> = self.classes.keys().filter(|name| !includes().any(|included| included == *name)).collect();
+        let outer: Vec<_> = self.classes.keys().filter(|name| !is_included(name, self.classes.values())).collect();
         let (&[class], [namespace]) = (&outer[..], &self.namespaces[..]) else { return None };
         class_of(namespace).is_none_or(|label| label == class || !self.classes.contains_key(label)).then_some(class)
     }
 }
 
+fn is_included<'a>(class: &str, documents: impl IntoIterator<Item = &'a Document>) -> bool {
+    let lists = documents.into_iter().filter_map(|document| document.value["spec"]["includes"].as_array());
+    lists.flatten().any(|included| included == class)
+}
+
+/// Only an included class may come twice, because several files can bring it along.
 fn by_name(kind: &str, documents: &[Document]) -> Result<BTreeMap<String, Document>> {
     let mut all = BTreeMap::new();
     for document in documents.iter().filter(|document| document.value["kind"] == kind) {
         let name = name(&document.value, kind).with_context(|| document.place(""))?;
         if let Some(earlier) = all.insert(name.clone(), document.clone()) {
+            ensure!(
+                kind == "NamespaceClass" && is_included(&name, documents),
+                "{}: {kind} {name} is also at {}; pass it only once",
+                document.place(""),
+                earlier.place("")
+            );
             print_warning(&format!("{}: a later document replaces {kind} {name}", earlier.place("")));
         }
     }

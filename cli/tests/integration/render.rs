@@ -264,3 +264,20 @@ fn c123_slips_and_changed_spellings_fail_only_a_strict_check() {
         assert!(code == 1 && objects.is_empty() && errors.contains(words), "{words}: {errors}");
     }
 }
+
+#[test]
+fn c124_a_class_or_namespace_that_comes_twice_is_an_error_unless_it_is_included() {
+    let class = |name: &str, spec: &str| {
+        format!(
+            "---\n{{ apiVersion: nsclass.io/v1alpha1, kind: NamespaceClass, metadata: {{ name: {name} }}, spec: {spec} }}\n"
+        )
+    };
+    let base = class("base", "{ resources: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }] }");
+    let team = class("team", "{ includes: [base] }");
+    let shop = "---\n{ apiVersion: v1, kind: Namespace, metadata: { name: shop } }\n";
+    for (again, expected) in [(team.as_str(), 2), (shop, 2), (base.as_str(), 0)] {
+        let directory = files(&[("all.yaml", &format!("{base}{team}{shop}{again}"))]);
+        let (code, _, errors) = render(directory.path(), &["-f", "all.yaml"], "");
+        assert_eq!(code, expected, "{errors}");
+    }
+}
