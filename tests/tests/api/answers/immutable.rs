@@ -27,11 +27,12 @@ async fn bad11_role_ref_job_template_and_cluster_ip_are_immutable_fields() -> Re
     job.check("immutable-and-invalid", job.update(&uid, both).await?)?;
 
     let web = server.object("v1", "Service", "services", "web");
+    // The Services of other tests get random addresses, but none of the first 16 of the range.
     let address = |ip: &str| json!({ "spec": { "clusterIP": ip, "ports": [{ "port": 80 }] } });
-    let uid = web.made(address("10.0.0.40")).await?;
-    web.check("immutable-cluster-ip", web.update(&uid, address("10.0.0.41")).await?)?;
+    let uid = web.made(address("10.0.0.12")).await?;
+    web.check("immutable-cluster-ip", web.update(&uid, address("10.0.0.13")).await?)?;
     let taken = server.object("v1", "Service", "services", "taken");
-    taken.check("cluster-ip-taken", taken.create(address("10.0.0.40")).await?)
+    taken.check("cluster-ip-taken", taken.create(address("10.0.0.12")).await?)
 }
 
 #[tokio::test]
