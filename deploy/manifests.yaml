@@ -1543,7 +1543,8 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
               failingSince:
                 description: The revision with which the namespace began to fail,
-                  as long as it fails.
+                  as long as it fails. If it gets that revision a second time, this
+                  is the revision that it had in between.
                 maxLength: 8
                 type: string
               fields:
@@ -1703,6 +1704,11 @@ spec:
       jsonPath: .status.namespaces.failing
       name: Failing
       type: integer
+    - description: The state of the latest rollout in steps; the condition RolledOut
+        says more
+      jsonPath: .status.conditions[?(@.type=="RolledOut")].reason
+      name: Rollout
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -2092,8 +2098,8 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: The state of the namespaces of this class. Only the controller
-              writes it.
+            description: The state of the namespaces of this class. The controller
+              writes it, and `nsclass rollout` can lift a halt in it.
             properties:
               conditions:
                 description: '`Accepted` tells whether the operator found no mistake;
@@ -2225,6 +2231,36 @@ spec:
                   yet.
                 format: int64
                 type: integer
+              promotion:
+                description: A request of `nsclass rollout promote`. The controller
+                  removes it when it has acted on it, or when its step is over.
+                properties:
+                  full:
+                    default: false
+                    description: Whether to skip all further steps too.
+                    type: boolean
+                  passes:
+                    default: []
+                    description: The namespaces that had halted the rollout. If others
+                      halt it too, the request has no effect.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  revision:
+                    description: The revision that is being rolled out. The request
+                      has no effect on any other.
+                    maxLength: 8
+                    type: string
+                  step:
+                    description: The step to end, as in `rollout.step`.
+                    format: int32
+                    minimum: 0
+                    type: integer
+                required:
+                - revision
+                - step
+                type: object
               revision:
                 description: The revision that namespaces get. `nsclass rollout history`
                   lists the revisions of a class.
@@ -2260,6 +2296,67 @@ spec:
                     type: integer
                 required:
                 - previous
+                type: object
+              rolloutRecord:
+                description: What the controller remembers about the rollouts of this
+                  class.
+                properties:
+                  canaries:
+                    default: []
+                    description: The canaries that have been unhealthy during their
+                      step.
+                    items:
+                      description: The health of a canary during its step.
+                      properties:
+                        healthy:
+                          description: Whether it is healthy now.
+                          type: boolean
+                        namespace:
+                          description: The name of the canary.
+                          type: string
+                        since:
+                          description: When `healthy` last changed.
+                          format: date-time
+                          type: string
+                        timedOut:
+                          description: Why it was last unhealthy, if it has timed
+                            out and has not been healthy for one pause since.
+                          type: string
+                        unhealthySeconds:
+                          description: How long it was unhealthy before that time.
+                          format: int64
+                          minimum: 0
+                          type: integer
+                      required:
+                      - healthy
+                      - namespace
+                      - since
+                      - unhealthySeconds
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  earlierRevisions:
+                    default: []
+                    description: Up to ten revisions that all namespaces had before,
+                      the oldest first. A rollout of one of them is an undo.
+                    items:
+                      maxLength: 8
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  passed:
+                    default: []
+                    description: 'Namespaces that fail with this revision and do not
+                      count: a promotion has passed them, or they failed before the
+                      rollout began.'
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  startedAt:
+                    description: When the current rollout began.
+                    format: date-time
+                    type: string
                 type: object
             type: object
         required:

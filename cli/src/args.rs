@@ -96,7 +96,7 @@ pub(crate) enum Command {
     Explain(Explain),
     /// Show classes and namespaces in your browser, without installing or changing anything
     Dashboard(Dashboard),
-    /// Show, pause and take back the rollout of an edited class
+    /// Show, pause, promote and take back the rollout of an edited class
     Rollout {
         #[command(subcommand)]
         command: Rollout,

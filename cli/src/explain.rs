@@ -123,6 +123,9 @@ fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
         let message = message.map(|message| format!(": {}", one_line(message))).unwrap_or_default();
         out.line(format!("Ready: {} ({}){message}", out.paint(style, &ready.status), ready.reason))?;
     }
+    if let Some(halt) = &explanation.halt {
+        out.line(format!("{} {}", out.paint(Style::Bad, "!!"), one_line(halt)))?;
+    }
     if let Some(at) = removal {
         out.line(format!("The objects are removed at {at:.0}, except those with onDelete: Orphan"))?;
     }

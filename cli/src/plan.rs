@@ -406,7 +406,9 @@ fn compare<'a>(
             .extend(timing::delay(class, [&now, &next]).or_else(|| timing::skipped_rollout(class, [&now, &next])));
     }
     let concerned = next.names.iter().filter(|class| next.has_part(class, &edited));
-    report.notes.extend(concerned.filter_map(|class| timing::too_few_canaries(class, cluster, edit, &next)));
+    report
+        .notes
+        .extend(concerned.filter_map(|class| timing::too_few_canaries(class, cluster, edit, environment, &next)));
     Ok((report, next))
 }
 

@@ -1,7 +1,8 @@
-//! `nsclass rollout`: shows, pauses and takes back edits of a class, like `kubectl rollout` (class.md C74).
+//! `nsclass rollout`: shows, pauses, promotes and takes back edits of a class, like `kubectl rollout` (class.md C74).
 
 pub(crate) mod including;
 mod progress;
+mod promote;
 mod status;
 mod undo;
 
@@ -14,7 +15,7 @@ use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClassBinding, Revision, v1alpha1::NamespaceClass};
 use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::text::url_segment;
 use serde_json::{Value, json};
@@ -55,6 +56,23 @@ class is suspended or not accepted, the rollout is halted, or the time is over; 
     Pause(Class),
     /// Go on after a pause, or after the namespaces that halted the rollout are gone
     Resume(Class),
+    /// End the current step, also if the rollout is halted
+    #[command(after_help = "\
+The namespaces that have halted the rollout no longer count, and new failures do. The command changes no
+spec, and needs patch on namespaceclasses/status. It does not override a pause, a suspension or the pace
+of removals.
+
+Exit code 0: promoted, or no rollout is in progress; 1: the controller has not taken the step; 2: an error.")]
+    Promote {
+        #[command(flatten)]
+        class: Class,
+        /// Skip all further steps too
+        #[arg(long)]
+        full: bool,
+        /// Promote only this revision, as in status.revision of the class
+        #[arg(long, value_name = "HASH", value_parser = hash)]
+        revision: Option<Revision>,
+    },
     /// Restore the previous revision of a class
     #[command(after_help = "\
 If an included class was edited, it is restored too, which also concerns other classes that include it.
@@ -94,9 +112,18 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
                 including::warn(&client, &class.name, out).await;
                 done
             }
+            Rollout::Promote { class, full, revision } => {
+                let done = promote::run(&client, &class.name, *revision, *full, out).await;
+                including::warn(&client, &class.name, out).await;
+                done
+            }
             Rollout::Undo { class, to_revision } => undo::run(&client, class, *to_revision, out).await,
         }
     })
+}
+
+fn hash(text: &str) -> Result<Revision, &'static str> {
+    text.parse().or(Err("expected eight hexadecimal digits, as in status.revision of the class"))
 }
 
 fn classes(client: &Client) -> Api<DynamicObject> {

@@ -95,7 +95,9 @@ spec:
                 description: "The objects that the annotation `nsclass.io/except` of the namespace names. Each entry has `object` and `state`. `Active`: the class does not manage the object here. `NoMatch`: the class has no such object for this namespace. `Ignored`: the namespace is claimed. `Ending`: the annotation no longer names it, and it is not taken back yet."
                 x-kubernetes-preserve-unknown-fields: true
               failingSince:
-                description: The revision with which the namespace began to fail, as long as it fails.
+                description: >-
+                  The revision with which the namespace began to fail, as long as it fails. If it
+                  gets that revision a second time, this is the revision that it had in between.
                 type: string
                 maxLength: 8
               fields:

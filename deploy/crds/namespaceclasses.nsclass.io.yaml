@@ -41,6 +41,10 @@ spec:
       description: Namespaces where something is missing; the condition Ready names the first few
       type: integer
       jsonPath: .status.namespaces.failing
+    - name: Rollout
+      description: The state of the latest rollout in steps; the condition RolledOut says more
+      type: string
+      jsonPath: .status.conditions[?(@.type=="RolledOut")].reason
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -423,7 +427,9 @@ spec:
                   x-kubernetes-int-or-string: true
                 maxProperties: 100
           status:
-            description: The state of the namespaces of this class. Only the controller writes it.
+            description: >-
+              The state of the namespaces of this class. The controller writes it, and
+              `nsclass rollout` can lift a halt in it.
             type: object
             default:
               observedGeneration: -1
@@ -549,6 +555,37 @@ spec:
                   the class, the last edit has not been processed yet.
                 type: integer
                 format: int64
+              promotion:
+                description: >-
+                  A request of `nsclass rollout promote`. The controller removes it when it has
+                  acted on it, or when its step is over.
+                type: object
+                required:
+                - revision
+                - step
+                properties:
+                  full:
+                    description: Whether to skip all further steps too.
+                    type: boolean
+                    default: false
+                  passes:
+                    description: >-
+                      The namespaces that had halted the rollout. If others halt it too, the request
+                      has no effect.
+                    type: array
+                    default: []
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                  revision:
+                    description: The revision that is being rolled out. The request has no effect on any other.
+                    type: string
+                    maxLength: 8
+                  step:
+                    description: The step to end, as in `rollout.step`.
+                    type: integer
+                    format: int32
+                    minimum: 0
               revision:
                 description: >-
                   The revision that namespaces get. `nsclass rollout history` lists the revisions
@@ -585,3 +622,62 @@ spec:
                     default: 0
                     format: int32
                     minimum: 0
+              rolloutRecord:
+                description: What the controller remembers about the rollouts of this class.
+                type: object
+                properties:
+                  canaries:
+                    description: The canaries that have been unhealthy during their step.
+                    type: array
+                    default: []
+                    x-kubernetes-list-type: atomic
+                    items:
+                      description: The health of a canary during its step.
+                      type: object
+                      required:
+                      - healthy
+                      - namespace
+                      - since
+                      - unhealthySeconds
+                      properties:
+                        healthy:
+                          description: Whether it is healthy now.
+                          type: boolean
+                        namespace:
+                          description: The name of the canary.
+                          type: string
+                        since:
+                          description: When `healthy` last changed.
+                          type: string
+                          format: date-time
+                        timedOut:
+                          description: >-
+                            Why it was last unhealthy, if it has timed out and has not been healthy for one
+                            pause since.
+                          type: string
+                        unhealthySeconds:
+                          description: How long it was unhealthy before that time.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                  earlierRevisions:
+                    description: >-
+                      Up to ten revisions that all namespaces had before, the oldest first. A rollout
+                      of one of them is an undo.
+                    type: array
+                    default: []
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                      maxLength: 8
+                  passed:
+                    description: "Namespaces that fail with this revision and do not count: a promotion has passed them, or they failed before the rollout began."
+                    type: array
+                    default: []
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                  startedAt:
+                    description: When the current rollout began.
+                    type: string
+                    format: date-time

@@ -7,6 +7,7 @@ mod binding;
 mod branch;
 mod claim;
 mod class;
+mod class_status;
 mod compatibility;
 mod condition;
 pub mod conditions;
@@ -31,7 +32,8 @@ pub(crate) use binding::EntryExtras;
 pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, ObjectsGone};
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
-pub use class::{Adoption, ClassStatus, Drift, Immutable, OnDelete};
+pub use class::{Adoption, Drift, Immutable, OnDelete};
+pub use class_status::{CanaryRecord, ClassStatus, FullClassStatus, Promotion, RolloutRecord};
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use compatibility::{ClassSpec, NamespaceClass};
 pub use condition::{Assessment, get_condition, set_condition};

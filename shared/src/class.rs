@@ -186,6 +186,15 @@ impl<'t> CompiledClass<'t> {
         self.items.iter().any(|item| item.wait_for.is_some())
     }
 
+    /// A warning about the items with `nsclass.io/wait-for` that give no object to a canary.
+    pub fn unchecked_items(&self, is_in_a_canary: impl Fn(&finding::ItemRef) -> bool) -> Option<String> {
+        let awaited = self.items.iter().filter(|item| item.wait_for.is_some()).map(CompiledItem::item_ref);
+        let unchecked =
+            crate::text::first_few(awaited.filter(|item| !is_in_a_canary(item)).map(|item| &item.label), ", ");
+        (!unchecked.is_empty())
+            .then(|| format!("nsclass.io/wait-for checks nothing for {unchecked}, which no canary has"))
+    }
+
     fn with_selectors(mut self, selector: Option<&LabelSelector>, canary: Option<&LabelSelector>) -> Self {
         self.selector = self.compile_selector(&FieldPath::of(["spec", "namespaceSelector"]), selector);
         self.canary = self.compile_selector(&FieldPath::of(["spec", "rollout", "canary"]), canary);

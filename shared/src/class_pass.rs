@@ -6,6 +6,7 @@
 //! The finalizer comes first and needs no discovery, so that a class can be deleted while an API server is away.
 
 mod canaries;
+mod messages;
 pub mod status;
 mod usage;
 
@@ -15,24 +16,25 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 
-use crate::api::{Assessment, ClassStatus, NamespaceClassBinding, Revision, conditions, get_condition};
+use crate::api::{
+    Assessment, ClassStatus, FullClassStatus, NamespaceClassBinding, Revision, RolloutRecord, conditions,
+};
 use crate::class::CompiledClass;
 use crate::class::selection::Selecting;
 use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, updated_status};
 use crate::config::Settings;
 use crate::kinds::Kinds;
 use crate::plan::pace::Waits;
-use crate::reason::{Reason, Remark};
-use crate::rollout::{Checkpoint, RolloutState, StepFacts, Wait};
+use crate::reason::Remark;
+use crate::rollout::advance::{Facts, Standing};
+pub use crate::rollout::summary::Unhealthy;
+use crate::rollout::{Checkpoint, RolloutState, Wait};
 use crate::scope::{Snapshot, Verdict};
 use crate::wanted::{Catalog, ParsedClass, has_finalizer};
-use canaries::Health;
-pub use canaries::{Awaited, Unhealthy};
+pub use canaries::Awaited;
+use messages::Messages;
 use usage::Usage;
 pub use usage::other_instance;
-
-/// How many namespaces are remembered of a halted rollout, beyond `maxFailing`.
-const MOST_HALTED_BY: usize = 100;
 
 /// The classes, the namespaces and the configuration, at one time.
 #[derive(Clone, Copy)]
@@ -57,6 +59,8 @@ pub struct Leader {
     pub label_refused: Option<String>,
     /// What the last revision stores about its rollout, if the pass [needs it](ClassPass::needs_checkpoint).
     pub checkpoint: Option<Checkpoint>,
+    /// What is wrong with the [awaited](ClassPass::awaited) objects.
+    pub unhealthy: Vec<Unhealthy>,
 }
 
 /// What to write, in this order.
@@ -66,6 +70,8 @@ pub struct ClassOutcome {
     /// The revisions to store.
     pub revisions: KeptRevisions,
     /// The status, if it has changed.
+    pub full_status: Option<FullClassStatus>,
+    /// The same without the record of the rollout.
     pub status: Option<ClassStatus>,
     /// When the pause of the rollout ends.
     pub holds_until: Option<Timestamp>,
@@ -89,14 +95,6 @@ pub struct KeptRevisions {
     pub is_rolled_out: bool,
 }
 
-/// A rollout after a reconcile.
-struct Step {
-    rollout: (RolloutState, Wait),
-    halted_by: Vec<String>,
-    /// Only while it counts.
-    health: Option<Health>,
-}
-
 /// One reconcile of a class.
 pub struct ClassPass<'a> {
     caches: Caches<'a>,
@@ -105,8 +103,8 @@ pub struct ClassPass<'a> {
     last: ParsedClass,
     usage: Usage,
     /// The status that the class has.
-    stored: Option<ClassStatus>,
-    /// What is wrong with the awaited objects.
+    stored: Option<FullClassStatus>,
+    /// Only for programs that call `set_unhealthy`.
     unhealthy: Vec<Unhealthy>,
 }
 
@@ -118,7 +116,7 @@ impl<'a> ClassPass<'a> {
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
         let last = caches.catalog.composed(class, &caches.settings.guarded);
-        let (usage, stored) = (Usage::of(caches, class, &last, bindings), ClassStatus::of(class));
+        let (usage, stored) = (Usage::of(caches, class, &last, bindings), FullClassStatus::of(class));
         Self { caches, class, name: class.name_any(), last, usage, stored, unhealthy: Vec::new() }
     }
 
@@ -147,12 +145,13 @@ impl<'a> ClassPass<'a> {
 
     /// The objects to read before [`Self::outcome`]. There are some only during the step of the canaries.
     pub fn awaited(&self, kinds: &dyn Kinds, leader: &Leader) -> &[Awaited] {
-        let is_due = self.class_in_canary_step(&self.stored_rollout(leader).0).is_some()
+        let is_due = self.class_in_canary_step(&self.stored_rollout(leader).state).is_some()
             && !self.is_frozen(&self.last.accepted(self.caches.settings, kinds));
         if is_due { &self.usage.awaited } else { &[] }
     }
 
     /// Records what is wrong with the [awaited](Self::awaited) objects.
+    #[deprecated(since = "0.5.0", note = "set `Leader::unhealthy`")]
     pub fn set_unhealthy(&mut self, unhealthy: Vec<Unhealthy>) {
         self.unhealthy = unhealthy;
     }
@@ -160,7 +159,7 @@ impl<'a> ClassPass<'a> {
     /// Whether the health of the canaries counts after this outcome, or can end a halt. No event tells the class if that changes.
     pub fn awaits_health(&self, outcome: &ClassOutcome) -> bool {
         self.last.waiting_for_health().is_some()
-            && outcome.status.as_ref().or(self.stored.as_ref()).is_some_and(|status| {
+            && outcome.full_status.as_ref().or(self.stored.as_ref()).is_some_and(|status| {
                 status.halted_by.is_some() || self.class_in_canary_step(&RolloutState::of(status)).is_some()
             })
     }
@@ -168,55 +167,73 @@ impl<'a> ClassPass<'a> {
     /// Judges the class, takes the next step of its rollout, and sums up its namespaces.
     pub fn outcome(&self, kinds: &dyn Kinds, leader: &Leader, now: Timestamp) -> ClassOutcome {
         let Self { caches, class, name, last, usage, stored: before, .. } = self;
-        let state = before.as_ref().map(RolloutState::of).unwrap_or_default();
         let accepted = last.accepted(caches.settings, kinds);
-        let (is_accepted, suspended) = (accepted.status == Some(true), caches.catalog.suspended_part(name).is_some());
-        let (is_frozen, is_new, mut used) =
-            (self.is_frozen(&accepted), state.revision != Some(last.revision), self.used(&state));
-        let Step { rollout, halted_by, health } = if is_frozen {
-            let halted_by = before.as_ref().and_then(|it| it.halted_by.clone()).unwrap_or_default();
-            Step { rollout: state.frozen(last.revision), halted_by, health: None }
-        } else {
-            self.step(before.as_ref().filter(|_| !is_new), leader, now)
+        let is_accepted = accepted.status == Some(true);
+        let is_frozen = self.is_frozen(&accepted);
+        let stored = before.as_ref().map(Standing::of).unwrap_or_default();
+        let is_new = stored.state.revision != Some(last.revision);
+        let mut used = self.used(&stored.state);
+
+        let standing = if is_frozen { stored } else { self.stored_rollout(leader) };
+        let unhealthy = if is_frozen { None } else { self.unhealthy(&standing.state, leader) };
+        let facts = Facts {
+            class: name,
+            revision: last.revision,
+            namespaces: &usage.namespaces,
+            unhealthy: unhealthy.as_deref(),
+            now,
         };
-        let remark = health.as_ref().and_then(Health::words).or_else(|| self.lack_of_canaries());
-        used.extend(self.used(&rollout.0));
-        let progress = rollout.0.progress.as_ref();
+        let (standing, wait) =
+            if is_frozen { standing.frozen(last.revision) } else { standing.advance(last.rollout.as_ref(), &facts) };
+        let messages = Messages { pass: self, standing: &standing, facts: &facts };
+        let remark = messages.remark(&wait);
+
+        used.extend(self.used(&standing.state));
+        let progress = standing.state.progress.as_ref();
         let revisions = KeptRevisions {
             last: (!is_frozen).then_some(last.revision),
             is_new,
             used,
-            checkpoint: progress.map(|it| Checkpoint {
-                previous: it.previous,
-                step: it.step,
-                halted_by: halted_by.clone(),
+            checkpoint: progress.map(|progress| Checkpoint {
+                previous: progress.previous,
+                step: progress.step,
+                halted_by: standing.halted_by.clone(),
             }),
             is_rolled_out: progress.is_none() && usage.namespaces.iter().any(|it| it.revision == Some(last.revision)),
         };
-        let holds_until = if let Wait::Holding(until) = rollout.1 { Some(until) } else { None };
+        let holds_until = if let Wait::Holding(until) = wait { Some(until) } else { None };
         let state = ClassNow {
             name,
             generation: class.metadata.generation.unwrap_or_default(),
             accepted,
-            suspended,
+            suspended: caches.catalog.suspended_part(name).is_some(),
             removals: leader.removals,
             selection: usage::selection(caches.scope, name, leader),
-            rollout,
+            rollout: (standing.state.clone(), wait),
             instance: &caches.settings.config.instance,
             elsewhere: &usage.elsewhere,
         };
         let unlabelled = if is_accepted { self.unlabelled(&state) } else { Vec::new() };
         let awaits_labels = !unlabelled.is_empty();
         let namespaces = [usage.namespaces.clone(), unlabelled].concat();
-        let mut status = updated_status(before.as_ref(), &state, &namespaces, remark.as_deref(), now);
-        status.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
-        status.conditions.extend(health.and_then(|health| health.condition));
-        status.halted_by = Some(halted_by).filter(|names| !names.is_empty());
+        let mut basic = updated_status(before.as_deref(), &state, &namespaces, remark.as_deref(), now);
+        basic.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
+        basic.conditions.extend(messages.canaries_healthy());
+        basic.halted_by = Some(standing.halted_by).filter(|names| !names.is_empty());
+        let rollout_record = Some(standing.record).filter(|record| *record != RolloutRecord::default());
+        let status = FullClassStatus { basic, rollout_record, promotion: standing.promotion };
         // The counts of an earlier release can be equal and still lack `total` or `bound`.
         let is_stored = before.as_ref() == Some(&status)
             && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
-        let status = (!is_stored && (is_frozen || !self.is_step_of_other_instance(leader))).then_some(status);
-        ClassOutcome { revisions, status, holds_until, awaits_labels }
+        let full_status = (!is_stored && (is_frozen || !self.is_step_of_other_instance(leader))).then_some(status);
+        ClassOutcome { revisions, status: full_status.as_deref().cloned(), full_status, holds_until, awaits_labels }
+    }
+
+    /// The message of the halt in this status, unless the stored status has that halt already.
+    pub fn new_halt<'s>(&self, status: &'s ClassStatus) -> Option<&'s str> {
+        let was_halted =
+            self.stored.as_ref().is_some_and(|stored| stored.revision == status.revision && stored.halt().is_some());
+        if was_halted { None } else { status.halt() }
     }
 
     fn is_frozen(&self, accepted: &Assessment) -> bool {
@@ -224,44 +241,27 @@ impl<'a> ClassPass<'a> {
             || (self.last.rollout.is_some() && self.caches.catalog.suspended_part(&self.name).is_some())
     }
 
-    /// The rollout as the status or the checkpoint has it, and the namespaces that have halted that of the last revision.
-    fn stored_rollout(&self, leader: &Leader) -> (RolloutState, Vec<String>) {
-        let (Self { name, last, usage, stored, .. }, empty) = (self, ClassStatus::default());
-        let status = stored.as_ref().unwrap_or(&empty);
-        if let (Some(checkpoint), Some(rollout), None) = (&leader.checkpoint, &last.rollout, status.revision) {
-            return (
-                RolloutState::restored(checkpoint, name, rollout, last.revision, &usage.namespaces),
-                checkpoint.halted_by.clone(),
-            );
+    /// The rollout as the status has it, or else the checkpoint.
+    fn stored_rollout(&self, leader: &Leader) -> Standing {
+        let Self { name, last, usage, stored, .. } = self;
+        let standing = stored.as_ref().map(Standing::of).unwrap_or_default();
+        match (&leader.checkpoint, &last.rollout, standing.state.revision) {
+            (Some(checkpoint), Some(rollout), None) => Standing {
+                state: RolloutState::restored(checkpoint, name, rollout, last.revision, &usage.namespaces),
+                halted_by: checkpoint.halted_by.clone(),
+                ..Standing::default()
+            },
+            _ => standing,
         }
-        (
-            RolloutState::of(status),
-            status.halted_by.clone().filter(|_| status.revision == Some(last.revision)).unwrap_or_default(),
-        )
     }
 
-    /// Takes the next step of the rollout, if it is due. `before` is the status, if it is about the last revision.
-    fn step(&self, before: Option<&ClassStatus>, leader: &Leader, now: Timestamp) -> Step {
-        let (Self { name, last, usage, .. }, (mut state, halted_by)) = (self, self.stored_rollout(leader));
-        let health = self.class_in_canary_step(&state).map(|class| {
-            let behind = self.canaries().filter_map(|canary| Unhealthy::unless_applied(canary, class, last.revision));
-            let stored = before.and_then(|status| get_condition(&status.conditions, conditions::CANARIES_HEALTHY));
-            Health::of(behind.chain(self.unhealthy.clone()).collect(), stored, now)
-        });
-        if let Some(progress) = state.progress.as_mut().filter(|_| health.as_ref().is_some_and(Health::is_pending)) {
-            progress.ready_since = None;
-        }
-        let mut counted = health.as_ref().map(|health| health.counted(&usage.namespaces, last.revision));
-        if last.waiting_for_health().is_some() && state.progress.as_ref().is_some_and(|progress| progress.step == 0) {
-            // Nothing shows that a former canary has recovered, so it keeps the halt like one that is gone.
-            let counts = |it: &NamespaceSummary| it.is_canary || !halted_by.contains(&it.namespace);
-            counted.get_or_insert_with(|| usage.namespaces.clone()).retain(counts);
-        }
-        let facts = StepFacts { halted_by: &halted_by, waits_for_health: health.is_some() };
-        let namespaces = counted.as_ref().unwrap_or(&usage.namespaces);
-        let rollout = state.next_after(facts, name, last.rollout.as_ref(), last.revision, namespaces, now);
-        let health = health.filter(|_| rollout.0.progress.as_ref().is_some_and(|progress| progress.step == 0));
-        Step { halted_by: self.halted_by(&halted_by, &rollout.1), rollout, health }
+    /// What is wrong in the canaries, as long as their health counts.
+    fn unhealthy(&self, state: &RolloutState, leader: &Leader) -> Option<Vec<Unhealthy>> {
+        let class = self.class_in_canary_step(state)?;
+        let behind = self.canaries().filter_map(|canary| canaries::unless_applied(canary, class, self.last.revision));
+        let mut all: Vec<_> = behind.chain(leader.unhealthy.iter().chain(&self.unhealthy).cloned()).collect();
+        all.sort_by(|a, b| (a.timeout, &a.cause).cmp(&(b.timeout, &b.cause)));
+        Some(all)
     }
 
     fn canaries(&self) -> impl Iterator<Item = &NamespaceSummary> {
@@ -270,7 +270,7 @@ impl<'a> ClassPass<'a> {
 
     /// The class, if it waits for the health of its canaries, and only they get its last revision.
     fn class_in_canary_step(&self, state: &RolloutState) -> Option<&CompiledClass<'static>> {
-        let class = self.last.waiting_for_health().filter(|_| self.canaries().next().is_some())?;
+        let class = self.last.waiting_for_health()?;
         let progress =
             state.progress_of(&self.name, self.last.rollout.as_ref()?, self.last.revision, &self.usage.namespaces)?;
         (progress.step == 0).then_some(class)
@@ -278,36 +278,14 @@ impl<'a> ClassPass<'a> {
 
     /// All instances write the status of a class, but only the one that manages the canaries can read their objects.
     fn is_step_of_other_instance(&self, leader: &Leader) -> bool {
-        self.canaries().all(|canary| self.caches.scope.verdict(&canary.namespace) != Verdict::InScope)
-            && self.class_in_canary_step(&self.stored_rollout(leader).0).is_some()
-    }
-
-    fn lack_of_canaries(&self) -> Option<String> {
-        let lacks = self.last.waiting_for_health().is_some() && self.canaries().next().is_none();
-        lacks.then(|| "no namespace is a canary, so nsclass.io/wait-for has no effect".to_owned())
+        self.canaries().next().is_some()
+            && self.canaries().all(|canary| self.caches.scope.verdict(&canary.namespace) != Verdict::InScope)
+            && self.class_in_canary_step(&self.stored_rollout(leader).state).is_some()
     }
 
     fn used(&self, state: &RolloutState) -> BTreeSet<Revision> {
         let of_namespaces = self.usage.namespaces.iter().filter_map(|namespace| namespace.revision);
         of_namespaces.chain(state.revision).chain(state.progress.as_ref().map(|progress| progress.previous)).collect()
-    }
-
-    /// The namespaces to remember of a halted rollout, those of `before` first. A namespace that a person has suspended or taken
-    /// out of the class says nothing about the edit.
-    fn halted_by(&self, before: &[String], wait: &Wait) -> Vec<String> {
-        let Wait::Halted(failing) = wait else { return Vec::new() };
-        let others = [
-            Reason::OptingOut,
-            Reason::Suspended,
-            Reason::LicenceRequired,
-            Reason::ClassNotFound,
-            Reason::ClassInvalid,
-        ];
-        let fails = |it: &&NamespaceSummary| !it.says(&others) && !before.contains(&it.namespace);
-        let new = self.usage.namespaces.iter().filter(fails).map(|it| &it.namespace);
-        let allowed = self.last.rollout.as_ref().and_then(|rollout| usize::try_from(rollout.max_failing).ok());
-        let names = before.iter().chain(new).filter(|name| failing.binary_search(name).is_ok());
-        names.take(allowed.unwrap_or_default().saturating_add(MOST_HALTED_BY)).cloned().collect()
     }
 
     /// The namespaces that wait for the label of the class. It is not ready before they have it.

@@ -78,6 +78,10 @@ vocabulary! {
 }
 
 impl Reason {
+    /// With these, the operator does not try to apply the class, so they say nothing about a revision.
+    pub(crate) const ON_HOLD: [Self; 5] =
+        [Self::OptingOut, Self::Suspended, Self::LicenceRequired, Self::ClassNotFound, Self::ClassInvalid];
+
     /// What to do about it.
     pub fn remedy(self) -> &'static str {
         match self {

@@ -1,21 +1,20 @@
 //! Decides which namespaces get an edit of a class, step by step (class.md C70).
 //!
 //! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and after
-//! every restart.
+//! every restart. `advance.rs` decides when the next step is taken.
 
+pub(crate) mod advance;
 pub(crate) mod summary;
 
-use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::api::{ClassStatus, Revision, Rollout, RolloutProgress};
 use crate::reason::Reason;
+use advance::{Facts, Standing};
 use summary::NamespaceSummary;
 
 /// The state of a rollout in the status of a class.
@@ -52,17 +51,13 @@ pub enum Wait {
     Holding(Timestamp),
     /// Somebody paused it.
     Paused,
-    /// Too many namespaces fail since they have it.
+    /// Too many namespaces began to fail with it.
     Halted(Vec<String>),
 }
 
-/// What a step depends on besides the namespaces.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct StepFacts<'a> {
-    /// These have halted the rollout of this revision. They count until they are ready with it, also if they are gone (class.md C72).
-    pub(crate) halted_by: &'a [String],
-    /// Whether the canaries must be healthy. Their step is then taken also if the class has no other namespaces.
-    pub(crate) waits_for_health: bool,
+/// The command that promotes this revision of a class, and no other.
+pub fn promote_command(class: &str, revision: Revision) -> String {
+    format!("nsclass rollout promote {class} --revision {revision}")
 }
 
 /// The place of a namespace in the order of the class. It differs between classes, so that not always the same namespaces
@@ -96,7 +91,7 @@ impl RolloutState {
     }
 
     /// The next state, after the class changed to this revision or namespaces became ready. `namespaces` are those that
-    /// request the class.
+    /// request the class. This knows nothing of earlier halts, health and promotions.
     pub fn next(
         self,
         class: &str,
@@ -105,7 +100,9 @@ impl RolloutState {
         namespaces: &[NamespaceSummary],
         now: Timestamp,
     ) -> (Self, Wait) {
-        self.next_after(StepFacts::default(), class, rollout, revision, namespaces, now)
+        let facts = Facts { class, revision, namespaces, unhealthy: None, now };
+        let (next, wait) = Standing { state: self, ..Standing::default() }.advance(rollout, &facts);
+        (next.state, wait)
     }
 
     /// How far this revision has come before the next step. Nothing if all namespaces get it.
@@ -125,55 +122,6 @@ impl RolloutState {
                 (previous != revision).then_some(RolloutProgress { previous, step: 0, below: 0, ready_since: None })
             }
         }
-    }
-
-    /// As [`Self::next`], with further facts.
-    pub(crate) fn next_after(
-        self,
-        StepFacts { halted_by, waits_for_health }: StepFacts<'_>,
-        class: &str,
-        rollout: Option<&Rollout>,
-        revision: Revision,
-        namespaces: &[NamespaceSummary],
-        now: Timestamp,
-    ) -> (Self, Wait) {
-        let (over, begins) = (Self { revision: Some(revision), progress: None }, self.revision != Some(revision));
-        let progress = rollout.and_then(|rollout| self.progress_of(class, rollout, revision, namespaces));
-        let (Some(rollout), Some(mut progress)) = (rollout, progress) else { return (over, Wait::Over) };
-        let failing = failing(halted_by, revision, namespaces);
-        if failing.len() > usize::try_from(rollout.max_failing).unwrap_or(usize::MAX) {
-            progress.ready_since = None;
-            return (Self { progress: Some(progress), ..over }, Wait::Halted(failing));
-        }
-        let reached = |progress: &RolloutProgress| {
-            namespaces.iter().filter(|it| progress.has_reached(class, &it.namespace, it.is_canary)).collect::<Vec<_>>()
-        };
-        let (mut there, places) = (reached(&progress), LazyCell::new(|| places(class, namespaces)));
-        if there.is_empty() && !rollout.paused {
-            // The namespaces of the step are gone, so others take their place.
-            progress.below = below(rollout, progress.step, &places).max(progress.below);
-            there = reached(&progress);
-        }
-        let wait = hold(&mut progress, rollout, revision, &there, now);
-        let takes_step = wait.is_none() || (there.is_empty() && !rollout.paused);
-        if takes_step {
-            while reached(&progress).len() == there.len() {
-                if rollout.steps.len() <= usize::try_from(progress.step).unwrap_or(usize::MAX) {
-                    return (over, Wait::Over);
-                }
-                progress.step += 1;
-                progress.below = below(rollout, progress.step, &places).max(progress.below);
-            }
-            progress.ready_since = None;
-        }
-        // That the other namespaces are gone proves nothing, unless none is left.
-        if reached(&progress).len() == namespaces.len()
-            && ((begins && !waits_for_health) || takes_step || namespaces.is_empty())
-        {
-            return (over, Wait::Over);
-        }
-        let wait = wait.filter(|_| !takes_step).unwrap_or(Wait::Applying);
-        (Self { progress: Some(progress), ..over }, wait)
     }
 
     /// The state of a class without status, whose last revision has this checkpoint. What the bindings say comes first.
@@ -256,48 +204,6 @@ fn below(rollout: &Rollout, step: u32, places: &[u32]) -> u32 {
 fn end_of(count: usize, mut places: Vec<u32>) -> u32 {
     places.sort_unstable();
     count.checked_sub(1).and_then(|last| places.get(last)).map_or(0, |place| place.saturating_add(1))
-}
-
-/// The namespaces that began to fail with a revision. Those that failed before the edit do not count.
-fn failing(halted_by: &[String], revision: Revision, namespaces: &[NamespaceSummary]) -> Vec<String> {
-    let mut failing: BTreeSet<&String> = halted_by.iter().collect();
-    for it in namespaces {
-        if it.ready == Some(false) && it.failing_since == Some(revision) {
-            failing.insert(&it.namespace);
-        } else if it.is_ready_with(revision) {
-            failing.remove(&it.namespace);
-        }
-    }
-    failing.into_iter().cloned().collect()
-}
-
-/// Why the rollout waits at its current step, or `None` if the step is over.
-fn hold(
-    progress: &mut RolloutProgress,
-    rollout: &Rollout,
-    revision: Revision,
-    reached: &[&NamespaceSummary],
-    now: Timestamp,
-) -> Option<Wait> {
-    let is_ready = |it: &NamespaceSummary| it.is_ready_with(revision);
-    let is_done = |it: &NamespaceSummary| it.ready == Some(false) || (is_ready(it) && !it.is_losing);
-    // New namespaces come all day in some classes. They neither restart the pause nor hold up the step.
-    let known = || reached.iter().filter(|it| it.ready.is_some() || it.revision.is_some());
-    if (known().next().is_none() && !reached.is_empty()) || !known().all(|it| is_done(it)) {
-        let is_in_doubt = known().any(|it| it.revision == Some(revision) && !is_done(it));
-        if is_in_doubt && !known().any(|it| is_ready(it)) {
-            progress.ready_since = None;
-        }
-        return Some(Wait::Applying);
-    }
-    let since = progress.ready_since.get_or_insert(Time(now)).0;
-    let pause = Duration::try_from(now.duration_since(since)).unwrap_or_default();
-    if rollout.paused {
-        Some(Wait::Paused)
-    } else {
-        let left = rollout.pause.0.saturating_sub(pause);
-        (!left.is_zero()).then(|| Wait::Holding(now.saturating_add(left).unwrap_or(now)))
-    }
 }
 
 #[cfg(test)]

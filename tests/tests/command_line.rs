@@ -38,6 +38,7 @@ const WITH_CLUSTER: &[(&str, &str)] = &[
     ("resume", "none"),
     ("rollout history", "nsc/none"),
     ("rollout pause", "none"),
+    ("rollout promote", "none --full"),
     ("rollout resume", "none"),
     ("rollout status", "none --timeout=5m -w"),
     ("rollout undo", "none"),

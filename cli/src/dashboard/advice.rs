@@ -56,8 +56,8 @@ pub(super) fn of_class(reason: &str, class: &str) -> Option<(State, Advice)> {
     let class = shell(class);
     let (state, command) = match remark {
         Remark::Invalid => (State::Failing, Some(format!("kubectl edit namespaceclass {class}"))),
-        Remark::RolloutHalted => (State::Failing, Some(format!("nsclass rollout undo {class}"))),
-        Remark::SelectionRefused => (State::Failing, None),
+        // The message of a halt has the command, which depends on its cause.
+        Remark::RolloutHalted | Remark::SelectionRefused => (State::Failing, None),
         Remark::RolloutPaused => (State::Waiting, Some(format!("nsclass rollout resume {class}"))),
         Remark::RemovalsPaced => (State::Waiting, Some(format!("nsclass allow-removals {class} --for 1h"))),
         Remark::Suspended => (State::Waiting, Some(format!("nsclass resume {class}"))),

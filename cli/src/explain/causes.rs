@@ -1,8 +1,9 @@
 //! Why a namespace gets nothing where no binding says so, and what a mistyped name may mean.
 
 use kube::ResourceExt;
+use kube::api::DynamicObject;
 use nsclass_shared::api::conditions::NAMESPACES_SELECTED;
-use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, get_condition};
+use nsclass_shared::api::{ClassStatus, FullClassStatus, NamespaceClassBinding, get_condition};
 use nsclass_shared::class::schema::nearest;
 use nsclass_shared::reason::Remark;
 use nsclass_shared::scope::WatchedNamespace;
@@ -34,7 +35,23 @@ pub(super) fn unbound(namespace: &WatchedNamespace, classes: &Classes<'_>) -> Op
     })
 }
 
-/// The nearest right words for the name of the class, for its label, for the keys that items lack, and for slips.
+/// The message of the halt, if this namespace is one of its causes.
+pub(super) fn halt(namespace: &str, class: &DynamicObject) -> Option<String> {
+    let status = FullClassStatus::of(class)?;
+    status.halted_by.as_ref()?.iter().find(|name| *name == namespace)?;
+    let message = status.halt()?;
+    // The class gives the cause in only one namespace.
+    let own =
+        status.rollout_record.iter().flat_map(|record| &record.canaries).find(|canary| canary.namespace == namespace);
+    Some(match own.and_then(|canary| canary.timed_out.as_ref()) {
+        Some(cause) if !message.contains(cause) && status.halted_by.as_ref()?.len() > 1 => {
+            format!("{cause}. {message}")
+        }
+        _ => message.to_owned(),
+    })
+}
+
+/// Spelling suggestions for the class name, the class label and the keys.
 pub(super) fn typos(
     namespace: &WatchedNamespace,
     binding: Option<&NamespaceClassBinding>,

@@ -32,6 +32,8 @@ pub(crate) struct Explanation {
     /// The revision of the class that it has, and whether this is an earlier one.
     pub(crate) revision: Option<(Revision, bool)>,
     pub(crate) ready: Option<Condition>,
+    /// Why it halts the rollout of its class, if it does.
+    pub(crate) halt: Option<String>,
     /// When all objects are removed.
     pub(crate) removal: Option<Timestamp>,
     pub(crate) inputs: Vec<InputValue>,
@@ -85,7 +87,7 @@ impl Explanation {
         json!({
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
             "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": self.notes,
-            "claims": self.claims, "exceptions": self.exceptions,
+            "halt": self.halt, "claims": self.claims, "exceptions": self.exceptions,
             "inputs": self.inputs.iter().map(input).collect::<Value>(),
             "objects": self.objects.iter().map(object).collect::<Value>(),
             "failures": self.failures.iter().map(failure).collect::<Value>(),
@@ -105,6 +107,7 @@ impl Explanation {
         let is_ready = self.ready.as_ref().is_none_or(|ready| ready.status == "True");
         is_ready
             && !self.is_unbound
+            && self.halt.is_none()
             && self.failures.is_empty()
             && self.objects.iter().all(|object| object.faults.is_empty())
     }
@@ -113,7 +116,7 @@ impl Explanation {
 impl Seen {
     /// Compares what there is with what the operator would do now, if it ran.
     pub(crate) fn explain(self, classes: &Classes<'_>) -> Explanation {
-        let Self { name, namespace, binding, home, objects: found, events, is_earlier, missing } = self;
+        let Self { name, namespace, binding, home, objects: found, events, is_earlier, halt, missing } = self;
         let labelled = namespace.as_ref().map(|namespace| classes.labelled(namespace));
         let is_known = |it: &&WatchedNamespace| {
             missing.is_empty() && (!is_earlier || class_of(it).is_some_and(|it| classes.has_history(it)))
@@ -189,6 +192,7 @@ impl Seen {
             class_name: requested.map(|(class, _)| class.to_owned()),
             revision: status.and_then(|status| status.revision).map(|revision| (revision, is_earlier)),
             ready: status.and_then(|status| get_condition(&status.conditions, conditions::READY)).cloned(),
+            halt,
             removal: binding.as_ref().and_then(|it| Some(it.leaves_at()?).max(status?.waits_until())),
             inputs: inputs.unwrap_or_default(),
             objects,

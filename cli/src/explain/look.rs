@@ -30,6 +30,8 @@ pub(crate) struct Seen {
     pub(super) events: Vec<Event>,
     /// Whether the rollout of the class has not reached the namespace yet, so that it keeps an earlier revision.
     pub(super) is_earlier: bool,
+    /// Why it halts the rollout of its class, if it does.
+    pub(super) halt: Option<String>,
     /// Which permissions would show more.
     pub(super) missing: Vec<String>,
 }
@@ -74,7 +76,8 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
             status.is_some_and(|status| status.is_ahead_of(has))
         });
     let binding = binding.flatten().map(Arc::new);
-    Ok((Seen { name: name.to_owned(), namespace, binding, home, objects, events, is_earlier, missing }, classes))
+    let halt = classes.values().find_map(|class| super::causes::halt(name, class));
+    Ok((Seen { name: name.to_owned(), namespace, binding, home, objects, events, is_earlier, halt, missing }, classes))
 }
 
 /// The answer, or nothing if the user lacks a permission, which is noted.

@@ -14,6 +14,7 @@ use serde_json::json;
 use super::{Cluster, Edit, Report, compare};
 use crate::preview::classes::{Classes, Environment, class_of};
 use crate::preview::existing::ExistingObjects;
+use crate::preview::keys::variables;
 
 /// What a change does to namespaces, as one of its parts. No class can have this name.
 pub(super) const NAMESPACES: &str = "the Namespaces";
@@ -160,19 +161,41 @@ pub(super) fn skipped_rollout(class: &str, [now, next]: [&Classes<'_>; 2]) -> Op
     })
 }
 
-/// Warns if the rollout of a class waits for health, and has too few canaries to halt.
-pub(super) fn too_few_canaries(class: &str, cluster: &Cluster, edit: &Edit, next: &Classes<'_>) -> Option<String> {
+/// Warns if the rollout of a class waits for health, and has too few canaries to halt, or none with an awaited item.
+pub(super) fn too_few_canaries(
+    class: &str,
+    cluster: &Cluster,
+    edit: &Edit,
+    environment: &Environment,
+    next: &Classes<'_>,
+) -> Option<String> {
     let last = next.catalog.composed(&*next.catalog.get(class)?, &next.rules().settings.guarded);
-    let (selector, allowed) = (last.waiting_for_health()?.canary(), last.rollout.as_ref()?.max_failing);
-    let is_canary = |namespace: &&WatchedNamespace| {
+    let (compiled, allowed) = (last.waiting_for_health()?, last.rollout.as_ref()?.max_failing);
+    let as_canary = |namespace: &WatchedNamespace| {
         let relabelled = edit.relabel(namespace);
         let after = next.labelled(relabelled.as_ref().unwrap_or(namespace));
-        class_of(&after) == Some(class) && selector.is_some_and(|selector| selector.matches(after.labels()))
+        (class_of(&after) == Some(class) && compiled.canary()?.matches(after.labels())).then(|| after.into_owned())
     };
-    let why = match u32::try_from(cluster.namespaces.iter().filter(is_canary).count()) {
+    let canaries: Vec<WatchedNamespace> = cluster.namespaces.iter().filter_map(as_canary).collect();
+    let why = match u32::try_from(canaries.len()) {
         Ok(0) => "none of its namespaces is a canary",
         Ok(count) if count <= allowed => "maxFailing lets all its canaries fail",
-        _ => return None,
+        _ => {
+            let Environment { settings, kinds, .. } = environment;
+            let mut items = BTreeSet::new();
+            for canary in &canaries {
+                let rendered = compiled.render_under(
+                    &settings.policy,
+                    &variables(canary, compiled),
+                    None,
+                    &**kinds,
+                    &settings.guarded,
+                );
+                items.extend(rendered.objects.into_iter().map(|object| object.item));
+                items.extend(rendered.withheld.into_iter().map(|failed| failed.item));
+            }
+            return Some(format!("NamespaceClass {class}: {}", compiled.unchecked_items(|item| items.contains(item))?));
+        }
     };
     Some(format!("nsclass.io/wait-for cannot halt the rollout of NamespaceClass {class}, because {why}"))
 }

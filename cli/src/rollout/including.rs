@@ -6,6 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 use kube::api::DynamicObject;
 use kube::{Client, ResourceExt};
+use nsclass_shared::api::Revision;
 use nsclass_shared::text::{first_few, url_segment};
 use nsclass_shared::wanted::{Catalog, ParsedClass};
 
@@ -43,11 +44,25 @@ impl Known {
             }
             all => all?,
         };
-        let mut known = Self(all.into_iter().map(|class| (class.name_any(), Arc::new(class))).collect());
+        let mut known = Self::from_iter(all);
         let related: Vec<String> =
             known.including(name).chain([name]).flat_map(|class| known.included_in(class)).collect();
         known.0.retain(|class, _| related.contains(class));
         Ok(known)
+    }
+
+    /// Only the class and those that it includes.
+    pub(super) async fn with_includes(client: &Client, name: &str) -> Result<Self> {
+        let mut known = Self([(name.to_owned(), Arc::new(class(client, name).await?))].into());
+        while let Some(part) = known.included_in(name).into_iter().find(|part| !known.0.contains_key(part)) {
+            known.0.insert(part.clone(), Arc::new(class(client, &part).await?));
+        }
+        Ok(known)
+    }
+
+    /// The revision that the specs of a class and its includes give.
+    pub(super) fn revision(&self, name: &str) -> Revision {
+        Revision::of_classes(self.specs(name).iter().map(|(part, spec)| (part.as_str(), Revision::of_spec(spec))))
     }
 
     pub(super) async fn read_again(&mut self, client: &Client) -> Result<()> {
@@ -61,6 +76,12 @@ impl Known {
 
     pub(super) fn including<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         self.0.keys().map(String::as_str).filter(move |other| *other != name && self.included_in(other).contains(name))
+    }
+}
+
+impl FromIterator<DynamicObject> for Known {
+    fn from_iter<I: IntoIterator<Item = DynamicObject>>(classes: I) -> Self {
+        Self(classes.into_iter().map(|class| (class.name_any(), Arc::new(class))).collect())
     }
 }
 

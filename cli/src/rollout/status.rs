@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use kube::Client;
-use nsclass_shared::api::{ClassStatus, NamespaceCounts, Revision};
+use nsclass_shared::api::{ClassStatus, NamespaceCounts};
 use nsclass_shared::wanted::Catalog;
 use serde::Serialize;
 use serde_json::json;
@@ -75,8 +75,8 @@ impl Standing {
     fn of(known: &Known, name: &str) -> Option<Self> {
         let (class, specs) = (known.get(name)?, known.specs(name));
         let status = ClassStatus::of(&class).unwrap_or_default();
-        let revision = Revision::of_classes(specs.iter().map(|(part, spec)| (part.as_str(), Revision::of_spec(spec))));
-        let with_includes = (specs.len() > 1 && specs.len() == known.included_in(name).len()).then_some(revision);
+        let with_includes =
+            (specs.len() > 1 && specs.len() == known.included_in(name).len()).then(|| known.revision(name));
         let (progress, message) = progress::of(&status, class.metadata.generation, with_includes);
         let counts =
             progress::counts(&status).filter(|counts| progress == Progress::Underway && !message.contains(counts));

@@ -1,15 +1,17 @@
 //! `nsclass rollout undo` (class.md C74). It reads each class once, and changes it only while its spec is the one that was read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail};
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, Revision};
-use nsclass_shared::wanted::spec_of_revision;
+use nsclass_shared::rollout::promote_command;
+use nsclass_shared::wanted::{Catalog, spec_of_revision};
 use serde_json::Value;
 
+use super::including::Known;
 use super::{Class, classes, manifest, object, revisions, specs};
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
@@ -43,11 +45,14 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
     let Some(target) = target else { bail!("NamespaceClass {own} has no such revision; see nsclass rollout history") };
     let (wanted, mut is_to_commit) = (specs(target), false);
     read(client, wanted.keys(), &mut live).await?;
+    // This is only for the advice, so the undo does not need the right to list classes.
+    let others = pages::all(async |page| classes(client).list(&page).await).await.unwrap_or_default();
+    let mut restored = Vec::new();
     for (name, spec) in &wanted {
         let what = || format!("NamespaceClass {name}");
         let Some(class) = &live[name] else {
             let class = serde_json::from_value(object(name, spec))?;
-            classes(client).create(&PostParams::default(), &class).await.with_context(what)?;
+            restored.push(classes(client).create(&PostParams::default(), &class).await.with_context(what)?);
             out.line(format!("NamespaceClass {name} created again"))?;
             continue;
         };
@@ -56,10 +61,30 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
             out.line(format!("NamespaceClass {name} stays as it is, because it was no longer included"))?;
         } else if !has_spec(class, spec) {
             is_to_commit |= restore(client, own, class, spec, out).await.with_context(what)?;
+            let mut after = class.clone();
+            after.data["spec"] = with_other_fields(spec.clone(), class);
+            restored.push(after);
         }
     }
     out.line(format!("NamespaceClass {own}: revision {}", target.revision))?;
+    let changed: BTreeSet<String> = restored.iter().map(ResourceExt::name_any).collect();
+    let after: Known = others.into_iter().chain(live.into_values().flatten()).chain(restored).collect();
+    for class in after.all() {
+        let name = class.name_any();
+        if !after.included_in(&name).is_disjoint(&changed) && goes_in_steps(&class, after.revision(&name)) {
+            let when = if is_to_commit { " once the commit is applied" } else { "" };
+            out.line(format!("The undo reaches the namespaces of {name} in steps. To skip these{when}, run:"))?;
+            out.line(format!("  {} --full", promote_command(&name, after.revision(&name))))?;
+        }
+    }
     Ok(ExitCode::from(u8::from(is_to_commit)))
+}
+
+/// Only the revision that last reached all namespaces comes back at once.
+fn goes_in_steps(class: &DynamicObject, revision: Revision) -> bool {
+    let status = ClassStatus::of(class).unwrap_or_default();
+    let completed = status.rollout.map(|progress| progress.previous).or(status.revision);
+    class.data["spec"].get("rollout").is_some() && status.namespaces.total > 0 && completed != Some(revision)
 }
 
 /// Adds the classes that were not read yet.

@@ -10,8 +10,8 @@ use std::{
 use futures::{FutureExt, future::join_all};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::{
-    Api, ResourceExt,
-    api::{DynamicObject, PartialObjectMeta, Patch, PatchParams},
+    Api, Resource, ResourceExt,
+    api::{ApiResource, DynamicObject, PartialObjectMeta, Patch, PatchParams},
     runtime::watcher::{self, Event},
 };
 use nsclass_shared::api::conditions;
@@ -138,7 +138,7 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
     // A revision must be stored with the specs that it is the hash of, also if a class changes meanwhile.
     let basis = Basis::of_class(&context.classes, class.clone());
     let caches = Caches { catalog: &basis.over(&context.classes), scope: &scope, settings: &settings };
-    let mut pass = ClassPass::begin(caches, &class, |visit| context.bindings.visit(visit));
+    let pass = ClassPass::begin(caches, &class, |visit| context.bindings.visit(visit));
     let change = pass.finalizer(deleting && classes::definition_is_going(&context.client).await?);
     match change {
         FinalizerChange::Protect => {
@@ -167,8 +167,7 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         leader.checkpoint = context.classes.revisions.checkpoint(namespace, name, pass.last().revision).await?;
     }
     let awaited = pass.awaited(&kinds, &leader);
-    let unhealthy = super::canaries::unhealthy(context, awaited).await;
-    pass.set_unhealthy(unhealthy);
+    leader.unhealthy = super::canaries::unhealthy(context, awaited).await;
     let outcome = pass.outcome(&kinds, &leader, now());
     write(context, written, &class, &pass, outcome).await?;
     written.record_count(name);
@@ -237,13 +236,19 @@ async fn write(
     if outcome.awaits_labels || pass.awaits_health(&outcome) {
         context.class_queue.add_at(&name, Instant::now() + STATUS_EVERY);
     }
-    let Some(status) = outcome.status else { return Ok(()) };
+    let Some(status) = outcome.full_status else { return Ok(()) };
     if let Some(next) = written.next_write(&name) {
         context.class_queue.add_at(&name, next);
         return Ok(());
     }
     patch_status(context, class, &json!(status)).await?;
     written.record_write(&name);
+    if let Some(message) = pass.new_halt(&status) {
+        // With the resourceVersion, a later halt is not merged into the event of this one.
+        let mut about = class.object_ref(&ApiResource::erase::<NamespaceClass>(&()));
+        about.resource_version = class.resource_version();
+        context.events.record(about, Remark::RolloutHalted.as_str(), true, message.to_owned());
+    }
     Ok(())
 }
 
@@ -251,10 +256,12 @@ async fn write(
 /// watch enqueues it again.
 async fn patch_status(context: &Context, class: &DynamicObject, status: &Value) -> Result<(), kube::Error> {
     let name = class.name_any();
-    let body = json!({
-        "metadata": { "uid": class.uid() },
-        "status": status,
-    });
+    let mut body = json!({ "metadata": { "uid": class.uid() }, "status": status });
+    // People write the status of a rollout too. This write must not drop a promotion that the pass has not seen.
+    let has_rollouts = class.data["spec"].get("rollout").is_some();
+    if has_rollouts {
+        body["metadata"]["resourceVersion"] = json!(class.resource_version());
+    }
     let api: Api<NamespaceClass> = Api::all(context.client.clone());
     let params = PatchParams { field_manager: Some(names::STATUS_MANAGER.into()), ..PatchParams::default() };
     // This is not a server-side apply, because that fails if the stored class does not match the current schema, and
@@ -264,7 +271,7 @@ async fn patch_status(context: &Context, class: &DynamicObject, status: &Value) 
     let request = request.map_err(kube::Error::BuildRequest)?;
     match context.client.request::<DynamicObject>(request).await {
         Ok(_) => Ok(()),
-        Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => Ok(()),
+        Err(kube::Error::Api(status)) if status.code == 404 || (status.code == 409 && !has_rollouts) => Ok(()),
         Err(error) => Err(error),
     }
 }
@@ -295,11 +302,7 @@ pub(crate) fn count_exceptions(context: &Context) {
 
 /// Updates the gauge of halted rollouts.
 pub fn count_halted(context: &Context) {
-    let is_halted = |class: &DynamicObject| {
-        let status = ClassStatus::of(class).filter(|status| status.rollout.is_some());
-        let condition = status.and_then(|status| get_condition(&status.conditions, conditions::ROLLED_OUT).cloned());
-        condition.is_some_and(|condition| condition.reason == Remark::RolloutHalted.as_str())
-    };
+    let is_halted = |class: &DynamicObject| ClassStatus::of(class).is_some_and(|status| status.halt().is_some());
     let classes = context.classes.watched().state();
     let halted = classes.iter().filter(|class| is_halted(class)).count();
     context.metrics.rollouts_halted.set(i64::try_from(halted).unwrap_or(i64::MAX));

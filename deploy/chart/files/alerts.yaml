@@ -195,11 +195,11 @@ groups:
     annotations:
       summary: The rollout of a class is halted.
       description: >-
-        Namespaces fail since they have the last revision of their class. The other namespaces keep the previous revision.
+        Too many namespaces fail with the latest revision of their class. The other namespaces keep the previous revision.
       runbook: >-
-        kubectl describe nsc shows the condition RolledOut of the class, which names these namespaces. nsclass explain
-        NAMESPACE shows what is wrong there. To take the edit back, run nsclass rollout undo CLASS. To go on, correct the class
-        or the namespaces, or raise spec.rollout.maxFailing. If these namespaces are gone, run nsclass rollout resume CLASS.
+        kubectl get nsc shows which class is halted. nsclass rollout status CLASS gives the cause, and the command that takes the edit
+        back or lets it go on. nsclass explain NAMESPACE shows what is wrong in each namespace. The rollout also goes on when you
+        correct the class or the namespaces.
       runbook_section: docs/reference/alerts.md#nsclassrollouthalted
   - alert: NsclassWatchFailing
     expr: sum by (namespace, app_kubernetes_io_instance, kind) (increase(nsclass_watch_errors_total[3m])) > 3

@@ -114,7 +114,8 @@ pub struct BindingStatus {
     /// The revision of the class that was last applied here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<Revision>,
-    /// The revision with which the namespace began to fail, as long as it fails.
+    /// The revision with which the namespace began to fail, as long as it fails. If it gets that revision a second time, this is the
+    /// revision that it had in between.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failing_since: Option<Revision>,
     /// The variables and values that the last successful rendering used.

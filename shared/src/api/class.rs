@@ -2,16 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector};
-use kube::{CustomResource, KubeSchema, core::DynamicObject};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::condition::conditions_schema;
+use super::class_status::FullClassStatus;
 use super::input::{InputSpec, Literal, MAX_DECLARATIONS};
-use super::{
-    ClaimRules, Item, NamespaceMetadata, OptOutDelay, Revision, Rollout, RolloutProgress, counts::NamespaceCounts,
-};
+use super::{ClaimRules, Item, NamespaceMetadata, OptOutDelay, Rollout};
 
 /// The objects that each namespace of this class gets, and how they are managed.
 #[derive(CustomResource, KubeSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
@@ -22,7 +20,7 @@ use super::{
     root = "NamespaceClass",
     plural = "namespaceclasses",
     shortname = "nsc",
-    status = "ClassStatus",
+    status = "FullClassStatus",
     derive = "PartialEq",
     doc = "A set of manifests for namespaces. Each namespace with the label nsclass.io/name=<name of this class> \
            gets these objects. The operator updates them when the class changes, and removes them when the namespace \
@@ -56,6 +54,12 @@ use super::{
         type_ = "integer",
         json_path = ".status.namespaces.failing",
         description = "Namespaces where something is missing; the condition Ready names the first few"
+    ),
+    printcolumn(
+        name = "Rollout",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"RolledOut\")].reason",
+        description = "The state of the latest rollout in steps; the condition RolledOut says more"
     ),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = Rule::new("self.metadata.name.size() <= 63").message(
@@ -188,57 +192,6 @@ pub enum Immutable {
     Report,
     /// Delete the object and create it again. Never done for a kind that holds data.
     Recreate,
-}
-
-/// The state of the namespaces of this class. Only the controller writes it.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
-#[serde(rename_all = "camelCase")]
-pub struct ClassStatus {
-    /// The `metadata.generation` that this status is for. If it is lower than that of the class, the last edit has not
-    /// been processed yet.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub observed_generation: Option<i64>,
-    /// How many namespaces request this class. `kubectl get nscb --field-selector spec.className=<name of this class>`
-    /// lists them.
-    #[serde(default)]
-    pub namespaces: NamespaceCounts,
-    /// How many objects the annotations `nsclass.io/except` of these namespaces name. Their bindings list them.
-    #[serde(default)]
-    pub exceptions: super::ExceptionCounts,
-    /// The revision that namespaces get. `nsclass rollout history` lists the revisions of a class.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub revision: Option<Revision>,
-    /// How far that revision has come, until all namespaces get it.
-    // The status is merged, so only `null` removes it.
-    #[serde(default)]
-    pub rollout: Option<RolloutProgress>,
-    /// The namespaces that have halted the rollout. They count until they are ready with the revision, also if they are
-    /// deleted. `nsclass rollout resume` takes those out that no longer fail.
-    #[serde(default)]
-    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
-    pub halted_by: Option<Vec<String>>,
-    /// `Accepted` tells whether the operator found no mistake; an item with one is not applied. `Ready` tells whether
-    /// every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if
-    /// something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or
-    /// its rollout is halted.
-    /// `CanariesHealthy` exists only while the rollout waits for an item with `nsclass.io/wait-for`.
-    /// `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for
-    /// their objects to be removed, and how to stop the removal or speed it up.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(schema_with = "conditions_schema")]
-    pub conditions: Vec<Condition>,
-}
-
-impl ClassStatus {
-    /// The status of a class, if it has one that can be read.
-    pub fn of(class: &DynamicObject) -> Option<Self> {
-        Self::deserialize(class.data.get("status")?).ok()
-    }
-
-    /// Whether the rollout has not reached a namespace with this revision yet.
-    pub fn is_ahead_of(&self, revision: Option<Revision>) -> bool {
-        self.rollout.is_some() && self.revision != revision
-    }
 }
 
 #[cfg(test)]

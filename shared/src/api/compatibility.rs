@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use super::class::{ClassSpec as CompleteSpec, NamespaceClass as CompleteClass};
 use super::{
-    Adoption, ClaimRules, ClassStatus, Drift, Immutable, Item, NamespaceMetadata, OnDelete, OptOutDelay, Rollout,
+    Adoption, ClaimRules, ClassStatus, Drift, FullClassStatus, Immutable, Item, NamespaceMetadata, OnDelete,
+    OptOutDelay, Rollout,
 };
 
 /// The spec of a class without `values` and `inputs`. A program that reads a class with it and writes it back deletes them.
@@ -35,7 +36,7 @@ pub struct ClassSpec {
     pub claims: Option<ClaimRules>,
 }
 
-/// A class whose [spec](ClassSpec) is incomplete.
+/// A class whose [spec](ClassSpec) and [status](ClassStatus) are incomplete.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(from = "CompleteClass", into = "CompleteClass")]
 #[deprecated(since = "0.5.0", note = "drops `values` and `inputs`; use `api::v1alpha1::NamespaceClass`")]
@@ -84,13 +85,14 @@ impl From<ClassSpec> for CompleteSpec {
 
 impl From<CompleteClass> for NamespaceClass {
     fn from(class: CompleteClass) -> Self {
-        Self { metadata: class.metadata, spec: class.spec.into(), status: class.status }
+        Self { metadata: class.metadata, spec: class.spec.into(), status: class.status.map(|status| status.basic) }
     }
 }
 
 impl From<NamespaceClass> for CompleteClass {
     fn from(class: NamespaceClass) -> Self {
-        Self { metadata: class.metadata, spec: class.spec.into(), status: class.status }
+        let status = class.status.map(|basic| FullClassStatus { basic, ..FullClassStatus::default() });
+        Self { metadata: class.metadata, spec: class.spec.into(), status }
     }
 }
 

@@ -1,7 +1,7 @@
 //! One item of a class: a manifest and the templates in it.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::sync::Arc;
 
@@ -112,6 +112,27 @@ impl<'t> CompiledItem<'t> {
         let key =
             |error| if let EvaluateError::Missing(variable) = error { variable.key().map(str::to_owned) } else { None };
         errors.flatten().filter_map(key).collect()
+    }
+
+    /// A label that it needs and that a namespace lacks, if the keys in the binding give it to that namespace.
+    pub(crate) fn lacking_label(
+        &self,
+        recorded: &Variables<'_>,
+        labels: &BTreeMap<String, String>,
+        guarded: &GuardedKeys,
+    ) -> Option<String> {
+        if self.applies(recorded, guarded) != Holds::Yes {
+            return None;
+        }
+        let get = |variable: &Variable| match variable {
+            Variable::NamespaceLabel(key) => labels.get(key).map(String::as_str),
+            other => recorded.get(other),
+        };
+        let leaves = self.leaves.iter().filter(|leaf| leaf.template.inputs().next().is_none());
+        leaves.filter_map(|leaf| leaf.template.evaluate(0, get).err()).flatten().find_map(|error| match error {
+            EvaluateError::Missing(Variable::NamespaceLabel(key)) => Some(key),
+            _ => None,
+        })
     }
 
     /// The text of a field, if it is the same in every namespace, and not empty.

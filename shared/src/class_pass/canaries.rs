@@ -1,23 +1,17 @@
 //! The health of the canaries: whether their objects have the conditions that `nsclass.io/wait-for` names (class.md C78).
-//!
-//! It only changes how the rollout counts the canaries. The condition `CanariesHealthy` of the class stores since when it waits.
-
-use std::collections::BTreeMap;
-use std::time::Duration;
 
 use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use serde_json::Value;
 
-use crate::api::{NamespaceClassBinding, Revision, conditions};
+use crate::api::{NamespaceClassBinding, Revision};
 use crate::class::CompiledClass;
+use crate::class::finding::ItemRef;
 use crate::class::guarded::GuardedKeys;
 use crate::class::variables::Variables;
 use crate::class::wait_for::WaitFor;
 use crate::plan::ObjectRef;
-use crate::reason::Remark;
-use crate::rollout::summary::NamespaceSummary;
-use crate::text::{and_more, excerpt, first_few, quoted};
+use crate::rollout::summary::{NamespaceSummary, Unhealthy};
+use crate::text::{excerpt, first_few, quoted};
 
 /// The most characters that are quoted of an object's message.
 const LONGEST_QUOTE: usize = 300;
@@ -30,18 +24,16 @@ pub struct Awaited {
     pub namespace: String,
     /// The object.
     pub object: ObjectRef,
+    pub(super) item: ItemRef,
     wait_for: WaitFor,
 }
 
-/// Why a canary is not healthy.
-#[derive(Clone, Debug)]
-pub struct Unhealthy {
-    namespace: String,
-    timeout: Duration,
-    /// When this changes, the class is written.
-    cause: String,
-    /// The words of others. They can differ at each read.
-    quote: String,
+/// What is wrong with an object.
+#[derive(Default)]
+struct Fault {
+    state: String,
+    message: String,
+    since: Option<Timestamp>,
 }
 
 impl Awaited {
@@ -54,117 +46,107 @@ impl Awaited {
             .iter()
             .map(|entry| ObjectRef { identity: entry.identity(), version: entry.version.clone() });
         let awaited = |object: ObjectRef| {
-            let wait_for = class.item_for(&object.identity, &variables, guarded)?.wait_for.clone()?;
-            Some(Self { namespace: namespace.clone(), object, wait_for })
+            let item = class.item_for(&object.identity, &variables, guarded)?;
+            Some(Self {
+                namespace: namespace.clone(),
+                object,
+                item: item.item_ref().clone(),
+                wait_for: item.wait_for.clone()?,
+            })
         };
         objects.filter_map(awaited).collect()
     }
 
-    /// Judges the live object, or the error of its read. Nothing if it is healthy.
+    /// Judges the live object, or the error of its read. `None` if it is healthy.
     pub fn judge(&self, live: Result<Value, String>) -> Option<Unhealthy> {
-        let (state, quote) = match live {
-            Ok(object) => lack(&object, &self.wait_for.condition)?,
-            Err(error) => ("cannot be read".to_owned(), error),
+        let identity = &self.object.identity;
+        let is_deployment = identity.group == "apps" && identity.kind == "Deployment";
+        let Fault { state, message, since } = match live {
+            Ok(object) if is_deployment => {
+                missing_condition(&object, &self.wait_for.condition).or_else(|| unfinished_rollout(&object))?
+            }
+            Ok(object) => missing_condition(&object, &self.wait_for.condition)?,
+            Err(message) => Fault { state: "cannot be read".to_owned(), message, since: None },
         };
         Some(Unhealthy {
             namespace: self.namespace.clone(),
             timeout: self.wait_for.timeout,
-            cause: format!("{} of canary {} {state}", self.object.identity.readable(), self.namespace),
-            quote: if quote.is_empty() { quote } else { format!(": {}", quoted(&quote, LONGEST_QUOTE)) },
+            cause: format!("{} of canary {} {state}", identity.readable(), self.namespace),
+            quote: if message.is_empty() { message } else { format!(": {}", quoted(&message, LONGEST_QUOTE)) },
+            since,
         })
     }
 }
 
-/// What an object has in place of a true and current condition of this type, and its message.
-fn lack(object: &Value, wanted: &str) -> Option<(String, String)> {
-    let all = || object["status"]["conditions"].as_array().into_iter().flatten();
-    let text = |condition: &Value, field: &str| condition[field].as_str().unwrap_or_default().to_owned();
+fn conditions_of(object: &Value) -> impl Iterator<Item = &Value> {
+    object["status"]["conditions"].as_array().into_iter().flatten()
+}
+
+fn text<'a>(condition: &'a Value, field: &str) -> &'a str {
+    condition[field].as_str().unwrap_or_default()
+}
+
+/// What an object has in place of a true and current condition of this type.
+fn missing_condition(object: &Value, wanted: &str) -> Option<Fault> {
     // Case does not matter, as in `kubectl wait`.
-    let Some(found) = all().find(|condition| text(condition, "type").eq_ignore_ascii_case(wanted)) else {
-        let others = first_few(all().map(|condition| text(condition, "type")), ", ");
-        return Some((format!("has no condition {wanted}{}", if others.is_empty() { "" } else { ", only" }), others));
+    let Some(found) = conditions_of(object).find(|condition| text(condition, "type").eq_ignore_ascii_case(wanted))
+    else {
+        let message = first_few(conditions_of(object).map(|condition| text(condition, "type")), ", ");
+        let state = format!("has no condition {wanted}{}", if message.is_empty() { "" } else { ", only" });
+        return Some(Fault { state, message, since: None });
     };
-    let observed = found["observedGeneration"].as_i64().or(object["status"]["observedGeneration"].as_i64());
     if found["status"] != "True" {
         let status = if found["status"] == "False" { "False" } else { "Unknown" };
-        return Some((
-            format!("has {wanted}={status} with the reason {}", excerpt(&text(found, "reason"))),
-            text(found, "message"),
-        ));
-    }
-    let is_old = observed.is_some() && observed < object["metadata"]["generation"].as_i64();
-    is_old.then(|| (format!("has {wanted}=True only for an earlier generation"), String::new()))
-}
-
-/// The canaries that are not healthy.
-pub(super) struct Health {
-    /// Whether each has been waited for long enough.
-    is_overdue: BTreeMap<String, bool>,
-    /// The condition `CanariesHealthy`, unless all are.
-    pub(super) condition: Option<Condition>,
-}
-
-impl Health {
-    /// `before` is the stored condition, if it is about this revision.
-    pub(super) fn of(mut unhealthy: Vec<Unhealthy>, before: Option<&Condition>, now: Timestamp) -> Self {
-        unhealthy.sort_by(|a, b| (a.timeout, &a.cause).cmp(&(b.timeout, &b.cause)));
-        let since = before.map_or(now, |before| before.last_transition_time.0);
-        let waited = Duration::try_from(now.duration_since(since)).unwrap_or_default();
-        let mut is_overdue = BTreeMap::new();
-        for canary in &unhealthy {
-            *is_overdue.entry(canary.namespace.clone()).or_default() |= waited >= canary.timeout;
-        }
-        let condition = unhealthy.first().map(|first| {
-            let when = if waited < first.timeout { "waiting" } else { "timed out" };
-            let head = format!("{when}: {}", first.cause);
-            let kept = before.map(|before| before.message.clone()).filter(|message| message.starts_with(&head));
-            Condition {
-                type_: conditions::CANARIES_HEALTHY.to_owned(),
-                status: "False".to_owned(),
-                reason: Remark::RollingOut.to_string(),
-                message: kept.unwrap_or_else(|| head + &first.quote),
-                last_transition_time: Time(since),
-                observed_generation: None,
-            }
+        return Some(Fault {
+            state: format!("has {wanted}={status} with the reason {}", excerpt(text(found, "reason"))),
+            message: text(found, "message").to_owned(),
+            since: text(found, "lastTransitionTime").parse().ok(),
         });
-        Self { is_overdue, condition }
     }
-
-    /// The same in words for the condition `RolledOut`.
-    pub(super) fn words(&self) -> Option<String> {
-        self.condition.as_ref().map(|condition| format!("{}{}", condition.message, and_more(self.is_overdue.len() - 1)))
-    }
-
-    /// Whether a canary still has time to become healthy. The pause does not run meanwhile.
-    pub(super) fn is_pending(&self) -> bool {
-        self.is_overdue.values().any(|is_overdue| !is_overdue)
-    }
-
-    /// The namespaces as the rollout counts them: an unhealthy canary is on its way, and later it fails.
-    pub(super) fn counted(&self, namespaces: &[NamespaceSummary], last: Revision) -> Vec<NamespaceSummary> {
-        let counted = |summary: NamespaceSummary| match self.is_overdue.get(&summary.namespace) {
-            Some(true) => NamespaceSummary { ready: Some(false), failing_since: Some(last), ..summary },
-            Some(false) => NamespaceSummary { ready: None, revision: Some(last), ..summary },
-            None => summary,
-        };
-        namespaces.iter().cloned().map(counted).collect()
-    }
+    let observed = found["observedGeneration"].as_i64().or(object["status"]["observedGeneration"].as_i64());
+    let is_old = observed.is_some() && observed < object["metadata"]["generation"].as_i64();
+    is_old.then(|| Fault { state: format!("has {wanted}=True only for an earlier generation"), ..Fault::default() })
 }
 
-impl Unhealthy {
-    /// A canary that is not ready with the last revision can have old objects, whose conditions say nothing about the edit. One
-    /// that fails because of that revision counts for `maxFailing` already.
-    pub(super) fn unless_applied(canary: &NamespaceSummary, class: &CompiledClass<'_>, last: Revision) -> Option<Self> {
-        let state = match canary.ready {
-            _ if canary.is_ready_with(last) => return None,
-            Some(false) if canary.failing_since == Some(last) => return None,
-            Some(false) => format!("is not ready ({})", canary.reason),
-            _ => "is not up to date yet".to_owned(),
-        };
-        let timeout = class.items().iter().filter_map(|item| Some(item.wait_for.as_ref()?.timeout)).max()?;
-        let namespace = canary.namespace.clone();
-        Some(Self { cause: format!("canary {namespace} {state}"), namespace, timeout, quote: String::new() })
-    }
+/// Why `kubectl rollout status` would not succeed for a Deployment. Its old pods keep it `Available` while no new one starts.
+fn unfinished_rollout(deployment: &Value) -> Option<Fault> {
+    let [observed, all, updated, available] =
+        ["observedGeneration", "replicas", "updatedReplicas", "availableReplicas"]
+            .map(|field| deployment["status"][field].as_i64().unwrap_or_default());
+    let why = if Some(observed) < deployment["metadata"]["generation"].as_i64() {
+        "its controller has not seen the edit"
+    } else if conditions_of(deployment).any(|condition| condition["reason"] == "ProgressDeadlineExceeded") {
+        return missing_condition(deployment, "Progressing");
+    } else if Some(updated) < deployment["spec"]["replicas"].as_i64() || updated < all {
+        "new pods have not replaced all old ones"
+    } else if available < updated {
+        "not all of its pods are available"
+    } else {
+        return None;
+    };
+    Some(Fault { state: format!("has not finished its own rollout: {why}"), ..Fault::default() })
+}
+
+/// A canary that is not ready with the latest revision can have old objects, whose conditions say nothing about the edit.
+pub(super) fn unless_applied(
+    canary: &NamespaceSummary,
+    class: &CompiledClass<'_>,
+    latest: Revision,
+) -> Option<Unhealthy> {
+    let state = match canary.ready {
+        _ if canary.is_ready_with(latest) || canary.is_on_hold() => return None,
+        Some(false) => format!("is not ready ({})", canary.reason),
+        _ => "is not up to date yet".to_owned(),
+    };
+    let timeout = class.items().iter().filter_map(|item| Some(item.wait_for.as_ref()?.timeout)).max()?;
+    let namespace = canary.namespace.clone();
+    Some(Unhealthy {
+        cause: format!("canary {namespace} {state}"),
+        namespace,
+        timeout,
+        quote: String::new(),
+        since: None,
+    })
 }
 
 #[cfg(test)]

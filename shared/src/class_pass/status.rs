@@ -57,7 +57,8 @@ pub fn class_status(
     updated_status(before, class, namespaces, None, now)
 }
 
-/// Updates the status of a class. `namespaces` are those that request it. The condition `RolledOut` gets the `remark` about the canaries.
+/// Updates the status of a class. `namespaces` are those that request it. The condition `RolledOut` gets the `remark`: the cause of a
+/// halt, or a note about the canaries.
 pub fn updated_status(
     before: Option<&ClassStatus>,
     class: &ClassNow<'_>,
@@ -132,9 +133,9 @@ fn rolled_out(
     class: &ClassNow<'_>,
     progress: Option<&RolloutProgress>,
     wait: &Wait,
-    remark: Option<&str>,
+    cause: Option<&str>,
 ) -> Assessment {
-    let remark = remark.map(|remark| format!("; {remark}")).unwrap_or_default();
+    let remark = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
     let (class, is_suspended) = (class.name, class.suspended);
     let reached = match progress.map_or(0, |progress| progress.step) {
         0 => "the canaries".to_owned(),
@@ -158,12 +159,8 @@ fn rolled_out(
             format!("the rollout is paused after {reached}{remark}; to go on, run nsclass rollout resume {class}"),
         ),
         Wait::Halted(failing) => {
-            let message = format!(
-                "the rollout is halted, because namespaces fail since they have the last revision: {}{remark}. To take it back, run \
-                 nsclass rollout undo {class}. If they are gone and the edit is right, run nsclass rollout resume {class}",
-                first_few(failing, ", ")
-            );
-            (false, Remark::RolloutHalted, message)
+            let cause = cause.map_or_else(|| format!("namespaces fail: {}", first_few(failing, ", ")), str::to_owned);
+            (false, Remark::RolloutHalted, format!("Rollout halted: {cause}"))
         }
     };
     Assessment { status: Some(status), reason: reason.to_string(), message }

@@ -1,12 +1,14 @@
 //! Which namespaces use a class, and in which state they are.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 
 use super::{Awaited, Caches, Leader};
-use crate::api::NamespaceClassBinding;
+use crate::api::{NamespaceClassBinding, conditions, get_condition};
+use crate::class::finding::ItemRef;
 use crate::class::selection::Selecting;
 use crate::class_pass::status::{NamespaceSummary, Selection};
 use crate::config::Settings;
@@ -25,6 +27,10 @@ pub(super) struct Usage {
     pub(super) elsewhere: Vec<(String, String)>,
     /// The objects with `nsclass.io/wait-for` in those of our canaries that are ready with the last revision.
     pub(super) awaited: Vec<Awaited>,
+    /// The items of those objects, also in the canaries of other instances.
+    pub(super) awaited_items: BTreeSet<ItemRef>,
+    /// The failures that can halt a rollout, by namespace.
+    pub(super) not_ready: BTreeMap<String, NotReady>,
     /// A managed namespace requests it.
     pub(super) requested: bool,
     /// A namespace that is not managed requests it.
@@ -32,6 +38,26 @@ pub(super) struct Usage {
     /// A namespace has objects of the class. If the class is being deleted, only namespaces count that have not
     /// recorded yet when their objects will be deleted.
     pub(super) bound: bool,
+}
+
+/// What a binding says about its failure.
+pub(super) struct NotReady {
+    pub(super) message: String,
+    pub(super) since: Timestamp,
+    /// Its recorded keys.
+    pub(super) values: BTreeMap<String, String>,
+}
+
+impl NotReady {
+    fn of(binding: &NamespaceClassBinding) -> Option<Self> {
+        let status = binding.status.as_ref()?;
+        let ready = get_condition(&status.conditions, conditions::READY)?;
+        Some(Self {
+            message: ready.message.clone(),
+            since: ready.last_transition_time.0,
+            values: status.values.clone(),
+        })
+    }
 }
 
 impl Usage {
@@ -77,9 +103,15 @@ impl Usage {
                 if let Some(class) = waiting
                     && summary.is_ready_with(last.revision)
                     && is_canary(name)
-                    && scope.verdict(name) == Verdict::InScope
                 {
-                    usage.awaited.extend(Awaited::of(class, binding, &settings.guarded));
+                    let awaited = Awaited::of(class, binding, &settings.guarded);
+                    usage.awaited_items.extend(awaited.iter().map(|object| object.item.clone()));
+                    if scope.verdict(name) == Verdict::InScope {
+                        usage.awaited.extend(awaited);
+                    }
+                }
+                if last.rollout.is_some() && summary.ready == Some(false) && !summary.is_on_hold() {
+                    usage.not_ready.extend(NotReady::of(binding).map(|failure| (name.clone(), failure)));
                 }
                 asking.insert(name.clone(), summary);
             }

@@ -29,7 +29,7 @@ vocabulary! {
         RollingOut,
         /// Somebody paused the rollout of the last revision.
         RolloutPaused,
-        /// Namespaces fail since they have the last revision, so no others get it.
+        /// The rollout is halted: too many namespaces fail with the latest revision, so no others get it.
         RolloutHalted,
         /// Namespaces have the class by its namespaceSelector.
         Selected,
@@ -102,9 +102,7 @@ impl Remark {
                  speed it up"
             }
             Self::RolloutPaused => "run nsclass rollout resume CLASS",
-            Self::RolloutHalted => {
-                "correct the class or the namespaces that the message names; or run nsclass rollout undo CLASS"
-            }
+            Self::RolloutHalted => "correct the class or the namespaces, or run the command in the message",
             Self::SelectorsOverlap => {
                 "nothing to do if this is intended; if not, change one of the selectors, or set the class label yourself"
             }

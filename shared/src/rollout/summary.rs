@@ -1,5 +1,9 @@
 //! What a class needs to know about each of its namespaces.
 
+use std::time::Duration;
+
+use jiff::Timestamp;
+
 use crate::api::conditions;
 use crate::api::{ExceptionCounts, NamespaceClassBinding, Revision, get_condition};
 use crate::reason::{Reason, Remark};
@@ -23,6 +27,19 @@ pub struct NamespaceSummary {
     pub is_canary: bool,
     /// Its exceptions.
     pub exceptions: ExceptionCounts,
+}
+
+/// Why a canary is not healthy.
+#[derive(Clone, Debug)]
+pub struct Unhealthy {
+    pub(crate) namespace: String,
+    pub(crate) timeout: Duration,
+    /// When this changes, the class is written.
+    pub(crate) cause: String,
+    /// The words of others. They can differ at each read.
+    pub(crate) quote: String,
+    /// Since when its condition says so, if that is known.
+    pub(crate) since: Option<Timestamp>,
 }
 
 impl NamespaceSummary {
@@ -57,6 +74,16 @@ impl NamespaceSummary {
     /// Whether it has everything of this revision.
     pub(crate) fn is_ready_with(&self, revision: Revision) -> bool {
         self.ready == Some(true) && self.revision == Some(revision)
+    }
+
+    /// Whether the operator leaves it alone, for example because it is suspended or leaves the class.
+    pub(crate) fn is_on_hold(&self) -> bool {
+        self.ready == Some(false) && self.says(&Reason::ON_HOLD)
+    }
+
+    /// Whether it has this revision, began to fail with it, and has not been ready since.
+    pub(crate) fn began_to_fail_with(&self, revision: Revision) -> bool {
+        self.revision == Some(revision) && self.failing_since == Some(revision)
     }
 
     /// Whether the operator has yet to apply this revision here, and will try without anybody's help.

@@ -12,7 +12,7 @@ use nsclass_shared::api::{Host, NamespaceClassBinding, Revision, v1alpha1::Names
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::class::selection::Selecting;
 use nsclass_shared::class_pass::status::FinalizerChange;
-use nsclass_shared::class_pass::{Caches, ClassPass, Leader};
+use nsclass_shared::class_pass::{Awaited, Caches, ClassPass, Leader};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
@@ -52,6 +52,8 @@ pub struct Operator {
     pub revisions: BTreeMap<String, BTreeMap<Revision, ParsedClass>>,
     pub(crate) checkpoints: BTreeMap<(String, Revision), Checkpoint>,
     pub servers: BTreeMap<&'static str, Server>,
+    /// The namespaces whose objects have the condition `Ready=False`, and since when.
+    pub unhealthy: BTreeMap<&'static str, Timestamp>,
     paces: Paces,
     /// The namespaces whose binding was lost.
     to_search: BTreeSet<&'static str>,
@@ -98,7 +100,7 @@ impl Classes {
     }
 
     /// Changes a class, if it exists. A deleted one goes with its last finalizer.
-    pub(crate) fn change(&mut self, name: &str, change: impl FnOnce(&mut DynamicObject)) {
+    pub fn change(&mut self, name: &str, change: impl FnOnce(&mut DynamicObject)) {
         self.version += 1;
         self.objects.get_mut(name).map(Arc::make_mut).map(change);
         self.objects.retain(|_, it| it.metadata.deletion_timestamp.is_none() || !it.finalizers().is_empty());
@@ -115,6 +117,7 @@ impl Operator {
             revisions: BTreeMap::new(),
             checkpoints: BTreeMap::new(),
             servers: NAMESPACES.map(|name| (name, Server::new(name))).into(),
+            unhealthy: BTreeMap::new(),
             paces: Paces::default(),
             to_search: BTreeSet::new(),
         }
@@ -185,6 +188,19 @@ impl Operator {
         if pass.needs_checkpoint() {
             leader.checkpoint = self.checkpoints.get(&(name.to_owned(), pass.last().revision)).cloned();
         }
+        let judge = |awaited: &Awaited| {
+            let mut live = self.servers[&*awaited.namespace]
+                .objects
+                .get(&awaited.object.identity)
+                .map(|object| object.json.clone());
+            let since = self.unhealthy.get(&*awaited.namespace);
+            let ready = json!({ "type": "Ready", "status": if since.is_some() { "False" } else { "True" }, "reason": "Probed", "lastTransitionTime": since });
+            if let Some(live) = &mut live {
+                live["status"] = json!({ "conditions": [ready] });
+            }
+            awaited.judge(live.ok_or_else(|| "not found".to_owned()))
+        };
+        leader.unhealthy = pass.awaited(&kinds, &leader).iter().filter_map(judge).collect();
         let (finalizer, outcome) = (pass.finalizer(false), pass.outcome(&kinds, &leader, self.now));
         if let Some(last) = outcome.revisions.last {
             if !self.revisions.get(name).is_some_and(|stored| stored.contains_key(&last)) {
@@ -204,7 +220,7 @@ impl Operator {
             FinalizerChange::Release => self.classes.change(name, |it| it.finalizers_mut().clear()),
             FinalizerChange::Keep => {}
         }
-        if let Some(status) = outcome.status {
+        if let Some(status) = outcome.full_status {
             self.classes.change(name, |class| class.data["status"] = json!(status));
         }
     }

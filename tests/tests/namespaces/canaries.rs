@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use kube::api::{DynamicObject, Patch, PatchParams};
+use k8s_openapi::api::core::v1::Event;
+use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_testkit::{
@@ -91,6 +92,9 @@ async fn c78_an_unhealthy_canary_halts_the_rollout_until_it_recovers_and_no_othe
     let (code, said) = nsclass(world.cp, &Identity::Admin, &["rollout", "status", &class.name_any()]).await?;
     ensure!(code == 1 && said.contains("no such path"), "{said}");
 
+    let (code, said) = nsclass(world.cp, &Identity::Admin, &["explain", &world.name("canary")]).await?;
+    ensure!(code == 1 && said.contains("!! Rollout halted: Gauge g"), "{said}");
+
     let (mark, mut attempt) = (world.mark().await?, 0);
     holds_for(TWO_READS, "the other namespace keeps its revision", async || {
         attempt += 1;
@@ -105,12 +109,20 @@ async fn c78_an_unhealthy_canary_halts_the_rollout_until_it_recovers_and_no_othe
     );
     ensure!(world.asked(mark, "other").await?.is_empty(), "{}", world.asked(mark, "other").await?);
 
+    let halts = ListParams::default().fields(&format!("reason=RolloutHalted,involvedObject.name={}", class.name_any()));
+    eventually("the halt has one event", async || {
+        let events = Api::<Event>::namespaced(world.client(), "default").list(&halts).await?.items;
+        ensure!(matches!(&events[..], [only] if only.series.is_none()), "{events:?}");
+        Ok(())
+    })
+    .await?;
+
     let label = async |stage: &str| {
         let patch = Patch::Merge(json!({ "metadata": { "labels": { "var.nsclass.io/stage": stage } } }));
         world.namespaces().patch(&world.name("canary"), &PatchParams::default(), &patch).await
     };
     label("other").await?;
-    rolled_out(&world, "RolloutHalted", "no namespace is a canary").await?;
+    rolled_out(&world, "RolloutHalted", "is no longer a canary").await?;
     label("canary").await?;
     report(&world, "True", "").await?;
     let status = rolled_out(&world, "RolledOut", "").await?;
@@ -187,7 +199,14 @@ async fn c75_the_status_of_a_class_counts_the_namespaces_of_those_that_include_i
     base("{{ .Namespace.Labels.absent }}").await?;
     let (code, said) = status().await?;
     ensure!(code == 1 && !said.contains("all namespaces have"), "{said}");
-    says(&said, &[&format!("{}, which includes it: the rollout is halted", world.name("std"))])?;
+    says(
+        &said,
+        &[&format!(
+            "{}, which includes it: Rollout halted: {} lacks the label absent.",
+            world.name("std"),
+            world.name("canary")
+        )],
+    )?;
     base("2").await?;
     let (code, said) = status().await?;
     let map = objects(&world, "other", "v1", "ConfigMap", "configmaps").get("a").await?;
@@ -197,5 +216,56 @@ async fn c75_the_status_of_a_class_counts_the_namespaces_of_those_that_include_i
         let said = Program::named("nsclass").args(command).env("KUBECONFIG", &kubeconfig).exits_with(code).await?;
         says(&said, &[&format!("run it for each: {}", world.name("std"))])?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c78_a_class_names_an_awaited_item_that_no_canary_has() -> Result<()> {
+    let world = Stage::open("c78-unchecked").await?;
+    let not_for_canaries = |value| {
+        let mut spec = spec(value, "1h", "1h");
+        spec["resources"][0]["metadata"]["annotations"]["nsclass.io/when"] = json!("var.nsclass.io/stage!=canary");
+        spec
+    };
+    fill(world.cp, &world, not_for_canaries(1), &["other"]).await?;
+    world.class("std", not_for_canaries(2)).await?;
+    rolled_out(&world, "RollingOut", "Gauge g, which no canary has").await.map(drop)
+}
+
+#[tokio::test]
+async fn c125_an_undo_prints_its_promotion_and_the_edit_that_it_takes_back_cannot_be_promoted() -> Result<()> {
+    let cp = ControlPlane::start(Options::default()).await?;
+    let (operator, world) = (Operator::start(&cp, OperatorOptions::default()).await?, World::new(&cp, "c125"));
+    cp.apply_yaml(GAUGES).await?;
+    let base = async |value| world.class("base", json!({ "resources": spec(value, "1s", "")["resources"] })).await;
+    let including = json!({ "includes": [base(1).await?.name_any()], "rollout": rollout("1h") });
+    fill(&cp, &world, including, &["other"]).await?;
+    let (name, kubeconfig) = (world.name("std"), cp.kubeconfig("c125", &Identity::Admin)?);
+    let refused = async |line: String| {
+        Program::named("nsclass").args(line.split(' ')).env("KUBECONFIG", &kubeconfig).exits_with(2).await
+    };
+    let succeeds = async |line: &str| {
+        let (code, said) = nsclass(&cp, &Identity::Admin, &line.split(' ').collect::<Vec<_>>()).await?;
+        ensure!(code == 0, "{said}");
+        Ok(said)
+    };
+
+    base(2).await?;
+    let bad = rolled_out(&world, "RolloutHalted", "rollout undo").await?.revision.context("no revision")?;
+    says(&succeeds(&format!("rollout promote {name}")).await?, &[&world.name("canary"), "promoted to all namespaces"])?;
+    eventually("the other namespace gets the edit", async || has(&world, "other", 2).await).await?;
+
+    operator.kill_for_good(&cp).await?;
+    let said = succeeds(&format!("rollout undo {name}")).await?;
+    let command = said.lines().find_map(|line| line.strip_prefix("  nsclass ")).with_context(|| said.clone())?;
+    says(&refused(format!("rollout promote {name} --full")).await?, &["has not accepted the latest edit"])?;
+    says(&refused(format!("rollout promote {name} --revision {bad}")).await?, &["nothing was promoted"])?;
+
+    let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
+    rolled_out(&world, "RolloutHalted", command).await?;
+    succeeds(command).await?;
+    eventually("the other namespace gets the undo", async || has(&world, "other", 1).await).await?;
+    says(&succeeds(command).await?, &["no rollout in progress"])?;
+    ensure!(world.classes().get(&name).await?.metadata.generation == Some(1), "a promotion has changed the spec");
     Ok(())
 }

@@ -29,3 +29,23 @@ fn c70_c78_a_class_that_skips_a_rollout_and_a_rollout_without_a_canary_are_named
         ]
     );
 }
+
+#[test]
+fn c78_an_awaited_item_that_no_canary_has_is_named() {
+    let team = |value: &str, only_in: &str| {
+        let mut item = map("a", &json!({ "v": value }));
+        item["metadata"]["annotations"] = json!({ "nsclass.io/wait-for": "Ready", "nsclass.io/when": format!("kubernetes.io/metadata.name={only_in}") });
+        let canary = json!({ "matchLabels": { "kubernetes.io/metadata.name": "ns-0" } });
+        class("team", &json!({ "resources": [item], "rollout": { "canary": canary } }))
+    };
+    let mut namespaces = teams(2);
+    for namespace in &mut namespaces {
+        let name = namespace.name_any();
+        namespace.labels_mut().insert("kubernetes.io/metadata.name".into(), name);
+    }
+    let cluster = Cluster::settled(&[team("1", "ns-1")], namespaces);
+    let warning =
+        "NamespaceClass team: nsclass.io/wait-for checks nothing for v1/ConfigMap a, which no canary has".to_owned();
+    assert!(cluster.plan(&edit(team("2", "ns-1"))).notes.contains(&warning));
+    assert!(!cluster.plan(&edit(team("2", "ns-0"))).notes.contains(&warning));
+}

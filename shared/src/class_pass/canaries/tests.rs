@@ -1,5 +1,5 @@
-use jiff::SignedDuration;
-use proptest::prelude::*;
+use std::time::Duration;
+
 use serde_json::json;
 
 use super::*;
@@ -13,8 +13,12 @@ fn judge(namespace: &str, status: &Value) -> Option<Unhealthy> {
         name: "g".into(),
     };
     let wait_for = WaitFor { condition: "Ready".into(), timeout: Duration::from_secs(300) };
-    let awaited =
-        Awaited { namespace: namespace.into(), object: ObjectRef { identity, version: "v1".into() }, wait_for };
+    let awaited = Awaited {
+        namespace: namespace.into(),
+        object: ObjectRef { identity, version: "v1".into() },
+        item: ItemRef { index: 0, label: String::new() },
+        wait_for,
+    };
     awaited.judge(Ok(json!({ "metadata": { "generation": 2 }, "status": status })))
 }
 
@@ -35,28 +39,29 @@ fn c78_only_a_true_condition_of_the_current_generation_is_healthy() {
         (json!({ "conditions": [{ "type": "Synced" }] }), r#"has no condition Ready, only: "Synced""#),
         (failing("no\n\u{1b}[2Jway"), r#"has Ready=False with the reason "NoPath": "no\n\u{1b}[2Jway""#),
     ] {
-        let health = Health::of(Vec::from_iter(judge("a", &status)), None, Timestamp::UNIX_EPOCH);
-        assert_eq!(health.words(), Some(format!("waiting: Gadget g of canary a {words}")));
+        let fault = judge("a", &status).unwrap();
+        assert_eq!(fault.cause + &fault.quote, format!("Gadget g of canary a {words}"));
     }
 }
 
-proptest! {
-    /// Only the stored condition passes from one read to the next, as after a restart.
-    #[test]
-    fn c78_a_canary_fails_after_its_timeout_and_its_messages_cause_no_writes(reads in prop::collection::vec((1_i64..100, "[ -~]{0,900}"), 1..20)) {
-        let (last, mut seconds) = (Revision::of_spec(&json!(1)), 0);
-        let ready = |name: &str| NamespaceSummary { namespace: name.into(), ready: Some(true), ..NamespaceSummary::default() };
-        let mut written: Vec<Condition> = Vec::new();
-        for (pause, message) in reads {
-            let now = Timestamp::UNIX_EPOCH + SignedDuration::from_secs(seconds);
-            let health = Health::of(Vec::from_iter(judge("a", &failing(&message))), written.last(), now);
-            let counted = health.counted(&[ready("a"), ready("b")], last);
-            prop_assert_eq!((counted[0].ready, &counted[1]), ((seconds >= 300).then_some(false), &ready("b")));
-            prop_assert!(health.words().unwrap().len() < 700);
-            written.extend(health.condition);
-            written.dedup();
-            prop_assert_eq!(written.len(), 1 + usize::from(seconds >= 300));
-            seconds += pause;
-        }
+#[test]
+fn c78_a_deployment_is_healthy_only_when_its_own_rollout_is_complete() {
+    let state = |[observed, all, updated, available]: [u8; 4], reason: &str| {
+        let conditions = json!([{ "type": "Progressing", "status": "False", "reason": reason }]);
+        let status = json!({
+            "observedGeneration": observed, "replicas": all, "updatedReplicas": updated, "availableReplicas": available, "conditions": conditions,
+        });
+        unfinished_rollout(&json!({ "metadata": { "generation": 2 }, "spec": { "replicas": 2 }, "status": status }))
+            .map(|fault| fault.state)
+    };
+    assert_eq!(state([2, 2, 2, 2], ""), None);
+    for (counts, reason, words) in [
+        ([1, 2, 2, 2], "", "has not seen the edit"),
+        ([2, 1, 1, 1], "", "have not replaced"),
+        ([2, 3, 2, 2], "", "have not replaced"),
+        ([2, 2, 2, 1], "", "are available"),
+        ([2, 3, 1, 2], "ProgressDeadlineExceeded", "ProgressDeadlineExceeded"),
+    ] {
+        assert!(state(counts, reason).is_some_and(|state| state.contains(words)), "{counts:?}");
     }
 }

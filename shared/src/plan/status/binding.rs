@@ -4,7 +4,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::{access, report, set, waiting};
 use crate::api::conditions::{ACCESS_REMAINS, IN_SCOPE, READY};
-use crate::api::{Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, get_condition};
+use crate::api::{
+    Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, Revision, get_condition,
+};
 use crate::plan::input::intent::departure;
 use crate::plan::record::Records;
 use crate::plan::{Convergence, Departure, Failure, Intent, NamespaceState, Observed, Progress, Successor};
@@ -139,15 +141,23 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
     if ready.status == Some(true) && !status.exceptions.is_empty() {
         ready.message = format!("{}; exceptions: {}", ready.message, first_few(&status.exceptions, ", "));
     }
-    status.failing_since = match ready.status {
-        Some(true) => None,
-        Some(false) => status.failing_since.or(status.revision),
-        None => status.failing_since,
-    };
+    status.failing_since = failing_since(status, observed.status().and_then(|before| before.revision), &ready);
     // Until all watches have listed their kinds, it is unknown whether what they had found is over.
     if !(ready.status == Some(true) && observed.coverage.partial && is_doubtful(status)) {
         status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
         set(status, READY, ready.status, &ready.reason, ready.message, observed.now);
+    }
+}
+
+/// The revision to blame. It equals the current one only if the failure began after the namespace got that (class.md C72).
+fn failing_since(status: &BindingStatus, previous: Option<Revision>, ready: &Assessment) -> Option<Revision> {
+    let is_on_hold = Reason::ON_HOLD.iter().any(|reason| ready.reason == reason.as_str());
+    match (ready.status, status.failing_since) {
+        (Some(true), _) => None,
+        (Some(false), None) if !is_on_hold => status.revision,
+        // An undo brings a revision back. Otherwise, the previous revision is the current one.
+        (_, Some(since)) if Some(since) == status.revision => previous.or(Some(since)),
+        (_, since) => since,
     }
 }
 

@@ -6,6 +6,7 @@ mod crashes;
 mod inputs;
 mod named;
 mod one_namespace;
+mod rollouts;
 
 use nsclass_histories::events::{Event, Timing, history};
 use nsclass_histories::model::{CLASSES, Spec};

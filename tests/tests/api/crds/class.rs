@@ -76,6 +76,8 @@ async fn the_status_of_a_class_is_a_subresource() -> Result<()> {
         }],
         "rollout": null,
         "haltedBy": null,
+        "rolloutRecord": null,
+        "promotion": null,
         "exceptions": { "active": 2, "unused": 1 },
     } });
     let patched = classes.patch_status("status", &PatchParams::default(), &Patch::Merge(&status)).await?;

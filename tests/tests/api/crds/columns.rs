@@ -42,14 +42,18 @@ async fn a_class_shows_its_number_of_namespaces_and_failures() -> Result<()> {
     let accepted = json!({
         "type": "Accepted", "status": "True", "reason": "Accepted", "message": "", "lastTransitionTime": "2026-11-29T12:00:00Z",
     });
+    let halted = json!({
+        "type": "RolledOut", "status": "False", "reason": "RolloutHalted", "message": "", "lastTransitionTime": "2026-11-29T12:00:00Z",
+    });
     let counts = json!({ "total": 120, "ready": 118, "failing": 2 });
-    let status = json!({ "status": { "namespaces": counts, "conditions": [accepted] } });
+    let status = json!({ "status": { "namespaces": counts, "conditions": [accepted, halted] } });
     classes.patch_status("columns", &PatchParams::default(), &Patch::Merge(status)).await?;
 
     let (names, cells) = table::<NamespaceClass>(&client, "columns").await?;
-    ensure!(names == ["Name", "Accepted", "Includes", "Namespaces", "Ready", "Failing", "Age"], "{names:?}");
+    ensure!(names == ["Name", "Accepted", "Includes", "Namespaces", "Ready", "Failing", "Rollout", "Age"], "{names:?}");
     let includes = json!(r#"["baseline","network"]"#);
     ensure!(cells[..6] == [json!("columns"), json!("True"), includes, json!(120), json!(118), json!(2)], "{cells:?}");
+    ensure!(cells[6] == "RolloutHalted", "{cells:?}");
     Ok(())
 }
 

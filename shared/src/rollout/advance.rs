@@ -1,0 +1,353 @@
+//! When a rollout advances (class.md C70, C72, C78, C125).
+//!
+//! 1. Each namespace gets a [`Verdict`], from its binding and, in a canary, from the health of its objects.
+//! 2. If more than `maxFailing` count as failing, the rollout halts, unless a promotion passes them.
+//! 3. A step ends when its namespaces have been done for one pause, or with a promotion. A paused rollout takes no step.
+//!
+//! The rollout of a class that is suspended or not accepted is [frozen](Standing::frozen).
+
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+
+use super::summary::{NamespaceSummary, Unhealthy};
+use super::{RolloutState, Wait, below, places};
+use crate::api::{
+    CanaryRecord, FullClassStatus, Promotion, Revision, Rollout, RolloutProgress, RolloutRecord, conditions,
+    get_condition,
+};
+use crate::reason::Reason;
+
+/// How many namespaces are remembered of a halted rollout, beyond `maxFailing`.
+const MAX_HALTED_BY: usize = 100;
+const MAX_EARLIER_REVISIONS: usize = 10;
+
+/// All that the status of a class stores about its rollout.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Standing {
+    pub(crate) state: RolloutState,
+    /// These count until they are ready and healthy, also if they are gone.
+    pub(crate) halted_by: Vec<String>,
+    pub(crate) record: RolloutRecord,
+    pub(crate) promotion: Option<Promotion>,
+    /// Since when canaries are unhealthy, in a status without a record, as earlier releases write it.
+    pub(crate) unhealthy_since: Option<Timestamp>,
+}
+
+/// What the controller sees now.
+pub(crate) struct Facts<'a> {
+    pub(crate) class: &'a str,
+    /// The latest revision.
+    pub(crate) revision: Revision,
+    /// The namespaces that request the class.
+    pub(crate) namespaces: &'a [NamespaceSummary],
+    /// What is wrong in the canaries, the shortest timeout first. `None` if the class waits for no condition, or their step is over.
+    pub(crate) unhealthy: Option<&'a [Unhealthy]>,
+    pub(crate) now: Timestamp,
+}
+
+/// How a namespace counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Verdict {
+    /// It was never reconciled. Some classes get new namespaces all day, so these neither restart the pause nor hold up the step.
+    New,
+    /// It does not have the revision yet.
+    Applying,
+    /// A canary that still has time to become healthy.
+    Unhealthy,
+    Ready,
+    /// It says nothing about the revision: it failed before, was passed, or is on hold.
+    Ignored,
+    Failing,
+    /// A canary that has timed out and is healthy again. It counts as failing, but the pause runs.
+    Recovering,
+}
+
+type Judged<'a> = (&'a NamespaceSummary, Verdict);
+
+impl Standing {
+    pub(crate) fn of(status: &FullClassStatus) -> Self {
+        Self {
+            state: RolloutState::of(status),
+            halted_by: status.halted_by.clone().unwrap_or_default(),
+            record: status.rollout_record.clone().unwrap_or_default(),
+            promotion: status.promotion.clone(),
+            unhealthy_since: match (
+                &status.rollout_record,
+                get_condition(&status.conditions, conditions::CANARIES_HEALTHY),
+            ) {
+                (None, Some(condition)) => Some(condition.last_transition_time.0),
+                _ => None,
+            },
+        }
+    }
+
+    /// Whether the rollout brings back a revision that all namespaces had before.
+    pub(crate) fn is_undo(&self) -> bool {
+        self.state.revision.is_some_and(|revision| self.record.earlier_revisions.contains(&revision))
+    }
+
+    /// Takes no step. The pause and the timeouts of the canaries begin again afterwards.
+    pub(crate) fn frozen(mut self, revision: Revision) -> (Self, Wait) {
+        self.record.canaries.clear();
+        let (state, wait) = self.state.frozen(revision);
+        (Self { state, ..self }, wait)
+    }
+
+    /// Takes the next step if it is due, and says why the rollout then waits.
+    pub(crate) fn advance(mut self, rollout: Option<&Rollout>, facts: &Facts<'_>) -> (Self, Wait) {
+        let &Facts { class, revision, namespaces, .. } = facts;
+        let progress = rollout.and_then(|rollout| self.state.progress_of(class, rollout, revision, namespaces));
+        let (Some(rollout), Some(mut progress)) = (rollout, progress) else { return self.finished(revision) };
+        let begins = self.state.revision != Some(revision);
+        if begins && self.state.revision.is_some() {
+            self = self.begun(progress.previous, facts);
+        }
+        self.update_record(rollout, facts);
+
+        let judged = self.judge(facts);
+        let mut failing = self.failing(&judged);
+        let promotion = self.take_promotion(rollout, revision, progress.step, &mut failing);
+        if promotion.as_ref().is_some_and(|promotion| promotion.full) {
+            return self.finished(revision);
+        }
+        if failing.len() > max_failing(rollout) {
+            return self.halted(rollout, progress, &failing, &judged, facts);
+        }
+
+        let places = LazyCell::new(|| places(class, namespaces));
+        let count = |progress: &RolloutProgress| reached(class, progress, &judged).len();
+        if count(&progress) == 0 && !rollout.paused {
+            // The namespaces of the step are gone, so others take their place.
+            progress.below = below(rollout, progress.step, &places).max(progress.below);
+        }
+        let in_step = reached(class, &progress, &judged);
+        let wait = hold(&mut progress, rollout, &in_step, facts)
+            .filter(|_| promotion.is_none() && (rollout.paused || !in_step.is_empty()));
+        if wait.is_none() {
+            while count(&progress) == in_step.len() {
+                if rollout.steps.len() <= usize::try_from(progress.step).unwrap_or(usize::MAX) {
+                    return self.finished(revision);
+                }
+                progress.step += 1;
+                progress.below = below(rollout, progress.step, &places).max(progress.below);
+            }
+            progress.ready_since = None;
+            self.record.canaries.clear();
+        }
+        // That the other namespaces are gone proves nothing, unless none is left.
+        let needs_no_proof = wait.is_none() || namespaces.is_empty() || (begins && !facts.checks_health());
+        if needs_no_proof && count(&progress) == namespaces.len() {
+            return self.finished(revision);
+        }
+        let state = RolloutState { revision: Some(revision), progress: Some(progress) };
+        (Self { state, halted_by: Vec::new(), ..self }, wait.unwrap_or(Wait::Applying))
+    }
+
+    /// The rollout of an edit. A namespace that fails with this revision already has kept it from an earlier rollout.
+    fn begun(self, previous: Revision, facts: &Facts<'_>) -> Self {
+        let mut earlier_revisions = self.record.earlier_revisions;
+        earlier_revisions.retain(|revision| *revision != previous);
+        earlier_revisions.push(previous);
+        earlier_revisions.drain(..earlier_revisions.len().saturating_sub(MAX_EARLIER_REVISIONS));
+        let passed = facts.began_to_fail().into_iter().cloned().collect();
+        let record =
+            RolloutRecord { started_at: Some(Time(facts.now)), passed, canaries: Vec::new(), earlier_revisions };
+        Self { record, ..Self::default() }
+    }
+
+    /// All namespaces get the revision. After an undo, the revisions that it took back are forgotten.
+    fn finished(self, revision: Revision) -> (Self, Wait) {
+        let earlier_revisions =
+            self.record.earlier_revisions.into_iter().take_while(|earlier| *earlier != revision).collect();
+        let record = RolloutRecord { earlier_revisions, ..RolloutRecord::default() };
+        let state = RolloutState { revision: Some(revision), progress: None };
+        (Self { state, record, ..Self::default() }, Wait::Over)
+    }
+
+    fn halted(
+        mut self,
+        rollout: &Rollout,
+        mut progress: RolloutProgress,
+        failing: &BTreeSet<String>,
+        judged: &[Judged<'_>],
+        facts: &Facts<'_>,
+    ) -> (Self, Wait) {
+        if judged.iter().filter(|(_, verdict)| *verdict == Verdict::Recovering).count() == failing.len() {
+            let in_step = reached(facts.class, &progress, judged);
+            hold(&mut progress, rollout, &in_step, facts);
+        } else {
+            progress.ready_since = None;
+        }
+        self.halted_by.retain(|name| failing.contains(name));
+        let new: Vec<String> = failing.iter().filter(|name| !self.halted_by.contains(name)).cloned().collect();
+        self.halted_by.extend(new);
+        self.halted_by.truncate(max_failing(rollout).saturating_add(MAX_HALTED_BY));
+        let state = RolloutState { revision: Some(facts.revision), progress: Some(progress) };
+        (Self { state, ..self }, Wait::Halted(failing.iter().cloned().collect()))
+    }
+
+    /// Forgets the failures that are over, and adds up the unhealthy time of each canary.
+    fn update_record(&mut self, rollout: &Rollout, facts: &Facts<'_>) {
+        let still_failing = facts.began_to_fail();
+        self.record.passed.retain(|name| still_failing.contains(name));
+        let mut stored: BTreeMap<_, _> =
+            self.record.canaries.drain(..).map(|canary| (canary.namespace.clone(), canary)).collect();
+        let Some(unhealthy) = facts.unhealthy else { return };
+        let worst: BTreeMap<_, _> = unhealthy.iter().rev().map(|fault| (&fault.namespace, fault)).collect();
+        for NamespaceSummary { namespace, .. } in facts.active_canaries() {
+            let fault = worst.get(namespace).copied();
+            let first = || CanaryRecord {
+                namespace: namespace.clone(),
+                healthy: false,
+                since: Time(self.unhealthy_since.unwrap_or(facts.now)),
+                unhealthy_seconds: 0,
+                timed_out: None,
+            };
+            let record = stored.remove(namespace).or_else(|| fault.is_some().then(first));
+            self.record.canaries.extend(record.map(|record| timed(record, fault, rollout.pause.0, facts.now)));
+        }
+    }
+
+    fn judge<'a>(&self, facts: &Facts<'a>) -> Vec<Judged<'a>> {
+        let passed: BTreeSet<&String> = self.record.passed.iter().collect();
+        let canaries: BTreeMap<_, _> = self.record.canaries.iter().map(|canary| (&canary.namespace, canary)).collect();
+        let cannot_check_health = facts.cannot_check_health();
+        let verdict = |summary: &NamespaceSummary| {
+            let name = &summary.namespace;
+            let is_new_failure = summary.began_to_fail_with(facts.revision) && !passed.contains(name);
+            let is_former_canary = facts.unhealthy.is_some() && !summary.is_canary && self.halted_by.contains(name);
+            match (summary.ready, canaries.get(name)) {
+                _ if summary.is_canary && cannot_check_health => Verdict::Unhealthy,
+                // The class is accepted, so this binding is out of date.
+                _ if summary.says(&[Reason::ClassInvalid]) => Verdict::Applying,
+                _ if summary.is_on_hold() || is_former_canary => Verdict::Ignored,
+                (Some(false), _) if is_new_failure => Verdict::Failing,
+                (_, Some(CanaryRecord { healthy: false, timed_out: Some(_), .. })) => Verdict::Failing,
+                (_, Some(CanaryRecord { healthy: true, timed_out: Some(_), .. })) => Verdict::Recovering,
+                (_, Some(CanaryRecord { healthy: false, .. })) => Verdict::Unhealthy,
+                (Some(false), _) => Verdict::Ignored,
+                _ if summary.is_ready_with(facts.revision) => Verdict::Ready,
+                (None, _) if summary.revision.is_none() => Verdict::New,
+                _ => Verdict::Applying,
+            }
+        };
+        facts.namespaces.iter().map(|summary| (summary, verdict(summary))).collect()
+    }
+
+    /// The namespaces that count for `maxFailing`.
+    fn failing(&self, judged: &[Judged<'_>]) -> BTreeSet<String> {
+        let mut failing: BTreeSet<String> = self.halted_by.iter().cloned().collect();
+        for (summary, verdict) in judged {
+            match verdict {
+                Verdict::Failing | Verdict::Recovering => _ = failing.insert(summary.namespace.clone()),
+                Verdict::Ready => _ = failing.remove(&summary.namespace),
+                _ => {}
+            }
+        }
+        failing
+    }
+
+    /// The promotion that takes effect now. The namespaces that it passes leave `failing`. It is dropped if the rollout halts for
+    /// namespaces that its author has not seen.
+    fn take_promotion(
+        &mut self,
+        rollout: &Rollout,
+        revision: Revision,
+        step: u32,
+        failing: &mut BTreeSet<String>,
+    ) -> Option<Promotion> {
+        self.promotion.take_if(|promotion| promotion.revision != revision || promotion.step != step);
+        let promotion = self.promotion.take_if(|_| !rollout.paused)?;
+        let names_only_some = promotion.passes.len() >= max_failing(rollout).saturating_add(MAX_HALTED_BY);
+        let (passed, others): (BTreeSet<_>, _) =
+            failing.iter().cloned().partition(|name| names_only_some || promotion.passes.contains(name));
+        if others.len() > max_failing(rollout) {
+            return None;
+        }
+        *failing = others;
+        self.record.passed.extend(passed);
+        Some(promotion)
+    }
+}
+
+impl Facts<'_> {
+    fn began_to_fail(&self) -> BTreeSet<&String> {
+        let failing = self.namespaces.iter().filter(|summary| summary.began_to_fail_with(self.revision));
+        failing.map(|summary| &summary.namespace).collect()
+    }
+
+    fn active_canaries(&self) -> impl Iterator<Item = &NamespaceSummary> {
+        self.namespaces.iter().filter(|summary| summary.is_canary && !summary.is_on_hold())
+    }
+
+    fn checks_health(&self) -> bool {
+        self.unhealthy.is_some() && self.namespaces.iter().any(|summary| summary.is_canary)
+    }
+
+    /// Whether the step waits because all canaries are on hold. They start no halt, but they do not vouch for the edit either.
+    pub(crate) fn cannot_check_health(&self) -> bool {
+        self.checks_health() && self.active_canaries().next().is_none()
+    }
+}
+
+fn max_failing(rollout: &Rollout) -> usize {
+    usize::try_from(rollout.max_failing).unwrap_or(usize::MAX)
+}
+
+fn elapsed(since: &Time, now: Timestamp) -> Duration {
+    Duration::try_from(now.duration_since(since.0)).unwrap_or_default()
+}
+
+fn reached<'a>(class: &str, progress: &RolloutProgress, judged: &[Judged<'a>]) -> Vec<Judged<'a>> {
+    judged
+        .iter()
+        .filter(|(summary, _)| progress.has_reached(class, &summary.namespace, summary.is_canary))
+        .copied()
+        .collect()
+}
+
+/// The record of a canary after a read. It changes only with the health, so that waiting causes no writes.
+fn timed(mut record: CanaryRecord, fault: Option<&Unhealthy>, pause: Duration, now: Timestamp) -> CanaryRecord {
+    if record.healthy != fault.is_none() {
+        if !record.healthy {
+            record.unhealthy_seconds += elapsed(&record.since, now).as_secs();
+        }
+        record.healthy = fault.is_none();
+        record.since = Time(now);
+    }
+    let lasts = elapsed(&record.since, now);
+    match fault {
+        Some(fault) if Duration::from_secs(record.unhealthy_seconds) + lasts >= fault.timeout => {
+            record.timed_out = Some(fault.cause.clone());
+        }
+        None if lasts >= pause => record.timed_out = None,
+        _ => {}
+    }
+    record
+}
+
+/// Runs the pause of the current step. Returns why the rollout waits there, or `None` if the step is over.
+fn hold(progress: &mut RolloutProgress, rollout: &Rollout, in_step: &[Judged<'_>], facts: &Facts<'_>) -> Option<Wait> {
+    let any = |wanted: Verdict| in_step.iter().any(|(_, verdict)| *verdict == wanted);
+    let is_busy = |(summary, verdict): &Judged<'_>| {
+        *verdict == Verdict::Applying || (*verdict == Verdict::Ready && summary.is_losing)
+    };
+    let are_all_new = any(Verdict::New) && in_step.iter().all(|(_, verdict)| *verdict == Verdict::New);
+    if are_all_new || any(Verdict::Unhealthy) || in_step.iter().any(is_busy) {
+        let is_in_doubt = in_step.iter().any(|judged| judged.0.revision == Some(facts.revision) && is_busy(judged));
+        if any(Verdict::Unhealthy) || (is_in_doubt && !any(Verdict::Ready)) {
+            progress.ready_since = None;
+        }
+        return Some(Wait::Applying);
+    }
+    let since = progress.ready_since.get_or_insert(Time(facts.now));
+    if rollout.paused {
+        return Some(Wait::Paused);
+    }
+    let left = rollout.pause.0.saturating_sub(elapsed(since, facts.now));
+    (!left.is_zero()).then(|| Wait::Holding(facts.now.saturating_add(left).unwrap_or(facts.now)))
+}

@@ -1,0 +1,397 @@
+//! Histories of one class with canaries, health, pauses, undo and promotion (C70 to C78, C125).
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::SignedDuration;
+use kube::ResourceExt;
+use nsclass_histories::model::{CLASS, Item, NAMESPACES, SUSPEND};
+use nsclass_histories::operator::Operator;
+use nsclass_histories::play_random;
+use nsclass_shared::api::{FullClassStatus, Host, Promotion, get_condition};
+use proptest::prelude::*;
+use proptest::sample::select;
+use serde_json::{Value, json};
+
+use Event::{Edit, Healthy, Label, Pause, Promote, Restart, Suspend, SuspendClass, Undo, Wait};
+
+const CANARIES: [&str; 2] = ["n0", "n1"];
+const OTHERS: [&str; 3] = ["n2", "n3", "n4"];
+const PAUSE: i64 = 60;
+const TIMEOUT: i64 = 100;
+/// Every version of the class needs this label.
+const OWNER: &str = "owner";
+/// Only the version [`STRICT`] needs this one.
+const COST_CENTRE: &str = "cost-centre";
+const STRICT: u8 = 3;
+
+#[derive(Clone, Copy, Debug)]
+enum Event {
+    Edit(u8),
+    Undo,
+    Label(&'static str, &'static str, bool),
+    Healthy(&'static str, bool),
+    Suspend(&'static str, bool),
+    SuspendClass(bool),
+    Pause(bool),
+    Promote { full: bool },
+    Restart,
+    Wait(i64),
+}
+
+fn event() -> impl Strategy<Value = Event> {
+    let (namespace, seldom) = (|| select(&NAMESPACES[..]), || prop::bool::weighted(0.35));
+    prop_oneof![
+        5 => (0..=STRICT).prop_map(Edit),
+        2 => Just(Undo),
+        4 => (namespace(), select(&[OWNER, COST_CENTRE][..]), seldom()).prop_map(|(name, key, has)| Label(name, key, has)),
+        3 => (select(&CANARIES[..]), any::<bool>()).prop_map(|(name, is_healthy)| Healthy(name, is_healthy)),
+        2 => (namespace(), any::<bool>()).prop_map(|(name, is_suspended)| Suspend(name, is_suspended)),
+        1 => seldom().prop_map(SuspendClass),
+        1 => seldom().prop_map(Pause),
+        3 => seldom().prop_map(|full| Promote { full }),
+        1 => Just(Restart),
+        8 => select(&[20, PAUSE, TIMEOUT][..]).prop_map(Wait),
+    ]
+}
+
+#[derive(Clone)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
+struct World {
+    operator: Operator,
+    waits_for_health: bool,
+    max_failing: usize,
+    /// The version of the class, and the one before.
+    versions: [u8; 2],
+    is_paused: bool,
+    is_suspended: bool,
+    /// Whether a promotion was requested during this rollout.
+    is_promoted: bool,
+    /// The namespaces that began to fail with this version during its rollout, and have not been ready since.
+    new_failures: BTreeSet<&'static str>,
+    /// The namespaces that failed when the class was last applied to them.
+    failing: BTreeSet<&'static str>,
+}
+
+impl World {
+    fn new(waits_for_health: bool, max_failing: usize) -> Self {
+        let mut operator = Operator::new();
+        for (name, server) in &mut operator.servers {
+            let stage = if CANARIES.contains(name) { "canary" } else { "other" };
+            server.create_namespace(&json!({ CLASS: "one", OWNER: "a", "var.nsclass.io/stage": stage }));
+        }
+        let mut world = Self {
+            operator,
+            waits_for_health,
+            max_failing,
+            versions: [0; 2],
+            is_paused: false,
+            is_suspended: false,
+            is_promoted: false,
+            new_failures: BTreeSet::new(),
+            failing: BTreeSet::new(),
+        };
+        world.play([Edit(0)]);
+        world
+    }
+
+    fn write_class(&mut self) {
+        let annotations = if self.waits_for_health {
+            json!({ "nsclass.io/wait-for": "Ready", "nsclass.io/wait-timeout": format!("{TIMEOUT}s") })
+        } else {
+            json!({})
+        };
+        let keys = [OWNER].into_iter().chain((self.versions[0] == STRICT).then_some(COST_CENTRE));
+        let data: BTreeMap<_, _> = keys.map(|key| (key, format!("{{{{ .Namespace.Labels.{key} }}}}"))).collect();
+        let spec = json!({
+            "rollout": {
+                "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "steps": [1, 2],
+                "pause": format!("{PAUSE}s"), "maxFailing": self.max_failing, "paused": self.is_paused,
+            },
+            "resources": [
+                {
+                    "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute", "annotations": annotations },
+                    "spec": { "hard": { "pods": self.versions[0] } },
+                },
+                { "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": data },
+            ],
+        });
+        self.operator.classes.write("one", spec, self.operator.now);
+    }
+
+    fn patch(&mut self, name: &str, metadata: &Value) {
+        self.operator
+            .servers
+            .get_mut(name)
+            .unwrap()
+            .patch(&Host::Namespace.identity(name), &json!({ "metadata": metadata }));
+    }
+
+    /// Changes the cluster. The operator does not see that yet.
+    fn act(&mut self, event: Event) {
+        match event {
+            Edit(version) => self.versions = [version, self.versions[0]],
+            Undo => self.versions.reverse(),
+            Pause(is_paused) => self.is_paused = is_paused,
+            Label(name, key, has) => self.patch(name, &json!({ "labels": { key: has.then_some("a") } })),
+            Suspend(name, is_suspended) => {
+                self.patch(name, &json!({ "annotations": { SUSPEND: is_suspended.then_some("true") } }));
+            }
+            Healthy(name, true) => _ = self.operator.unhealthy.remove(name),
+            Healthy(name, false) => _ = self.operator.unhealthy.entry(name).or_insert(self.operator.now),
+            SuspendClass(is_suspended) => {
+                self.is_suspended = is_suspended;
+                self.operator.classes.change("one", |class| {
+                    *class.annotations_mut() =
+                        is_suspended.then(|| (SUSPEND.to_owned(), "true".to_owned())).into_iter().collect();
+                });
+            }
+            Promote { full } => {
+                let promotion = Promotion::of(&self.status(), full);
+                self.is_promoted |= promotion.is_some();
+                self.operator.classes.change("one", |class| class.data["status"]["promotion"] = json!(promotion));
+            }
+            Restart => self.operator.change_leader(),
+            Wait(seconds) => self.operator.now += SignedDuration::from_secs(seconds),
+        }
+        if matches!(event, Edit(_) | Undo | Pause(_)) {
+            self.write_class();
+        }
+    }
+
+    fn play(&mut self, events: impl IntoIterator<Item = Event>) -> &mut Self {
+        for event in events {
+            self.act(event);
+            let revision = self.status().revision;
+            for round in 0.. {
+                let status = self.status();
+                self.operator.reconcile_class("one", &self.operator.scope());
+                if round > 0 && status == self.status() {
+                    break;
+                }
+                assert!(round < 9, "the status does not come to rest");
+                for name in NAMESPACES {
+                    self.operator.reconcile_namespace(name, usize::MAX, None);
+                }
+            }
+            if revision != self.status().revision {
+                self.is_promoted = false;
+                self.new_failures.clear();
+            }
+            self.note_failures();
+        }
+        self
+    }
+
+    fn note_failures(&mut self) {
+        for name in NAMESPACES {
+            if self.is_on_hold(name) {
+                continue;
+            }
+            let lacks = |key| self.object(name, Item::Level)["metadata"]["labels"][key].is_null();
+            if !(lacks(OWNER) || (self.version(name) == STRICT && lacks(COST_CENTRE))) {
+                self.failing.remove(name);
+                self.new_failures.remove(name);
+            } else if self.failing.insert(name) && self.version(name) == self.versions[0] {
+                self.new_failures.insert(name);
+            }
+        }
+    }
+
+    fn object(&self, name: &str, item: Item) -> &Value {
+        &self.operator.servers[name].objects[&item.identity(name)].json
+    }
+
+    fn version(&self, name: &str) -> u8 {
+        serde_json::from_value(self.object(name, Item::Quota)["spec"]["hard"]["pods"].clone()).unwrap()
+    }
+
+    fn is_on_hold(&self, name: &str) -> bool {
+        self.is_suspended || self.object(name, Item::Level)["metadata"]["annotations"][SUSPEND] == "true"
+    }
+
+    fn is_unhealthy(&self, canary: &str) -> bool {
+        self.waits_for_health && (self.failing.contains(canary) || self.operator.unhealthy.contains_key(canary))
+    }
+
+    /// How many namespaces have the class as it is.
+    fn count(&self) -> usize {
+        NAMESPACES.iter().filter(|name| self.version(name) == self.versions[0]).count()
+    }
+
+    fn status(&self) -> FullClassStatus {
+        FullClassStatus::of(&self.operator.classes.objects["one"]).unwrap_or_default()
+    }
+
+    fn step(&self) -> Option<u32> {
+        self.status().rollout.as_ref().map(|progress| progress.step)
+    }
+
+    /// The message of the condition `RolledOut`, without the hash.
+    fn message(&self) -> String {
+        let status = self.status();
+        get_condition(&status.conditions, "RolledOut")
+            .unwrap()
+            .message
+            .replace(&status.revision.unwrap().to_string(), "HASH")
+    }
+}
+
+type Law = (&'static str, bool, bool);
+
+/// Each law about one event, with its premise and its conclusion.
+fn laws(before: &World, event: Event, after: &World) -> [Law; 4] {
+    let is_same_rollout = before.step().is_some() && before.status().revision == after.status().revision;
+    let fails =
+        |name: &&&str| !after.is_on_hold(name) && (after.new_failures.contains(*name) || after.is_unhealthy(name));
+    let too_many_fail = CANARIES.iter().filter(fails).count() > after.max_failing;
+    let spreads = OTHERS.iter().any(|name| !before.is_on_hold(name) && before.version(name) != after.version(name));
+    let is_stopped = after.is_paused || after.is_suspended;
+    [
+        (
+            "while too many canaries fail during their step, no other namespace gets the revision without a promotion",
+            is_same_rollout && before.step() == Some(0) && too_many_fail && !after.is_promoted,
+            !spreads && after.step() == Some(0),
+        ),
+        (
+            "a promotion overrides no pause and no suspension",
+            is_same_rollout && is_stopped && after.is_promoted,
+            !spreads,
+        ),
+        (
+            "a promotion ends one step, or all",
+            is_same_rollout && !is_stopped && matches!(event, Promote { .. }),
+            after.step()
+                == before
+                    .step()
+                    .map(|step| step + 1)
+                    .filter(|step| *step <= 2 && matches!(event, Promote { full: false })),
+        ),
+        (
+            "a promotion ends with its rollout",
+            before.is_promoted && !is_same_rollout,
+            after.status().promotion.is_none(),
+        ),
+    ]
+}
+
+fn the_rollout_ends(world: &mut World) -> Law {
+    world.play([Pause(false), SuspendClass(false)]);
+    let is_in_progress = world.step().is_some();
+    world.play([Wait(PAUSE); 4]);
+    let are_healthy =
+        CANARIES.iter().all(|name| !(world.is_unhealthy(name) || (world.waits_for_health && world.is_on_hold(name))));
+    (
+        "with healthy canaries and no new failure, a rollout ends whatever failed before",
+        is_in_progress && are_healthy && world.new_failures.is_empty(),
+        world.step().is_none()
+            && NAMESPACES.iter().all(|name| world.is_on_hold(name) || world.version(name) == world.versions[0]),
+    )
+}
+
+#[test]
+fn c72_c78_c125_a_rollout_halts_and_ends_as_promised_in_every_history() {
+    let histories = (any::<bool>(), select(&[0, 0, 1][..]), prop::collection::vec(event(), 0..24));
+    let tried = RefCell::new(BTreeMap::new());
+    let check = |(law, premise, conclusion): Law, world: &World| {
+        *tried.borrow_mut().entry(law).or_insert(false) |= premise;
+        assert!(!premise || conclusion, "broken law: {law}; the class says: {}", world.message());
+    };
+    play_random(200, &histories, |(waits_for_health, max_failing, events)| {
+        let mut world = World::new(waits_for_health, max_failing);
+        for event in events {
+            let before = world.clone();
+            world.play([event]);
+            for law in laws(&before, event, &world) {
+                check(law, &world);
+            }
+        }
+        check(the_rollout_ends(&mut world), &world);
+    });
+    assert!(tried.borrow().values().all(|was_tried| *was_tried), "no history meets some premises: {tried:#?}");
+}
+
+#[test]
+fn c72_an_undo_is_not_blamed_for_a_namespace_that_was_not_ready_before() {
+    for name in NAMESPACES {
+        for (cause, expected) in [(Label(name, OWNER, false), 5), (Suspend(name, true), 4)] {
+            let mut world = World::new(false, 0);
+            assert_eq!(world.play([cause, Edit(1)]).play([Wait(PAUSE); 3]).count(), expected);
+            assert_eq!(world.play([Undo]).play([Wait(PAUSE); 3]).count(), 5, "{}", world.message());
+        }
+    }
+}
+
+#[test]
+fn c72_c125_a_halt_says_its_cause_and_a_promotion_passes_only_the_namespaces_that_it_names() {
+    let mut world = World::new(false, 0);
+    world.play([Label("n1", COST_CENTRE, true), Edit(STRICT)]);
+    assert_eq!(
+        world.message(),
+        "Rollout halted: n0 lacks the label cost-centre. To take the edit back, run nsclass rollout undo one"
+    );
+
+    world.act(Promote { full: true });
+    world.act(Label("n1", COST_CENTRE, false));
+    world.operator.reconcile_namespace("n1", usize::MAX, None);
+    assert_eq!(world.play([Wait(PAUSE)]).count(), 2, "its author has not seen that n1 fails");
+
+    assert_eq!(world.play([Promote { full: false }, Restart, Wait(PAUSE)]).count(), 3);
+    let halted_by = world.status().basic.halted_by.unwrap();
+    assert!(matches!(&halted_by[..], [new] if OTHERS.contains(&new.as_str())), "{halted_by:?}");
+    world.play([Label("n0", COST_CENTRE, true), Label("n0", COST_CENTRE, false)]);
+    assert_eq!(world.status().basic.halted_by.unwrap().len(), 2, "a second failure counts again");
+}
+
+#[test]
+fn c125_a_promotion_has_no_effect_on_a_later_edit() {
+    let mut world = World::new(false, 0);
+    world.play([Edit(1)]).act(Promote { full: true });
+    assert_eq!(world.play([Edit(2)]).count(), 2);
+    assert_eq!(world.play([Undo]).count(), 2);
+}
+
+#[test]
+fn c125_a_halted_undo_offers_a_promotion_and_the_bad_edit_does_not_when_it_comes_again() {
+    let mut world = World::new(false, 0);
+    world.play([Edit(1), Promote { full: true }, Undo, Label("n0", OWNER, false)]);
+    let advice = "This rollout restores an earlier revision. To finish it, run nsclass rollout promote one --revision HASH --full";
+    assert_eq!(world.message(), format!("Rollout halted: n0 lacks the label owner. {advice}"));
+    world.play([Promote { full: true }, Edit(1), Label("n1", OWNER, false)]);
+    assert!(world.message().ends_with("rollout undo one"), "{}", world.message());
+}
+
+#[test]
+fn c78_the_unhealthy_time_of_a_canary_adds_up_and_the_halt_lasts_for_one_healthy_pause() {
+    let mut world = World::new(true, 0);
+    let flap = [Healthy("n0", false), Wait(40), Healthy("n0", true), Restart, Wait(PAUSE - 1)];
+    assert_eq!(world.play([Edit(1)]).play(flap).play(flap).status().halt(), None);
+    assert!(world.play(flap).status().halt().is_some() && world.count() == 2);
+    assert!(world.message().contains("must stay so for one pause"), "{}", world.message());
+    assert_eq!(world.play([Wait(1)]).count(), 3);
+}
+
+#[test]
+fn c78_a_condition_that_was_false_before_the_edit_halts_it_and_says_since_when() {
+    let mut world = World::new(true, 0);
+    world.play([Healthy("n1", false), Wait(20), Edit(1), Wait(TIMEOUT)]);
+    assert_eq!(
+        world.message(),
+        "Rollout halted: ResourceQuota compute of canary n1 has Ready=False with the reason \"Probed\". That began at \
+         2027-01-01T00:00:00Z, before this edit. To go on in spite of that, run nsclass rollout promote one --revision HASH"
+    );
+    world.play([Healthy("n0", false), Wait(TIMEOUT)]);
+    assert!(
+        world.message().ends_with("Also failing: n1. To take the edit back, run nsclass rollout undo one"),
+        "{}",
+        world.message()
+    );
+}
+
+#[test]
+fn c78_suspended_canaries_start_no_halt_and_vouch_for_nothing() {
+    let mut world = World::new(true, 0);
+    world.play([Suspend("n0", true), Suspend("n1", true), Edit(1), Wait(TIMEOUT), Wait(TIMEOUT)]);
+    assert!(world.count() == 0 && world.message().contains("no canary can show its health"), "{}", world.message());
+    assert_eq!(world.play([Suspend("n1", false), Wait(PAUSE)]).count(), 2);
+}
