@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use jiff::{SignedDuration, Timestamp};
-use nsclass_shared::api::{BindingStatus, ClassStatus, Revision};
+use nsclass_shared::api::{BindingStatus, ClassStatus};
 use nsclass_shared::plan::{Intent, Progress};
 
 use crate::World;
@@ -52,8 +52,7 @@ struct Past {
     follows_class: bool,
     /// Since when it has no class any more.
     leaves_since: Option<Timestamp>,
-    /// The revision with which it began to fail.
-    fails_since: Option<Revision>,
+    failure: rollouts::Failure,
     /// The leader that began a removal whose reconcile is not over.
     removal_begun_by: Option<usize>,
     origins: BTreeMap<Item, removals::Origin>,
@@ -169,8 +168,8 @@ impl Laws {
         }
         let leaves_since = before.leaves_since;
         let removal_begun_by = after.is_removing.then(|| before.removal_begun_by.unwrap_or(self.leader));
-        let fails_since = after.fails_since;
-        *past = Past { fails_since, view: after, leaves_since, removal_begun_by, ..Past::default() };
+        let failure = before.failure.after(&before.view, &after);
+        *past = Past { failure, view: after, leaves_since, removal_begun_by, ..Past::default() };
     }
 
     pub(crate) fn take_trace(&mut self, namespace: &str) -> Vec<View> {
@@ -192,7 +191,7 @@ impl Laws {
         // The orphan of an earlier namespace was there all along (C42).
         before.things.extend(before.left_over.clone().into_iter().filter(|(thing, _)| after.has_unmanaged(*thing)));
         if before.bound.is_empty() {
-            (past.applied, past.origins, past.fails_since) = Default::default();
+            (past.applied, past.origins, past.failure) = Default::default();
         }
         let applies = matches!(ended.intent(), Intent::Converge(_));
         let got_other_keys = self.keys[name].have_changed();
@@ -225,7 +224,7 @@ impl Laws {
     }
 
     pub(crate) fn check_class(&mut self, world: &World, class: &str, before: Option<&ClassStatus>) {
-        rollouts::check_class(world, class, before, &self.pasts, &mut self.halts);
+        rollouts::check_class(world, class, before, &mut self.pasts, &mut self.halts);
     }
 
     /// When the operator has done all that it can do now.

@@ -37,7 +37,6 @@ pub struct View {
     pub(crate) is_selected: bool,
     pub(crate) on_delete: OnDelete,
     pub(crate) is_removing: bool,
-    pub(crate) fails_since: Option<Revision>,
     conditions: Vec<Condition>,
 }
 
@@ -68,7 +67,6 @@ impl View {
                 .iter()
                 .filter(|it| matches!(it.state, ExceptionState::Active | ExceptionState::Ending));
             view.released = released.map(|exception| exception.object.clone()).collect();
-            view.fails_since = status.failing_since;
         }
         let is_recorded = |key: &str| server.status().is_some_and(|it| it.fields.iter().any(|it| it.id.key == key));
         for thing in THINGS.into_iter().filter(|_| server.is_active()) {

@@ -9,13 +9,32 @@ use crate::World;
 use crate::model::{Rollout, parts};
 use crate::view::View;
 
+/// Whether a namespace has failed since it was last ready.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Failure {
+    #[default]
+    None,
+    /// It began after the current rollout reached the namespace.
+    New,
+    Old,
+}
+
+impl Failure {
+    pub(super) fn after(self, before: &View, after: &View) -> Self {
+        let is_on_hold =
+            ["Suspended", "OptingOut", "ClassNotFound", "ClassInvalid"].iter().any(|reason| after.has_reason(reason));
+        match self {
+            _ if after.says("Ready", "True") => Self::None,
+            Self::None if after.says("Ready", "False") && !is_on_hold && after.revision.is_some() => Self::New,
+            Self::New if before.revision != after.revision => Self::Old,
+            same => same,
+        }
+    }
+}
+
 pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let Reconcile { world, model, before, after, .. } = reconcile;
-    if after.says("Ready", "True") {
-        past.fails_since = None;
-    } else if after.says("Ready", "False") {
-        past.fails_since = past.fails_since.or(after.revision);
-    }
+    past.failure = past.failure.after(before, after);
     let Some(spec) = parts(&model.classes, after.class()).filter(|_| reconcile.applies).map(|parts| parts[0].1) else {
         return;
     };
@@ -40,7 +59,7 @@ pub(super) fn check_class(
     world: &World,
     class: &str,
     before: Option<&ClassStatus>,
-    pasts: &BTreeMap<&'static str, Past>,
+    pasts: &mut BTreeMap<&'static str, Past>,
     halts: &mut BTreeMap<String, Halt>,
 ) {
     let model = &world.model;
@@ -56,6 +75,12 @@ pub(super) fn check_class(
     }
     law(Law::LastRevision, true, after.revision == world.last_revision(class));
 
+    if before.is_some_and(|before| before.revision.is_some() && before.revision != after.revision) {
+        for past in pasts.values_mut().filter(|past| past.view.bound == class && past.failure == Failure::New) {
+            past.failure = Failure::Old;
+        }
+    }
+
     let halt =
         halts.remove(class).filter(|(revision, _)| *revision == after.revision && spec.rollout == Rollout::Halts);
     let mut failed = halt.map(|(_, failed)| failed).unwrap_or_default();
@@ -63,14 +88,14 @@ pub(super) fn check_class(
     failed.retain(|name| !(has_it(&pasts[name].view) && pasts[name].view.says("Ready", "True")));
     law(Law::HaltStays, !failed.is_empty(), world.is_halted(class));
     if world.is_halted(class) {
-        let fails = |past: &Past| past.follows_class && has_it(&past.view) && past.fails_since == after.revision;
+        let fails = |past: &Past| past.follows_class && has_it(&past.view) && past.failure == Failure::New;
         failed.extend(pasts.iter().filter(|(_, past)| fails(past)).map(|(name, _)| *name));
         halts.insert(class.to_owned(), (after.revision, failed));
     }
 
     let Some(before) = before.filter(|it| it.revision == after.revision && it.rollout.is_some()) else { return };
     let members = || pasts.values().filter(|past| past.view.is_in_scope() && past.view.class() == class);
-    let fails = |past: &Past| past.follows_class && past.view.bound == class && past.fails_since == after.revision;
+    let fails = |past: &Past| past.follows_class && past.view.bound == class && past.failure == Failure::New;
     if spec.rollout == Rollout::Halts && members().any(|past| past.view.revision == after.revision && fails(past)) {
         law(Law::FailureHalts, true, step(before) == step(&after));
     }
