@@ -51,11 +51,23 @@ pub(super) fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace,
 fn without_additions(home: &WatchedNamespace, namespace: &WatchedNamespace, rules: Rules<'_>) -> WatchedNamespace {
     let specs = class_of(namespace).map(|class| rules.catalog.specs(class)).unwrap_or_default();
     let has_default = |name: &str| specs.values().any(|spec| !spec["inputs"][name]["default"].is_null());
+    let class = class_of(namespace).and_then(|class| rules.catalog.get(class));
+    let class = class.and_then(|class| rules.catalog.composed(&class, &rules.settings.guarded).compiled.ok());
+    // Such an input names no subject. Without its value, the namespace could lose a guardrail or get another grant.
+    let is_setting = |name: &str| {
+        let mut conditions = class.iter().flat_map(|class| class.items()).flat_map(|item| item.when().keys());
+        let mut types = specs.values().filter_map(|spec| spec["inputs"][name]["type"].as_str());
+        conditions.any(|key| key.strip_prefix(".Inputs.") == Some(name))
+            || types.any(|kind| !["string", "list"].contains(&kind))
+    };
     let inherited = namespace.annotations().get(INHERITED_ANNOTATION).map_or("", String::as_str);
     let [labels, annotations] = [ResourceExt::labels, ResourceExt::annotations].map(|of| {
         let (theirs, own): (&BTreeMap<String, String>, _) = (of(home), of(namespace));
         let kept = |key: &str| {
             let own = own.get(key)?;
+            if key.strip_prefix(GUARDED_PREFIX).is_some_and(is_setting) {
+                return Some((key.to_owned(), own.clone()));
+            }
             // Without its key, an input would get its default, which can give more.
             let empty = || key.strip_prefix(GUARDED_PREFIX).is_some_and(has_default).then(String::new);
             Some((key.to_owned(), theirs.get(key).and_then(|theirs| common(own, theirs)).or_else(empty)?))
@@ -70,7 +82,10 @@ fn common(own: &str, other: &str) -> Option<String> {
     if own == other {
         return Some(own.to_owned());
     }
-    let (mut left, allowed) = (list::split(own.trim())?, list::split(other.trim())?);
+    // A list that cannot be read removes nothing (class.md C69).
+    let (Some(mut left), Some(allowed)) = (list::split_input(own), list::split_input(other)) else {
+        return Some(own.to_owned());
+    };
     left.retain(|element| allowed.contains(element));
     (!left.is_empty()).then(|| if own.trim().starts_with('[') { json!(left).to_string() } else { left.join(",") })
 }

@@ -285,10 +285,22 @@ fn c112_a_former_home_only_withdraws_unless_it_is_newer_than_the_namespace() {
 }
 
 #[test]
-fn c112_a_former_home_gives_no_default_of_an_input() {
-    let (key, mut class) = ("var.nsclass.io/readers", class());
-    class["inputs"] = json!({ "readers": { "type": "list", "default": ["everyone"] } });
-    for value in [Some("b"), None] {
+fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_unreadable_list() {
+    let mut class = class();
+    class["inputs"] = json!({ "readers": { "type": "list", "default": ["everyone"] }, "zone": {} });
+    let metadata = json!({ "name": "zoned", "annotations": { "nsclass.io/when": ".Inputs.zone=a" } });
+    class["resources"]
+        .as_array_mut()
+        .unwrap()
+        .push(json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": metadata }));
+    let [readers, zone] = ["var.nsclass.io/readers", "var.nsclass.io/zone"];
+    for (key, value, expected) in [
+        (readers, Some("b"), ""),
+        (readers, None, ""),
+        (readers, Some(r#"["a""#), "a"),
+        (zone, Some("A"), "a"),
+        (zone, None, "a"),
+    ] {
         let mut home = home("cpu=9", &["blue--a"]);
         merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ key: "a" }));
         settle(&mut home, &class, 0);
@@ -298,7 +310,7 @@ fn c112_a_former_home_gives_no_default_of_an_input() {
         merge(own.labels_mut(), &json!({ "claims.nsclass.io/std": null }));
         merge(own.annotations_mut(), &json!({ key: value }));
         settle(&mut home, &class, 0);
-        assert_eq!(home.members["blue--a"].annotations()[key], "");
+        assert_eq!(home.members["blue--a"].annotations()[key], expected);
     }
 }
 

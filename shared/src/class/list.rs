@@ -117,7 +117,7 @@ fn check_name(item: &ItemRef, leaves: &[Leaf]) -> Option<Finding> {
 }
 
 /// [`split`] for an input. It refuses a YAML list, whose dashes would become a part of each name.
-pub(super) fn split_input(text: &str) -> Option<Vec<String>> {
+pub(crate) fn split_input(text: &str) -> Option<Vec<String>> {
     let is_yaml = text.lines().any(|line| line.split_whitespace().next() == Some("-"));
     if is_yaml { None } else { split(text.trim()) }
 }
