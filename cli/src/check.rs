@@ -2,6 +2,7 @@
 //! these checks.
 
 pub(crate) mod failure;
+mod leftovers;
 mod operator;
 mod policies;
 pub(crate) mod report;
@@ -31,6 +32,7 @@ chart, and what an earlier installation has left.
 After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your
 permissions and those of the controller, that a controller leads, that the API server reaches the
 webhook, and the webhook's certificate. If write-back has its own Deployment, it checks that too.
+It warns of managed objects whose namespace no longer exists, which a restore can bring back.
 
 It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
 
@@ -99,6 +101,9 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     let chart = Chart { is_current, has_writer: writer.is_some() };
     report.add(subject.policies_deny(config.as_ref().ok(), chart).await)?;
     report.add(subject.user_can_write_classes().await)?;
+    for outcome in subject.leftovers().await {
+        report.add(Ok(outcome))?;
+    }
     report.add(subject.controller_leads().await)?;
     let config = config.context("cannot read the operator's configuration")?;
     report.add(subject.controller_has_rights(&config, chart).await)?;

@@ -119,7 +119,9 @@ spec:
                   the previous class of an object that waits to be removed; `renewed`, if it was in
                   an earlier namespace with this name; `revoked`, if it is a grant that was
                   withdrawn; `awaitsRole`, if it is a role binding whose new role has not been seen yet;
-                  `elsewhere`, if it is in another namespace; and `going`, if its removal has begun.
+                  `elsewhere`, if it is in another namespace; `lost`, the elements that have left its
+                  keys and that such an object may still have; and `going`, if its removal has
+                  begun.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
               objects:

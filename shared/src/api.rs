@@ -28,8 +28,8 @@ mod ttl;
 mod watch_rule;
 mod window;
 
-pub(crate) use binding::EntryExtras;
 pub use binding::{BindingSpec, BindingStatus, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, ObjectsGone};
+pub(crate) use binding::{EntryExtras, LostElement};
 pub use branch::BranchName;
 pub use claim::{ClaimRules, ClaimSpec, ClaimStatus, NamespaceClaim};
 pub use class::{Adoption, Drift, Immutable, OnDelete};

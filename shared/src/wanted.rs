@@ -180,6 +180,7 @@ impl<'a> Wanted<'a> {
             if let Some(class) = self.class() {
                 situation.bad_values = class.bad_values(&today);
                 situation.note_failed_items(class, &today);
+                records::note_elsewhere(&mut situation, class, settings, target, &today.in_class(class.name()));
             }
         }
         situation.own_access = own.and_then(|(own, target)| own.access(target, lookups, settings)).map(Arc::new);

@@ -59,7 +59,8 @@ impl Authors {
         let author = author.ok_or_else(|| Failure::Malformed("request.userInfo: missing".to_owned()))?;
         let author: UserInfo = serde_json::from_str(author.get())
             .map_err(|error| Failure::Malformed(format!("request.userInfo: {error}")))?;
-        let asked = stream::iter(needed.into_iter().map(|needed| self.ask(&author, needed)));
+        let asked =
+            stream::iter(needed.into_iter().map(|needed| self.ask(&author, needed.right.verb.as_str(), needed)));
         let lacking: Vec<Option<Missing>> = self.in_time(asked.buffered(AT_ONCE).try_collect()).await?;
         let lacking: Vec<Missing> = lacking.into_iter().flatten().collect();
         Ok(missing(author.username.as_deref().unwrap_or_default(), &lacking))
@@ -86,7 +87,9 @@ impl Authors {
             // A kind that is not served has a warning of its own.
             let is_served =
                 |it: &Needed| matches!(&it.right.object, Object::Kind { gvk, .. } if (self.resource_of)(gvk).is_some());
-            let asked = stream::iter(needed.into_iter().filter(is_served).map(|needed| self.ask(&account, needed)));
+            let asked = stream::iter(
+                needed.into_iter().filter(is_served).map(|needed| self.ask_for_controller(&account, needed)),
+            );
             asked.buffered(AT_ONCE).try_collect::<Vec<_>>().await.ok()
         };
         let lacking = timeout(self.deadline / 2, lacking).await.ok()??;
@@ -140,8 +143,18 @@ impl Authors {
         })?
     }
 
+    async fn ask_for_controller(&self, account: &UserInfo, needed: Needed) -> Result<Option<Missing>, Failure> {
+        let Object::Kind { gvk, .. } = &needed.right.object else { return Ok(None) };
+        for verb in needed.right.verb.for_controller(&gvk.group, &(self.resource_of)(gvk).unwrap_or_default()) {
+            if let Some(missing) = self.ask(account, verb, needed.clone()).await? {
+                return Ok(Some(missing));
+            }
+        }
+        Ok(None)
+    }
+
     /// Checks one permission. Returns it if the author does not have it.
-    async fn ask(&self, author: &UserInfo, needed: Needed) -> Result<Option<Missing>, Failure> {
+    async fn ask(&self, author: &UserInfo, verb: &str, needed: Needed) -> Result<Option<Missing>, Failure> {
         let (group, resource, namespace, name) = match &needed.right.object {
             Object::Everything => ("*", None, None, None),
             Object::Kind { gvk, namespace, name } => {
@@ -157,7 +170,7 @@ impl Authors {
             resource: Some(resource),
             namespace,
             name,
-            verb: Some(needed.right.verb.as_str().to_owned()),
+            verb: Some(verb.to_owned()),
             ..ResourceAttributes::default()
         };
         let spec = review_of(author, attributes);

@@ -106,11 +106,17 @@ impl Holder {
             resource: Some(right.resource.clone()),
             namespace: right.namespace.clone(),
             name: right.name.clone(),
-            verb: Some(right.verb.as_str().to_owned()),
             version: Some("*".to_owned()),
             ..ResourceAttributes::default()
         };
-        account_may(client, account, asked).await
+        for verb in right.verbs() {
+            if !account_may(client, account, ResourceAttributes { verb: Some(verb.to_owned()), ..asked.clone() })
+                .await?
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }
 

@@ -157,12 +157,12 @@ fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
     }
     let mut missing: BTreeMap<String, Missing<'_>> = BTreeMap::new();
     for requirement in verdict.requirements.iter().filter(|requirement| !requirement.is_granted) {
-        let Spelled { group, resource, namespace, name, verb } = &requirement.right;
+        let Spelled { group, resource, namespace, name, .. } = &requirement.right;
         let resource = if group.is_empty() { resource.clone() } else { format!("{resource}.{group}") };
         let named = name.as_ref().map_or(resource.clone(), |name| format!("{resource}/{name}"));
         let named = namespace.as_ref().map_or(named.clone(), |namespace| format!("{named} in namespace {namespace}"));
         let Missing { verbs, items } = missing.entry(named).or_default();
-        verbs.push(verb.as_str());
+        verbs.extend(requirement.right.verbs());
         for item in &requirement.purposes {
             if !items.contains(&item.as_str()) {
                 items.push(item);

@@ -89,7 +89,7 @@ async fn read_live(
     object: &ObjectIdentity,
     resource: &ApiResource,
 ) -> Result<Scoped<LiveObject>, kube::Error> {
-    if is_read_whole(object) {
+    if is_read_whole(object) || client.owner().is_some_and(|owner| object.elsewhere(owner).is_some()) {
         let found = read_whole(client, object, resource).await?;
         return Ok(found.map(|(seen, whole)| LiveObject { whole, ..*seen.live }));
     }

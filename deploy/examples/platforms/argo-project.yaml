@@ -35,6 +35,14 @@ spec:
         annotations: { nsclass.io/allow-empty: 'spec.sourceRepos, spec.roles[0].groups' }
       spec:
         destinations: [{ name: in-cluster, namespace: '{{ .Namespace.Name }}' }]
+        # Argo CD applies as cluster admin, which passes the lock. Add other kinds that restrict or give access in your cluster.
+        namespaceResourceBlacklist:
+          - { group: "", kind: ResourceQuota }
+          - { group: "", kind: LimitRange }
+          - { group: "*", kind: "*NetworkPolicy" }
+          - { group: rbac.authorization.k8s.io, kind: "*" }
+          - { group: nsclass.io, kind: "*" }
+          - { group: "*.fluxcd.io", kind: "*" }
         sourceRepos: ['{{ .Values.git }}/{{ .Inputs.repos | each }}.git']
         roles:
           - name: developer

@@ -12,7 +12,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-pub(crate) use extras::EntryExtras;
+pub(crate) use extras::{EntryExtras, LostElement};
 
 use super::condition::MAX_CONDITIONS;
 use super::{Exception, FieldEntry, Host, OnDelete, OptOutDelay, Revision};
@@ -128,7 +128,8 @@ pub struct BindingStatus {
     /// `from`, the class that set it instead; `class`, the previous class of an object that waits to be removed;
     /// `renewed`, if it was in an earlier namespace with this name;
     /// `revoked`, if it is a grant that was withdrawn; `awaitsRole`, if it is a role binding
-    /// whose new role has not been seen yet; `elsewhere`, if it is in another namespace; and `going`, if its removal has begun.
+    /// whose new role has not been seen yet; `elsewhere`, if it is in another namespace; `lost`, the elements that have left its keys
+    /// and that such an object may still have; and `going`, if its removal has begun.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "inventory_schema")]
     pub inventory: Vec<InventoryEntry>,

@@ -21,6 +21,7 @@ use crate::class::budget::{MAX_LEVELS, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, ItemRef, Reason, most_of_many};
 use crate::class::object_name::NameRule;
 use crate::class::path::FieldPath;
+use crate::class::rank::Rank;
 use crate::class::template::{Declarations, EvaluateError, Input, Operand, Template, Variable};
 use crate::class::variables::Variables;
 use crate::identity::Gvk;
@@ -149,6 +150,11 @@ impl<'t> CompiledItem<'t> {
         self.constant(&["metadata", "namespace"])
     }
 
+    /// Whether it gives this namespace an object in another one that is not a grant. Its lists can still give access.
+    pub(crate) fn is_plain_elsewhere(&self, home: &str) -> bool {
+        Rank::of(&self.gvk.group, &self.gvk.kind) == Rank::Plain && self.target().is_some_and(|target| target != home)
+    }
+
     /// The namespaces that get it. A key of this selector is a label, or `.Inputs.NAME`.
     pub fn when(&self) -> &Selector {
         &self.when.selector
@@ -199,7 +205,7 @@ impl<'t> CompiledItem<'t> {
         [&self.list].into_iter().chain(&self.repeat_lists)
     }
 
-    pub(super) fn repeated_lists(&self) -> impl DoubleEndedIterator<Item = (&Repeat, &List)> {
+    pub(crate) fn repeated_lists(&self) -> impl DoubleEndedIterator<Item = (&Repeat, &List)> {
         self.repeats.iter().zip(&self.repeat_lists)
     }
 

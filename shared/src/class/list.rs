@@ -85,6 +85,16 @@ impl List {
         self.0.iter().flat_map(Operand::variables)
     }
 
+    /// The key in `status.values` for the elements that an object keeps, because its list must not be empty.
+    pub(crate) fn kept_key(&self) -> String {
+        format!(".Kept{}", self.holders().next().map(ToString::to_string).unwrap_or_default())
+    }
+
+    /// The elements that an object got last.
+    pub(super) fn last_given(&self, recorded: &Variables<'_>) -> Vec<String> {
+        recorded.note(&self.kept_key()).and_then(split).or_else(|| self.in_order(recorded).ok()).unwrap_or_default()
+    }
+
     /// The elements of [`Self::in_order`], sorted.
     pub(super) fn elements(&self, variables: &Variables<'_>) -> Result<BTreeSet<String>, String> {
         self.in_order(variables).map(BTreeSet::from_iter)

@@ -7,6 +7,7 @@ mod access;
 mod attempt;
 mod cilium;
 mod copies;
+pub(crate) mod elsewhere;
 mod emptied;
 mod fallback;
 mod lists;

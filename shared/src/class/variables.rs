@@ -76,6 +76,11 @@ impl<'a> Variables<'a> {
         matches!(self.metadata, Metadata::Recorded(_))
     }
 
+    /// A recorded value that is not that of a variable.
+    pub(super) fn note(&self, key: &str) -> Option<&'a str> {
+        if let Metadata::Recorded(values) = self.metadata { values.get(key).map(String::as_str) } else { None }
+    }
+
     pub(super) fn input(&self, input: &Input) -> Option<Cow<'a, str>> {
         input.value(&|variable| self.get(variable))
     }

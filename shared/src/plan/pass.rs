@@ -3,6 +3,7 @@
 mod apply;
 mod binding;
 pub(crate) mod cluster;
+mod elsewhere;
 mod fields;
 mod guardrails;
 pub(crate) mod look;
@@ -58,7 +59,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     fields::write(pass, &mut hosts).await?;
     let allows_access = guardrails::allow_access(pass).await?;
     apply::all(pass, Rank::Plain).await?;
-    remove::keep_if_move_failed(pass);
+    elsewhere::keep_if_successor_failed(pass);
     let turn = turn::ask_if_exchange_failed(pass, exchange).await?.unwrap_or(turn);
     if allows_access {
         apply::all(pass, Rank::Grant).await?;
@@ -70,6 +71,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     turn::give_back_if_unused(pass, turn);
 
     // Report.
+    elsewhere::check_lost_elements(pass).await?;
     namespace::update_label(pass).await?;
     namespace::remove_finalizer(pass).await?;
     binding::write_result(pass).await
@@ -129,7 +131,7 @@ impl<C> Pass<'_, C> {
 
     /// Reads the records from the observed binding, and gives each its fate. Returns the hosts of the fields.
     fn plan(&mut self, found: &Found) -> Hosts {
-        let (records, hosts) = Records::plan(self.situation, self.intent(), found, self.obstacles);
+        let (records, hosts) = Records::plan(self.situation, self.intent(), found, &self.obstacles);
         self.records = records;
         self.progress.note_fates(&self.records);
         hosts
@@ -137,8 +139,9 @@ impl<C> Pass<'_, C> {
 
     /// Decides the fates again, if the obstacles are new.
     fn meet(&mut self, obstacles: Obstacles) {
-        if std::mem::replace(&mut self.obstacles, obstacles) != obstacles {
-            self.records.decide(self.situation, &self.progress.intent, obstacles);
+        if self.obstacles != obstacles {
+            self.obstacles = obstacles;
+            self.records.decide(self.situation, &self.progress.intent, &self.obstacles);
             self.progress.note_fates(&self.records);
         }
     }

@@ -59,6 +59,11 @@ impl ScopedClient {
         Self { owner: Some(owner.to_owned()), ..self }
     }
 
+    /// The namespace of [`Self::for_objects_of`].
+    pub fn owner(&self) -> Option<&str> {
+        self.owner.as_deref()
+    }
+
     /// Whether a namespace is in scope, from memory.
     pub fn verdict(&self, namespace: &str) -> Verdict {
         self.scope.verdict(namespace)

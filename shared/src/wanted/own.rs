@@ -54,7 +54,7 @@ impl OwnRevision {
         let state = Version::Whole(ClassFacts::default(), self.class.clone()).state(target, lookups, settings);
         let ClassState::Accepted(_, rendering) = state else { return None };
         let mut rendering = Arc::unwrap_or_clone(rendering);
-        rendering.desired.retain(|it| gives_access(&it.identity.group, &it.identity.kind));
+        rendering.desired.retain(|it| gives_access(&it.identity.group, &it.identity.kind) || it.is_elsewhere());
         if self.is_lost {
             // An edit must not count, so only those items do that still give exactly what was applied.
             let mut proved = target.as_recorded(&self.class, lookups, settings);
@@ -68,7 +68,12 @@ impl OwnRevision {
         }
         let today = std::mem::replace(&mut rendering.values, status.values.clone());
         let items = self.class.items().iter().filter(|item| gives_access(&item.gvk().group, &item.gvk().kind));
-        for list in items.flat_map(CompiledItem::holders).map(ToString::to_string) {
+        let mut lists: Vec<String> = items.flat_map(CompiledItem::holders).map(ToString::to_string).collect();
+        let elsewhere = self.class.items().iter().filter(|item| item.is_plain_elsewhere(target.name));
+        for (repeat, list) in elsewhere.flat_map(CompiledItem::repeated_lists) {
+            lists.extend(repeat.holders.iter().map(ToString::to_string).chain([list.kept_key()]));
+        }
+        for list in lists {
             rendering.values.remove(&list);
             rendering.values.extend(today.get(&list).map(|value| (list, value.clone())));
         }

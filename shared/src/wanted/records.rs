@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::catalog::Catalog;
 use super::version::{Target, on_delete};
 use crate::api::{Host, InventoryEntry, OnDelete};
+use crate::class::CompiledClass;
 use crate::class::copy::Source;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
@@ -77,6 +78,30 @@ pub(super) fn check_permits(situation: &mut Situation, settings: &Settings) {
     let inventory = situation.observed.status().into_iter().flat_map(|status| &status.inventory);
     let unpermitted = inventory.filter(|it| it.is_elsewhere() && !settings.policy.permits(&it.gvk(), &it.namespace));
     situation.unpermitted = unpermitted.map(InventoryEntry::identity).collect();
+}
+
+/// Finds what the lists of objects in other namespaces have lost, and the items that should give such an object and cannot.
+pub(super) fn note_elsewhere(
+    situation: &mut Situation,
+    class: &CompiledClass<'_>,
+    settings: &Settings,
+    target: Target<'_>,
+    today: &Variables<'_>,
+) {
+    let has_any =
+        situation.observed.status().is_some_and(|status| status.inventory.iter().any(InventoryEntry::is_elsewhere));
+    let (true, Some(recorded)) = (has_any, target.bound().and_then(|bound| target.recorded(bound))) else { return };
+    situation.lists_elsewhere = class.lists_elsewhere(today, &recorded, &settings.guarded);
+    let Some((_, ClassState::Accepted(_, rendering))) = &situation.observed.requested else { return };
+    for item in class.items().iter().filter(|item| item.is_plain_elsewhere(target.name)) {
+        let failed = rendering.waiting.iter().filter(|failed| failed.kind == item.gvk().group_kind());
+        let objects = failed.filter_map(|failed| {
+            Some(ObjectIdentity::new(&failed.kind, item.target().as_deref(), failed.name.as_ref()?))
+        });
+        situation
+            .unrendered_elsewhere
+            .extend(objects.filter(|object| class.item_for(object, today, &settings.guarded).is_some()));
+    }
 }
 
 /// Compares the guarded keys that the binding has recorded with those of today. No grant waits for its turn after one has changed,

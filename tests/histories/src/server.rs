@@ -89,7 +89,11 @@ impl Object {
             fields: self.fields.map(str::to_owned),
             own: own.unwrap_or_default().into(),
             others: self.extended.clone().unwrap_or_default(),
-            whole: if is_read_whole(identity) { self.json.clone() } else { Value::Null },
+            whole: if is_read_whole(identity) || identity.kind == "AppProject" {
+                self.json.clone()
+            } else {
+                Value::Null
+            },
             ..LiveObject::default()
         }
     }

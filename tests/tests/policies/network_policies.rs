@@ -224,7 +224,10 @@ async fn c49_the_role_for_a_policy_of_calico_covers_its_tier() -> Result<()> {
         .args(["rbac-check", "-f"])
         .arg(file.path())
         .env("KUBECONFIG", kubeconfig);
-    nsclass_testkit::says(&check.exits_with(1).await?, &["tiers", "tier.networkpolicies", "platform.*"])
+    nsclass_testkit::says(
+        &check.exits_with(1).await?,
+        &["tiers", "patch, update, delete on tier.networkpolicies", "platform.*"],
+    )
 }
 
 #[tokio::test]

@@ -3,13 +3,15 @@
 
 use jiff::Timestamp;
 use schemars::Schema;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use super::{BindingStatus, InventoryEntry, Unknown};
 
 const WAITS_UNTIL: &str = "waitsUntil";
 const ELSEWHERE: &str = "elsewhere";
 const AWAITS_ROLE: &str = "awaitsRole";
+const LOST: &str = "lost";
 
 pub(super) fn add_to_status_schema(schema: &mut Schema) {
     let description = "Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time.";
@@ -39,7 +41,17 @@ pub(crate) struct EntryExtras {
     pub(crate) is_elsewhere: bool,
     /// It is a role binding that was replaced for another role, and that role has not been seen yet.
     pub(crate) awaits_role: bool,
+    /// What has left the keys of its lists, until the live object is seen without it.
+    pub(crate) lost: Vec<LostElement>,
     of_later_releases: Unknown,
+}
+
+/// An element that must leave a list of an object in another namespace.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct LostElement {
+    /// The path of the list.
+    pub(crate) list: Vec<String>,
+    pub(crate) value: Value,
 }
 
 impl InventoryEntry {
@@ -48,6 +60,7 @@ impl InventoryEntry {
         EntryExtras {
             is_elsewhere: rest.remove(ELSEWHERE).is_some(),
             awaits_role: rest.remove(AWAITS_ROLE).is_some(),
+            lost: rest.remove(LOST).and_then(|lost| serde_json::from_value(lost).ok()).unwrap_or_default(),
             of_later_releases: rest,
         }
     }
@@ -56,6 +69,9 @@ impl InventoryEntry {
         let mut unknown = extras.of_later_releases.clone();
         for (field, is_set) in [(ELSEWHERE, extras.is_elsewhere), (AWAITS_ROLE, extras.awaits_role)] {
             unknown.extend(is_set.then(|| (field.to_owned(), true.into())));
+        }
+        if !extras.lost.is_empty() {
+            unknown.insert(LOST.to_owned(), json!(extras.lost));
         }
         Self { unknown, ..self }
     }

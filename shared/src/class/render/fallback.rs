@@ -1,7 +1,7 @@
 //! The second step of rendering: what a failed item keeps and loses (class.md C50, C121).
 //!
-//! It keeps its object, which is rendered with the recorded keys so that it can be repaired. An object that gives access still loses
-//! what today's keys no longer give.
+//! It keeps its object, which is rendered with the recorded keys so that it can be repaired. An object that gives access, as any
+//! in another namespace may, still loses what today's keys no longer give.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,17 +53,21 @@ impl Renderer<'_> {
         all.withheld.sort_by_key(|withheld| withheld.item.index);
         // What fails keeps its recorded values, but access follows its lists and conditions.
         for item in items {
-            for list in if follows_keys(item) { item.lists().collect() } else { vec![item.list()] } {
+            for list in if self.follows_keys(item) { item.lists().collect() } else { vec![item.list()] } {
                 self.record_list(list, recorded, &mut all.values);
             }
         }
         for input in
-            self.class.items().iter().filter(|item| follows_keys(item)).flat_map(CompiledItem::condition_inputs)
+            self.class.items().iter().filter(|item| self.follows_keys(item)).flat_map(CompiledItem::condition_inputs)
         {
             copy_keys(&input.keys, Some(&self.today), &mut all.values);
         }
         self.replace_bad_values(&mut all.values);
         all
+    }
+
+    fn follows_keys(&self, item: &CompiledItem<'_>) -> bool {
+        gives_access(&item.gvk().group, &item.gvk().kind) || item.is_plain_elsewhere(self.today.namespace())
     }
 
     /// Records the latest value of a list that could be read. The next rendering compares the list with that.
@@ -108,7 +112,7 @@ impl Renderer<'_> {
         let failed = FailedItem { renderer: self, item, today, recorded, valid: today.with_recorded(&valid_values) };
 
         // What it keeps.
-        let (kept, kept_values) = match (cause, follows_keys(item), recorded) {
+        let (kept, kept_values) = match (cause, self.follows_keys(item), recorded) {
             (Cause::Keys, true, _) => failed.follow_keys(),
             // This is only repaired. An object that gives access is updated, so its values must not be a tenant's.
             (Cause::Keys | Cause::NotAllowed, false, Some(recorded)) => {
@@ -120,6 +124,10 @@ impl Renderer<'_> {
         if kept_with.is_some() && recorded.is_some() {
             all.values.extend(kept_values.clone());
             copy_keys(item.content_inputs().flat_map(|input| &input.keys), kept_with.as_ref(), &mut all.values);
+        }
+
+        if kept.object.is_some() {
+            all.values.extend(kept.kept_lists);
         }
 
         // What it loses.
@@ -167,8 +175,12 @@ impl FailedItem<'_> {
     /// inputs count too, unless they are why the item fails.
     fn follow_keys(&self) -> (Made, Values) {
         let Self { renderer, item, today, valid, .. } = self;
-        let render =
-            |values: Values| (object::make(item, renderer.kinds, &today.with_recorded(&values), Some(today)), values);
+        let render = |values: Values| {
+            let keys = item.repeated_lists().map(|(_, list)| list.kept_key());
+            let kept = keys.filter_map(|key| Some((key.clone(), self.recorded?.note(&key)?.to_owned())));
+            let with_kept = values.clone().into_iter().chain(kept).collect();
+            (object::make(item, renderer.kinds, &today.with_recorded(&with_kept), Some(today)), values)
+        };
         let recorded = self.values(&self.recorded.unwrap_or(*valid));
         let mut with_inputs = recorded.clone();
         copy_keys(item.inputs().into_iter().flat_map(|input| &input.keys), Some(valid), &mut with_inputs);
@@ -262,10 +274,6 @@ fn withhold_rejected(object: RenderedObject, rejection: Rejection) -> Withheld {
     };
     let withheld = object.withheld(vec![finding]);
     Withheld { last: follows_keys.then_some(object), ..withheld }
-}
-
-fn follows_keys(item: &CompiledItem<'_>) -> bool {
-    gives_access(&item.gvk().group, &item.gvk().kind)
 }
 
 /// Gives these keys the values that they have in `from`, and removes those that it lacks.

@@ -32,6 +32,8 @@ pub(super) struct Made {
     pub(super) left_out: Vec<Finding>,
     /// Whether a list has ended up empty that must not.
     pub(super) is_emptied: bool,
+    /// The elements that such lists keep in an object elsewhere, as entries for `status.values`.
+    pub(super) kept_lists: Vec<(String, String)>,
 }
 
 /// Renders an item with these values.
@@ -144,10 +146,20 @@ impl Filler<'_> {
         let leaves: Vec<&Leaf> = item.leaves().iter().filter(|leaf| leaf.path.below(path).is_some()).collect();
         let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
         let elements = today.and_then(|today| list.in_order(today).ok());
-        let elements = match elements.map_or_else(|| list.in_order(variables), Ok) {
+        let mut elements = match elements.map_or_else(|| list.in_order(variables), Ok) {
             Ok(elements) => elements,
             Err(why) => return self.made.errors.push(error(why, list::REMEDY)),
         };
+        let must_not_be_empty = || siblings.len() == 1 && !may_be_empty(item, repeat);
+        if elements.is_empty()
+            && variables.are_recorded()
+            && must_not_be_empty()
+            && item.is_plain_elsewhere(variables.namespace())
+        {
+            // The item has failed for that. Its other lists must still follow their keys.
+            elements = list.last_given(variables);
+            self.made.kept_lists.push((list.kept_key(), Value::from(elements.clone()).to_string()));
+        }
         let mut marked = siblings[*index].take();
         marked.as_object_mut().map(|fields| fields.remove(FOR_EACH_ANNOTATION));
         let is_in = |list: &str| item.gvk().group == RBAC_GROUP && path.matches(&[list, "*"]);
@@ -193,7 +205,7 @@ impl Filler<'_> {
     /// Fails the item because of an empty list, unless its author has asked for that.
     fn refuse_empty(&mut self, repeat: &Repeat) {
         let (item, list) = (self.item, repeat.list());
-        if repeat::allowed_empty(item.manifest()).any(|allowed| allowed == list) {
+        if may_be_empty(item, repeat) {
             return;
         }
         let key = repeat.holders.iter().find_map(|holder| holder.key()).unwrap_or_default();
@@ -210,6 +222,10 @@ impl Filler<'_> {
         self.made.errors.push(item.item_ref().error(Reason::RenderFailed, &repeat.path, message, remedy));
         self.made.is_emptied = true;
     }
+}
+
+fn may_be_empty(item: &CompiledItem<'_>, repeat: &Repeat) -> bool {
+    repeat::allowed_empty(item.manifest()).any(|allowed| allowed == repeat.list())
 }
 
 /// Why the API server would refuse a subject, and its whole binding with it.

@@ -21,17 +21,25 @@ pub struct Spelled {
     pub verb: Verb,
 }
 
+impl Spelled {
+    /// The verbs that the controller's rules must have for it.
+    pub fn verbs(&self) -> Vec<&'static str> {
+        self.verb.for_controller(&self.group, &self.resource)
+    }
+}
+
 /// Whether one of `rules` grants the permission. All of them must apply in all namespaces. A rule with resource names
 /// does not grant a permission for all objects.
 pub fn is_given(rules: &[PolicyRule], right: &Spelled) -> bool {
     let has = |words: &[String], word: &str| words.iter().any(|it| it == "*" || it == word);
     let groups = |rule: &PolicyRule| has(rule.api_groups.as_deref().unwrap_or_default(), &right.group);
     let resources = |rule: &PolicyRule| has(rule.resources.as_deref().unwrap_or_default(), &right.resource);
-    rules.iter().any(|rule| {
+    let gives = |rule: &PolicyRule, verb: &str| {
         let names = rule.resource_names.as_deref().unwrap_or_default();
         let is_named = names.is_empty() || right.name.as_ref().is_some_and(|name| names.contains(name));
-        groups(rule) && resources(rule) && is_named && has(&rule.verbs, right.verb.as_str())
-    })
+        groups(rule) && resources(rule) && is_named && has(&rule.verbs, verb)
+    };
+    right.verbs().into_iter().all(|verb| rules.iter().any(|rule| gives(rule, verb)))
 }
 
 /// What the resources of one rule have in common. The order of the fields is the order of the rules.
@@ -39,14 +47,17 @@ pub fn is_given(rules: &[PolicyRule], right: &Spelled) -> bool {
 struct Common<'a> {
     group: &'a str,
     name: Option<&'a str>,
-    verbs: BTreeSet<Verb>,
+    verbs: BTreeSet<(Verb, &'static str)>,
 }
 
 /// The fewest rules that grant exactly these permissions, which are all for the same namespace, or for all. Resources of one group with the same verbs share a rule.
 pub fn rules(rights: &[Spelled]) -> Vec<PolicyRule> {
-    let mut verbs: BTreeMap<(&str, Option<&str>, &str), BTreeSet<Verb>> = BTreeMap::new();
-    for Spelled { group, resource, name, verb, .. } in rights {
-        verbs.entry((group, name.as_deref(), resource)).or_default().insert(*verb);
+    let mut verbs: BTreeMap<(&str, Option<&str>, &str), BTreeSet<_>> = BTreeMap::new();
+    for right @ Spelled { group, resource, name, verb, .. } in rights {
+        verbs
+            .entry((group, name.as_deref(), resource))
+            .or_default()
+            .extend(right.verbs().into_iter().map(|word| (*verb, word)));
     }
     let mut resources: BTreeMap<Common<'_>, Vec<String>> = BTreeMap::new();
     for ((group, name, resource), verbs) in verbs {
@@ -56,7 +67,7 @@ pub fn rules(rights: &[Spelled]) -> Vec<PolicyRule> {
         api_groups: Some(vec![group.to_owned()]),
         resources: Some(resources),
         resource_names: name.map(|name| vec![name.to_owned()]),
-        verbs: verbs.into_iter().map(|verb| verb.as_str().to_owned()).collect(),
+        verbs: verbs.into_iter().map(|(_, word)| word.to_owned()).collect(),
         ..PolicyRule::default()
     };
     resources.into_iter().map(rule).collect()

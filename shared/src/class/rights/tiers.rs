@@ -21,6 +21,14 @@ pub fn unlisted_resource(gvk: &Gvk) -> Option<String> {
     (gvk.group == GROUP && is_unlisted).then(|| gvk.kind.clone())
 }
 
+impl Verb {
+    /// The verbs in RBAC that the controller needs for this one. With its native CRDs, Calico checks a patch in a tier as `update`.
+    pub fn for_controller(self, group: &str, resource: &str) -> Vec<&'static str> {
+        let is_in_tier = group == GROUP && IN_TIERS.iter().any(|(_, in_tier)| *in_tier == resource);
+        if self == Self::Patch && is_in_tier { vec![self.as_str(), "update"] } else { vec![self.as_str()] }
+    }
+}
+
 /// What these verbs on the objects of an item need in their tier.
 pub(super) fn rights(item: &CompiledItem<'_>, verbs: &[Verb]) -> Vec<Right> {
     let gvk = item.gvk();

@@ -319,10 +319,12 @@ impl Waiting {
         self.kind.is(&object.group, &object.kind) && self.name.as_ref() == Some(&object.name)
     }
 
-    /// What its object is updated to, if that gives access. Otherwise a tenant could keep access by removing a label.
+    /// What its object is updated to, if that may give access. Otherwise a tenant could keep access by removing a label.
     pub(crate) fn follows(&self) -> Option<&Desired> {
-        let follows = self.reason == Reason::RenderFailed && gives_access(&self.kind.group, &self.kind.kind);
-        self.last.as_ref().filter(|_| follows && !self.withdrawn)
+        if self.reason != Reason::RenderFailed || self.withdrawn {
+            return None;
+        }
+        self.last.as_ref().filter(|last| gives_access(&self.kind.group, &self.kind.kind) || last.is_elsewhere())
     }
 
     /// The failure for the status of the binding.

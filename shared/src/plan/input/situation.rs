@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::api::{BindingStatus, FieldId};
 use crate::class::inputs::BadValue;
+use crate::class::render::elsewhere::Lists;
 use crate::identity::ObjectIdentity;
 use crate::plan::{Exceptions, Intent, ObjectRef, Observed, Rendering};
 
@@ -37,6 +38,10 @@ pub struct Situation {
     pub(crate) left_their_list: BTreeSet<ObjectIdentity>,
     /// Recorded objects in other namespaces whose permit was withdrawn. They can only lose subjects, or be removed.
     pub(crate) unpermitted: BTreeSet<ObjectIdentity>,
+    /// The repeated lists of objects in other namespaces.
+    pub(crate) lists_elsewhere: BTreeMap<ObjectIdentity, Lists>,
+    /// The objects in other namespaces whose items cannot be rendered, as far as their names are known.
+    pub(crate) unrendered_elsewhere: Vec<ObjectIdentity>,
     pub(crate) successor: Option<Successor>,
     /// The items that cannot be applied, in words that tenants may see.
     pub(crate) failed_items: Vec<String>,
@@ -67,6 +72,8 @@ impl From<Observed> for Situation {
             unchanged_keys: BTreeMap::new(),
             left_their_list: BTreeSet::new(),
             unpermitted: BTreeSet::new(),
+            lists_elsewhere: BTreeMap::new(),
+            unrendered_elsewhere: Vec::new(),
             successor: None,
             failed_items: Vec::new(),
             bad_values: Vec::new(),

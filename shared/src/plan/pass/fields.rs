@@ -19,7 +19,7 @@ pub(super) async fn write(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) 
         fail(pass, host, problem);
     }
     let access_remains = pass.records.objects.iter().any(ObjectRecord::is_grant_to_delete);
-    pass.meet(Obstacles { access_remains, ..pass.obstacles });
+    pass.meet(Obstacles { access_remains, ..pass.obstacles.clone() });
     for host in Host::ALL {
         write_host(pass, hosts, host).await?;
     }

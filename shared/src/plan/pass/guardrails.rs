@@ -34,7 +34,7 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     pass.guardrails.are_lacking |=
         guardrail_failed || rendering.lacks_key(None) || rendering.unknown_items().any(is_missing);
     if guardrail_failed {
-        pass.meet(Obstacles { guardrail_failed, ..pass.obstacles });
+        pass.meet(Obstacles { guardrail_failed, ..pass.obstacles.clone() });
         pass.records.set_removal_begun(true);
         note_kept_policies(pass);
     }

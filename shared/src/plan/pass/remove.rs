@@ -25,7 +25,7 @@ pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     for grant in leaving(pass, of_rank(Rank::Grant)) {
         access_remains |= remove(pass, &grant).await?;
     }
-    pass.meet(Obstacles { access_remains, ..pass.obstacles });
+    pass.meet(Obstacles { access_remains, ..pass.obstacles.clone() });
     for rank in [Rank::Plain, Rank::Restriction] {
         for object in leaving(pass, of_rank(rank)) {
             remove(pass, &object).await?;
@@ -67,15 +67,6 @@ async fn remove(pass: &mut Pass<'_, impl Cluster>, record: &ObjectRecord) -> Res
     pass.progress.report.deleted.extend(is_deleted.then(|| identity.clone()));
     pass.records.objects.retain(|object| object.identity != *identity);
     Ok(false)
-}
-
-/// An object whose item has got another target stays until it is applied there (class.md C26).
-pub(super) fn keep_if_move_failed<C>(pass: &mut Pass<'_, C>) {
-    let mut failed = pass.progress.report.failures.iter().filter_map(|failure| failure.object.as_ref());
-    if failed.any(|new| pass.records.objects.iter().any(|old| old.identity.is_namesake_of(new))) {
-        pass.meet(Obstacles { move_failed: true, ..pass.obstacles });
-        pass.records.set_removal_begun(true);
-    }
 }
 
 /// Reads the object, checks that it is ours, and deletes or releases it by its UID. Only a read proves that a deletion is finished.

@@ -45,11 +45,11 @@ pub(super) async fn ask_if_exchange_failed(
     planned.objects.retain(|object| {
         object.rank() != Rank::Plain || pass.records.object(&object.identity).is_none_or(|now| now.state != State::New)
     });
-    planned.decide(pass.situation, pass.intent(), pass.obstacles);
+    planned.decide(pass.situation, pass.intent(), &pass.obstacles);
     let Some(class) = planned.paced_class(&pass.situation.observed, pass.intent()) else { return Ok(None) };
     let turn = ask_pace(pass, class).await?;
     if pass.obstacles.must_wait {
-        pass.records.wait_after_all(pass.situation, &pass.progress.intent, pass.obstacles);
+        pass.records.wait_after_all(pass.situation, &pass.progress.intent, &pass.obstacles);
         pass.progress.note_fates(&pass.records);
     }
     Ok(Some(turn))

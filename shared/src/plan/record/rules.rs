@@ -36,9 +36,10 @@ const RULES: &[Rule] = &[
     (item_cannot_be_applied, Keep, "it may belong to an item that cannot be applied now"),
     (successor_is_unknown, Keep, UNKNOWN_KIND),
     (is_default_account, Release, "the service account default is never deleted"),
+    (is_not_replaced_yet, Keep, NEW_OBJECT),
     (waits_for_turn, Wait, "many namespaces are losing objects, and this one waits for its turn"),
     (replacement_is_missing, Keep, NEW_GUARDRAILS),
-    (is_not_moved_yet, Keep, NEW_PLACE),
+    (is_grant_of_deleted_namespace, DeleteNow, "its namespace is deleted"),
     (was_found, Release, "it was there before its class"),
     (is_orphaned_volume_claim, Release, "it holds data, and its item has no nsclass.io/on-delete: Delete"),
     (is_orphaned, Release, "onDelete: Orphan applies to it, or a class copies it"),
@@ -51,26 +52,25 @@ const RULES: &[Rule] = &[
 
 /// The reasons for which the binding names what it keeps.
 pub(super) const UNKNOWN_KIND: &str = "it may be replaced by an item of an unknown kind";
-const NEW_PLACE: &str = "it stays until it is applied in its new namespace";
+const NEW_OBJECT: &str = "the object that may replace it could not be created";
 const NEW_GUARDRAILS: &str = "old guardrails stay until the new ones are applied";
 
 /// What a pass finds out on its way that holds removals back. It decides all fates again when one of these changes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[allow(clippy::struct_excessive_bools, reason = "each can hold alone")]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Obstacles {
     /// It is not the turn of the namespace yet.
     pub(crate) must_wait: bool,
     /// A guardrail of the class could not be applied.
     pub(crate) guardrail_failed: bool,
-    /// An object could not be applied, and one with its kind and name is recorded in another namespace.
-    pub(crate) move_failed: bool,
+    /// The objects whose successors, with another name or in another namespace, could not be created.
+    pub(crate) not_replaced: Vec<ObjectIdentity>,
     /// A grant that the pass deletes is still in effect.
     pub(crate) access_remains: bool,
 }
 
 impl Records {
     /// Gives each record its fate.
-    pub(crate) fn decide(&mut self, situation: &Situation, intent: &Intent, obstacles: Obstacles) {
+    pub(crate) fn decide(&mut self, situation: &Situation, intent: &Intent, obstacles: &Obstacles) {
         let decide = |record: Recorded<'_>| {
             let case = Case { record, situation, intent, obstacles };
             let rule = RULES.iter().find(|(applies, ..)| applies(&case));
@@ -96,7 +96,10 @@ impl Records {
         let announced = [
             (UNKNOWN_KIND, "kept until all kinds of the class are known, or until you run nsclass allow-removals"),
             (NEW_GUARDRAILS, "old guardrails are kept until the new ones are applied"),
-            (NEW_PLACE, "kept in the old namespace until then"),
+            (
+                NEW_OBJECT,
+                "kept, and following no key, until the new object is applied or you run nsclass allow-removals",
+            ),
         ];
         announced.into_iter().filter_map(phrase).collect()
     }
@@ -105,7 +108,7 @@ impl Records {
 impl Decision {
     /// Whether it has left its class, and stays only until something else can be applied.
     pub fn is_held_back(self) -> bool {
-        [UNKNOWN_KIND, NEW_GUARDRAILS, NEW_PLACE].contains(&self.reason)
+        [UNKNOWN_KIND, NEW_GUARDRAILS, NEW_OBJECT].contains(&self.reason)
     }
 }
 
@@ -114,7 +117,7 @@ struct Case<'a> {
     record: Recorded<'a>,
     situation: &'a Situation,
     intent: &'a Intent,
-    obstacles: Obstacles,
+    obstacles: &'a Obstacles,
 }
 
 fn goes_with_its_namespace(case: &Case<'_>) -> bool {
@@ -163,9 +166,11 @@ fn item_cannot_be_applied(case: &Case<'_>) -> bool {
 
 /// An item whose kind is mistyped or not installed can be meant to replace anything. Access does not wait for that.
 fn successor_is_unknown(case: &Case<'_>) -> bool {
-    let Case { record, situation, intent, .. } = case;
-    let waits = record.rank() != Rank::Grant && !situation.left_their_list.contains(record.object());
-    waits && !situation.observed.unpaced && intent.rendering().is_some_and(|it| it.unknown_items().next().is_some())
+    may_wait_for_successor(case) && case.intent.rendering().is_some_and(|class| class.unknown_items().next().is_some())
+}
+
+fn may_wait_for_successor(Case { record, situation, .. }: &Case<'_>) -> bool {
+    record.rank() != Rank::Grant && !situation.left_their_list.contains(record.object()) && !situation.observed.unpaced
 }
 
 /// An earlier release could adopt that account. Now a class only sets fields on it.
@@ -181,12 +186,16 @@ fn replacement_is_missing(case: &Case<'_>) -> bool {
     case.obstacles.guardrail_failed && case.record.rank() == Rank::Restriction
 }
 
-/// Access in the old namespace does not wait for that.
-fn is_not_moved_yet(case: &Case<'_>) -> bool {
-    let mut desired = case.intent.rendering().into_iter().flat_map(|rendering| &rendering.desired);
-    case.obstacles.move_failed
-        && case.record.rank() != Rank::Grant
-        && desired.any(|it| it.identity.is_namesake_of(case.record.object()))
+/// Grants and the objects of removed elements do not wait for that.
+fn is_not_replaced_yet(case: &Case<'_>) -> bool {
+    case.obstacles.not_replaced.contains(case.record.object()) && may_wait_for_successor(case)
+}
+
+/// A new namespace with that name must not inherit access. Only the annotation of its item keeps such a grant, and no class does.
+fn is_grant_of_deleted_namespace(case: &Case<'_>) -> bool {
+    namespace_is_deleted(case)
+        && case.record.rank() == Rank::Grant
+        && case.record.lifecycle().retention.class().is_some()
 }
 
 fn was_found(case: &Case<'_>) -> bool {

@@ -14,7 +14,7 @@ use crate::reason::Reason;
 
 impl Records {
     /// The records with what the class adds, and each with its fate. Also returns the hosts of fields that were read.
-    pub(crate) fn plan(situation: &Situation, intent: &Intent, found: &Found, obstacles: Obstacles) -> (Self, Hosts) {
+    pub(crate) fn plan(situation: &Situation, intent: &Intent, found: &Found, obstacles: &Obstacles) -> (Self, Hosts) {
         let observed = &situation.observed;
         let mut records = Self::read(observed, intent);
         records.forget_deleted_namespace(intent);
@@ -32,6 +32,7 @@ impl Records {
             records.remember_class_of_stale(observed, goal);
         }
         records.note_values(situation, intent);
+        records.note_lost_elements(situation, intent);
         if intent.namespace().is_some() {
             // If the pass stops after a deletion, and the object is wanted again, the next pass must not believe that it exists.
             records
@@ -44,7 +45,7 @@ impl Records {
     }
 
     /// Lets a removal wait that has become large through a failure.
-    pub(crate) fn wait_after_all(&mut self, situation: &Situation, intent: &Intent, obstacles: Obstacles) {
+    pub(crate) fn wait_after_all(&mut self, situation: &Situation, intent: &Intent, obstacles: &Obstacles) {
         for object in self.objects.iter_mut().filter(|object| object.lifecycle.fate() == Fate::DeleteInTurn) {
             object.is_withdrawn |= Case::Delayed(object).decide() == Access::Hurry;
         }
@@ -70,6 +71,19 @@ impl Records {
             values.extend(situation.unchanged_keys.clone());
         }
         self.values = Some(values);
+    }
+
+    /// Records what has left the lists of objects elsewhere, because the next pass knows only the new keys.
+    fn note_lost_elements(&mut self, situation: &Situation, intent: &Intent) {
+        if !situation.observed.allows_writes(intent) {
+            return;
+        }
+        for (identity, lists) in &situation.lists_elsewhere {
+            if let Some(ObjectRecord { extras, .. }) = self.object_mut(identity) {
+                extras.lost.retain(|element| !lists.lost.contains(element));
+                extras.lost.extend(lists.lost.iter().cloned());
+            }
+        }
     }
 
     /// Records the UIDs of the objects that an interrupted pass has created.

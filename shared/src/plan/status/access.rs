@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::set;
-use crate::api::BindingStatus;
 use crate::api::conditions::ACCESS_REMAINS;
+use crate::api::{BindingStatus, LostElement};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::role_binding::role_of;
@@ -41,6 +41,17 @@ pub(super) struct Remaining {
 }
 
 impl Progress {
+    /// Reports that an object in another namespace still has elements that its keys have lost.
+    pub(crate) fn note_remaining_elements(&mut self, object: &ObjectIdentity, elements: &[LostElement], why: &Refusal) {
+        let readable = |lost: &LostElement| {
+            format!("{:.200} in {}", lost.value.to_string(), lost.list.join(".").replace(".[]", "[]"))
+        };
+        let elements = few(elements.iter().map(readable), MOST_NAMED, ", ");
+        let sentences =
+            format!("{}{} still has {elements}. Cause: {}.", object.readable(), object.place(""), why.message);
+        self.remaining_access.push(Remaining { reason: why.reason, sentences });
+    }
+
     /// Reports that an object gives more than it should. Without `holders`, it is not known to whom.
     pub(crate) fn note_remaining_access(&mut self, object: &ObjectIdentity, holders: Option<Holders>, why: &Refusal) {
         let what = match holders {

@@ -7,6 +7,7 @@ mod move_in;
 mod repository;
 mod stage;
 mod steps;
+mod tenant;
 
 use anyhow::Result;
 use clap::Parser;

@@ -32,7 +32,9 @@ impl Stage {
         let (repository, cp) = tokio::try_join!(Repository::create(), ControlPlane::start(Options::default()))?;
         let (flux, copies) = (Flux::start(&cp).await?, ScratchDir::new("nsclass-interop-")?);
         let writeback = json!({ "enabled": true, "allowLocal": true, "directory": copies.path(), "pollSeconds": 5 });
-        let config = json!({ "writeback": writeback }).to_string();
+        let permit = ["kustomize.toolkit.fluxcd.io/*/Kustomization", "*/ServiceAccount"]
+            .map(|kind| format!("{kind} in {NAMESPACE}"));
+        let config = json!({ "writeback": writeback, "policy": { "permit": permit } }).to_string();
         let operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
         ensure_namespace(&cp.admin(), NAMESPACE).await?;
         let secret = json!({

@@ -48,6 +48,7 @@ pub async fn play(stage: &Stage) -> Result<()> {
     keys_set_by_hand(stage).await?;
     value_of_a_cluster(stage).await?;
     crate::example::play(stage).await?;
+    crate::tenant::play(stage).await?;
     crate::canary::play(stage).await?;
     class_beside_its_source(stage).await?;
     stage.screen.end_step();

@@ -32,7 +32,7 @@ pub(super) async fn before(cp: &ControlPlane) -> Result<()> {
 
 pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
     let said = check(cp, &Identity::Admin, &[], 0).await?;
-    ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 8, "{said}");
+    ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 9, "{said}");
 
     // An older chart has neither this field nor this policy.
     let (bindings, crds) =

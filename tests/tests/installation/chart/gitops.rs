@@ -42,6 +42,10 @@ async fn c28_the_example_repository_gives_each_cluster_its_values_in_any_order()
             ensure!(built.status.success(), "{built:?}");
             cp.apply_yaml(&String::from_utf8(built.stdout)?).await?;
         }
+        let annotations = json!(Api::<Namespace>::all(cp.admin()).get(namespace).await?.metadata.annotations);
+        let protection =
+            ["kustomize.toolkit.fluxcd.io/prune", "argocd.argoproj.io/sync-options"].map(|key| &annotations[key]);
+        ensure!(protection == ["disabled", "Prune=false,Delete=false"], "{annotations}");
         let developer = cp.impersonate("somebody", &[&format!("{namespace}-devs")]);
         eventually("the namespace has its quota, its region and its team", async || {
             let quota = json!(Api::<ResourceQuota>::namespaced(cp.admin(), namespace).get("compute").await?.spec);

@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams};
+use nsclass_testkit::install::STAND_INS;
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, World, eventually};
 use serde_json::{Value, json};
 
@@ -14,7 +15,7 @@ use crate::turn::Turn;
 /// A world whose namespace `hub` is a permitted target.
 async fn open(cp: &ControlPlane, prefix: &str) -> Result<(World, Operator)> {
     let world = World::new(cp, prefix);
-    let permit = ["*/ConfigMap", "rbac.authorization.k8s.io/*/RoleBinding"]
+    let permit = ["*/ConfigMap", "argoproj.io/*/AppProject", "rbac.authorization.k8s.io/*/RoleBinding"]
         .map(|kind| format!("{kind} in {}", world.name("hub")));
     let scope =
         json!({ "namespaceSelector": { "matchExpressions": [{ "key": "outside", "operator": "DoesNotExist" }] } });
@@ -167,9 +168,149 @@ async fn c26_an_object_that_moves_stays_until_its_target_has_it() -> Result<()> 
     world.namespace("pay").of_class("std").create().await?;
     follows(&world, "pay", &class).await?;
     world.class("std", items(&[project(&world, "moves")])).await?;
-    says(&world.not_ready("pay", "ApplyFailed").await?, &["kept in the old namespace until then: ConfigMap moves"])?;
+    says(&world.not_ready("pay", "ApplyFailed").await?, &["nsclass allow-removals: ConfigMap moves"])?;
     records(&world, "pay", &["pay/moves"]).await?;
     world.namespace("hub").create().await?;
     records(&world, "pay", &["hub/moves"]).await?;
     Object(&world, "pay", MAP, "moves").goes().await
+}
+
+const PROJECT: [&str; 3] = ["argoproj.io/v1alpha1", "AppProject", "appprojects"];
+const REPOS: &str = "var.nsclass.io/repos";
+
+/// Gives `pay` a project with the groups a to d and one repository, and a role binding that reads the same groups.
+async fn with_lists(cp: &ControlPlane, world: &World, drift: &str) -> Result<()> {
+    cp.apply_yaml(STAND_INS).await?;
+    let each = |key: &str| [format!("{{{{ .Namespace.Annotations.{key} | each }}}}")];
+    let spec = json!({ "spec": { "roles": [{ "groups": each(TEAMS) }], "repos": each(REPOS) } });
+    let class = world
+        .class(
+            "std",
+            json!({ "drift": drift, "resources": [in_hub(world, item(PROJECT, "team", spec)), crew("view")] }),
+        )
+        .await?;
+    world.namespace("hub").create().await?;
+    world.namespace("pay").of_class("std").annotation(TEAMS, "a,b,c,d").annotation(REPOS, "shop").create().await?;
+    follows(world, "pay", &class).await.map(drop)
+}
+
+/// Waits until the condition `AccessRemains` has these words, or is gone.
+async fn remains(world: &World, words: Option<&str>) -> Result<()> {
+    eventually(format!("AccessRemains says {words:?}"), async || {
+        let status = world.binding("pay").await?.and_then(|binding| binding.status).context("no status")?;
+        match (status.remaining_access(), words) {
+            (Some(said), Some(words)) => says(said, &[words]),
+            (None, None) => Ok(()),
+            (said, _) => anyhow::bail!("{said:?}"),
+        }
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c126_a_group_leaves_an_object_whose_item_or_class_fails_and_the_repair_goes_on() -> Result<()> {
+    let cp = Turn::take("elsewhere").await?;
+    let (world, _operator) = open(&cp, "c126-fails").await?;
+    with_lists(&cp, &world, "Repair").await?;
+    let project = Object(&world, "hub", PROJECT, "team");
+    let has = async |groups: &[&str]| {
+        project.has("/spec", json!({ "roles": [{ "groups": groups }], "repos": ["shop"] })).await
+    };
+
+    annotate(&world, "pay", REPOS, "[unreadable").await?;
+    annotate(&world, "pay", TEAMS, "a,b,c").await?;
+    has(&["a", "b", "c"]).await?;
+    annotate(&world, "pay", REPOS, "").await?;
+    remains(&world, Some(r#"still has "shop" in spec.repos. Cause"#)).await?;
+    annotate(&world, "pay", TEAMS, "a,b").await?;
+    has(&["a", "b"]).await?;
+    project.delete().await?;
+    has(&["a", "b"]).await?;
+
+    let typo = Patch::Merge(json!({ "metadata": { "labels": { "nsclass.io/name": "typo" } } }));
+    world.namespaces().patch(&world.name("pay"), &PatchParams::default(), &typo).await?;
+    world.not_ready("pay", "ClassNotFound").await?;
+    annotate(&world, "pay", TEAMS, "a").await?;
+    has(&["a"]).await?;
+    annotate(&world, "pay", REPOS, "shop").await?;
+    remains(&world, None).await
+}
+
+#[tokio::test]
+async fn c126_a_removed_group_in_a_list_of_another_manager_is_reported_until_it_is_gone() -> Result<()> {
+    let cp = Turn::take("elsewhere").await?;
+    let (world, _operator) = open(&cp, "c126-ignore").await?;
+    with_lists(&cp, &world, "Ignore").await?;
+    let project = Object(&world, "hub", PROJECT, "team");
+    let with_token =
+        async |groups: &[&str]| project.patch(json!({ "spec": { "roles": [{ "groups": groups, "token": 1 }] } })).await;
+    with_token(&["a", "b", "c", "d", "by-hand"]).await?;
+    annotate(&world, "pay", TEAMS, "a,b,c").await?;
+    remains(&world, Some(r#"still has "d" in spec.roles[].groups. Cause"#)).await?;
+    world.not_ready("pay", "ApplyConflict").await?;
+    with_token(&["a", "b", "c", "by-hand"]).await?;
+    remains(&world, None).await
+}
+
+#[tokio::test]
+async fn c26_a_refused_rename_keeps_the_old_object_elsewhere_until_removals_are_allowed() -> Result<()> {
+    let cp = Turn::take("elsewhere").await?;
+    let (world, _operator) = open(&cp, "c26-rename").await?;
+    let class = world.class("std", items(&[project(&world, "old"), map("old-at-home")])).await?;
+    world.namespace("hub").create().await?;
+    world.namespace("pay").of_class("std").create().await?;
+    follows(&world, "pay", &class).await?;
+    let unrendered = json!({ "data": { "a": "{{ .Namespace.Labels.var.nsclass.io/absent }}" } });
+    for (fields, reason) in [(json!({ "dta": {} }), "InvalidManifest"), (unrendered, "RenderFailed")] {
+        world
+            .class("std", items(&[in_hub(&world, item(MAP, "new", fields.clone())), item(MAP, "new-at-home", fields)]))
+            .await?;
+        says(&world.not_ready("pay", reason).await?, &["following no key", "nsclass allow-removals: ConfigMap old."])?;
+        records(&world, "pay", &["hub/old"]).await?;
+    }
+    nsclass(&cp, &Identity::Admin, &["allow-removals", &world.name("std"), "--for=1h"]).await?;
+    Object(&world, "hub", MAP, "old").goes().await
+}
+
+#[tokio::test]
+async fn c42_a_grant_of_an_included_orphaning_class_goes_with_its_namespace_and_check_finds_it_after_a_restore()
+-> Result<()> {
+    let cp = Turn::take("elsewhere").await?;
+    let (world, _operator) = open(&cp, "c42-grant").await?;
+    let mut annotated_grant = annotated(in_hub(&world, crew("view")), "on-delete", "Orphan");
+    annotated_grant["metadata"]["name"] = json!("annotated");
+    let resources = [in_hub(&world, crew("view")), annotated_grant, project(&world, "data")];
+    world.class("base", json!({ "onDelete": "Orphan", "resources": resources })).await?;
+    let class = world.class("std", json!({ "includes": [world.name("base")] })).await?;
+    world.namespace("hub").create().await?;
+    world.namespace("pay").of_class("std").annotation(TEAMS, "a").create().await?;
+    follows(&world, "pay", &class).await?;
+    let grant = Object(&world, "hub", GRANT, "crew");
+    let mut backup = grant.get().await?;
+    world.delete_namespace("pay").await?;
+    grant.goes().await?;
+    eventually("the binding is gone", async || {
+        world.binding("pay").await?.is_none().then_some(()).context("it exists")
+    })
+    .await?;
+    for kept in [Object(&world, "hub", GRANT, "annotated"), Object(&world, "hub", MAP, "data")] {
+        ensure!(!kept.get().await?.is_null(), "{} was deleted", kept.3);
+    }
+
+    backup["metadata"]
+        .as_object_mut()
+        .context("no metadata")?
+        .retain(|field, _| ["name", "namespace", "labels", "annotations"].contains(&&**field));
+    cp.apply_yaml(&backup.to_string()).await?;
+    let (_, said) = nsclass(&cp, &Identity::Admin, &["check", "--timeout=1"]).await?;
+    says(
+        &said,
+        &[&format!(
+            "RoleBinding crew in namespace {} belongs to namespace {}, which no longer exists",
+            world.name("hub"),
+            world.name("pay")
+        )],
+    )?;
+    ensure!(said.matches("namespace c42-grant-pay").count() == 1 && !grant.get().await?.is_null(), "{said}");
+    Ok(())
 }

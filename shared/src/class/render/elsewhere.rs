@@ -1,0 +1,143 @@
+//! Which elements the lists of objects in other namespaces have lost (class.md C126).
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::name;
+use crate::api::LostElement;
+use crate::class::budget::MAX_OBJECT_BYTES;
+use crate::class::condition::Holds;
+use crate::class::guarded::GuardedKeys;
+use crate::class::path::Step;
+use crate::class::variables::Variables;
+use crate::class::{CompiledClass, CompiledItem, Repeat};
+use crate::identity::ObjectIdentity;
+use crate::names::FOR_EACH_ANNOTATION;
+
+/// Stands for any index in the path of a list. Others can add and move the elements above it.
+const ANY_INDEX: &str = "[]";
+
+/// The repeated lists of one object, whether its item can be applied or not.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Lists {
+    /// The elements that the recorded keys gave, and today's do not.
+    pub(crate) lost: Vec<LostElement>,
+    /// The manifest with today's lists, also empty ones. Its other templates are not filled in.
+    pub(crate) wanted: Value,
+}
+
+impl CompiledClass<'_> {
+    pub(crate) fn lists_elsewhere(
+        &self,
+        today: &Variables<'_>,
+        recorded: &Variables<'_>,
+        guarded: &GuardedKeys,
+    ) -> BTreeMap<ObjectIdentity, Lists> {
+        let mut all = BTreeMap::new();
+        let has_lists =
+            |item: &&CompiledItem<'_>| !item.repeats().is_empty() && item.is_plain_elsewhere(today.namespace());
+        for item in self.items().iter().filter(has_lists).filter(|item| item.applies(today, guarded) != Holds::No) {
+            let recorded = item.variables(recorded);
+            let owners = item.list().in_order(&recorded).unwrap_or_default();
+            let names = [None]
+                .into_iter()
+                .chain(owners.iter().map(|owner| Some(owner.as_str())))
+                .filter_map(|owner| name(item, &recorded.at(owner)));
+            let lists = Lists::of(item, today, &recorded);
+            for name in names {
+                let identity = ObjectIdentity::new(&item.gvk().group_kind(), item.target().as_deref(), &name);
+                all.entry(identity).or_insert_with(|| lists.clone());
+            }
+        }
+        all
+    }
+}
+
+impl Lists {
+    fn of(item: &CompiledItem<'_>, today: &Variables<'_>, recorded: &Variables<'_>) -> Self {
+        let mut lists = Self { lost: Vec::new(), wanted: item.manifest().to_value() };
+        // From the end, so that the paths of the others stay right.
+        for (repeat, list) in item.repeated_lists().rev() {
+            let Some((Step::Index(index), above)) = repeat.path.steps().split_last() else { continue };
+            let Some(siblings) = Step::find_mut(above, &mut lists.wanted).and_then(Value::as_array_mut) else {
+                continue;
+            };
+            let marked = siblings[*index].take();
+            let copy = |element: &String| filled(item, repeat, marked.clone(), &recorded.at(Some(element)));
+            let has = list.in_order(today).or_else(|_| list.in_order(recorded)).unwrap_or_default();
+            let path: Vec<String> =
+                above.iter().map(|step| if let Step::Key(key) = step { key } else { ANY_INDEX }.to_owned()).collect();
+            let gone = list.last_given(recorded).into_iter().filter(|element| !has.contains(element));
+            lists
+                .lost
+                .extend(gone.filter_map(|element| Some(LostElement { list: path.clone(), value: copy(&element)? })));
+            siblings.splice(*index..=*index, has.iter().filter_map(copy));
+        }
+        lists
+    }
+}
+
+fn filled(item: &CompiledItem<'_>, repeat: &Repeat, mut marked: Value, variables: &Variables<'_>) -> Option<Value> {
+    if let Some(fields) = marked.as_object_mut() {
+        fields.remove(FOR_EACH_ANNOTATION);
+    }
+    for leaf in item.leaves() {
+        if let Some(below) = leaf.path.below(&repeat.path) {
+            *Step::find_mut(below, &mut marked)? =
+                leaf.template.evaluate(MAX_OBJECT_BYTES, |variable| variables.get(variable)).ok()?;
+        }
+    }
+    Some(marked)
+}
+
+impl LostElement {
+    /// Whether the live object has it in a list where the wanted one does not.
+    pub(crate) fn remains(&self, live: &Value, wanted: &Value) -> bool {
+        self.remains_below(&self.list, live, wanted)
+    }
+
+    fn remains_below(&self, path: &[String], live: &Value, wanted: &Value) -> bool {
+        let has_it = |list: &Value| list.as_array().into_iter().flatten().any(|element| contains(element, &self.value));
+        match (path, live) {
+            ([], _) => has_it(live) && !has_it(wanted),
+            ([_, rest @ ..], Value::Array(all)) => {
+                all.iter().enumerate().any(|(index, live)| self.remains_below(rest, live, &wanted[index]))
+            }
+            ([key, rest @ ..], _) => self.remains_below(rest, &live[key], &wanted[key]),
+        }
+    }
+}
+
+/// Whether `whole` is `part` with further fields, such as defaults.
+fn contains(whole: &Value, part: &Value) -> bool {
+    match part {
+        Value::Object(fields) => fields.iter().all(|(key, part)| contains(&whole[key], part)),
+        Value::Array(all) => all.iter().enumerate().all(|(index, part)| contains(&whole[index], part)),
+        _ => whole == part,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn c126_an_element_remains_wherever_it_is_not_wanted() {
+        let lost = LostElement {
+            list: ["roles", ANY_INDEX, "groups"].map(str::to_owned).into(),
+            value: json!({ "name": "a" }),
+        };
+        let in_role = |index: usize| {
+            let mut object = json!({ "roles": [{ "groups": [{ "name": "b" }] }, {}] });
+            object["roles"][index]["groups"] = json!([{ "name": "a", "kind": "a default" }]);
+            object
+        };
+        assert!(lost.remains(&in_role(1), &Value::Null));
+        assert!(lost.remains(&in_role(0), &in_role(1)), "it still has its old role");
+        assert!(!lost.remains(&in_role(1), &in_role(1)));
+        assert!(!lost.remains(&json!({ "roles": [{ "groups": [{ "name": "b" }] }] }), &Value::Null));
+    }
+}

@@ -1,0 +1,92 @@
+//! What a pass checks about objects in other namespaces, after it has applied them (class.md C26, C126).
+
+use serde_json::Value;
+
+use super::look::read_one;
+use super::{Pass, Stop};
+use crate::api::LostElement;
+use crate::identity::ObjectIdentity;
+use crate::plan::record::object::ObjectRecord;
+use crate::plan::record::rules::Obstacles;
+use crate::plan::{Cluster, Failure, Fate, Intent, Refusal};
+use crate::reason::Reason;
+
+/// Keeps the objects whose successors could not be created: one with the same name in another target, or one of the same kind in the
+/// same target. If a quota refuses the latter, only the deletion makes room for it.
+pub(super) fn keep_if_successor_failed<C>(pass: &mut Pass<'_, C>) {
+    let refused =
+        pass.progress.report.failures.iter().filter_map(|failure| Some((failure.object.as_ref()?, failure.reason)));
+    let refused = refused.filter(|(new, _)| pass.intent().rendering().is_some_and(|class| class.has(new)));
+    let unrendered = pass.situation.unrendered_elsewhere.iter().map(|new| (new, Reason::RenderFailed));
+    let failed: Vec<_> = refused.chain(unrendered).collect();
+    let is_new = |object: &ObjectIdentity| pass.records.object(object).is_none_or(|record| !record.state.was_created());
+    let waits = |old: &&ObjectRecord| {
+        failed.iter().any(|(new, reason)| {
+            let is_beside = new.namespace == old.identity.namespace && new.group_kind() == old.identity.group_kind();
+            let may_be_renamed = old.extras.is_elsewhere && old.state.was_created() && is_beside && is_new(new);
+            new.is_namesake_of(&old.identity) || (may_be_renamed && *reason != Reason::QuotaExceeded)
+        })
+    };
+    let stale = pass.records.objects.iter().filter(|old| old.lifecycle.is_stale);
+    let not_replaced: Vec<_> = stale.filter(waits).map(|old| old.identity.clone()).collect();
+    if !not_replaced.is_empty() {
+        pass.meet(Obstacles { not_replaced, ..pass.obstacles.clone() });
+        pass.records.set_removal_begun(true);
+    }
+}
+
+/// Reads the objects whose lists have lost elements, and reports those that still have them. A successful apply proves nothing, because
+/// under `drift: Ignore` it leaves out the lists that others have changed.
+pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
+    let situation = pass.situation;
+    let is_due = |record: &&ObjectRecord| {
+        !record.extras.lost.is_empty()
+            && record.lifecycle.fate() == Fate::Keep
+            && situation.observed.allows_writes(pass.intent())
+            && !record.leaves_as_it_is(situation, pass.intent())
+    };
+    let due: Vec<ObjectRecord> = pass.records.objects.iter().filter(is_due).cloned().collect();
+    for record in due {
+        let identity = &record.identity;
+        let live = match read_one(pass, record.reference()).await? {
+            Ok(live) => live.map(|live| live.whole).unwrap_or_default(),
+            Err(refusal) => {
+                pass.progress.note_remaining_access(identity, None, &refusal);
+                pass.fail(Some(identity), refusal.reason, refusal.message);
+                continue;
+            }
+        };
+        let rendered = situation
+            .access(pass.intent())
+            .and_then(|class| class.desired.iter().find(|desired| desired.identity == *identity));
+        let lists = situation.lists_elsewhere.get(identity).map(|lists| &lists.wanted);
+        let wanted = rendered.map(|desired| &*desired.manifest).or(lists).unwrap_or(&Value::Null);
+        let remaining: Vec<_> =
+            record.extras.lost.iter().filter(|element| element.remains(&live, wanted)).cloned().collect();
+        if !remaining.is_empty() {
+            report(pass, identity, &remaining);
+        }
+        if let Some(record) = pass.records.object_mut(identity) {
+            record.extras.lost = remaining;
+        }
+    }
+    Ok(())
+}
+
+fn report<C>(pass: &mut Pass<'_, C>, object: &ObjectIdentity, remaining: &[LostElement]) {
+    let of_object = pass.progress.report.failures.iter().find(|failure| failure.object.as_ref() == Some(object));
+    let of_item =
+        pass.situation.access(pass.intent()).and_then(|class| class.waiting.iter().find(|item| item.may_give(object)));
+    let why = match (of_object, of_item, pass.intent()) {
+        (Some(Failure { reason, message, .. }), ..) | (None, None, Intent::Hold(_, reason, message)) => {
+            Refusal { reason: *reason, message: message.clone() }
+        }
+        (None, Some(item), _) => Refusal { reason: item.reason, message: item.message.clone() },
+        (None, None, _) => {
+            let message = "another client has changed a list, so the class cannot remove an element from it".to_owned();
+            pass.fail(Some(object), Reason::ApplyConflict, message.clone());
+            Refusal { reason: Reason::ApplyConflict, message }
+        }
+    };
+    pass.progress.note_remaining_elements(object, remaining, &why);
+}
