@@ -7,6 +7,7 @@ use anyhow::{Context, Result, bail};
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, Revision};
+use nsclass_shared::names::SUSPEND_ANNOTATION;
 use nsclass_shared::rollout::promote_command;
 use nsclass_shared::wanted::{Catalog, spec_of_revision};
 use serde_json::Value;
@@ -71,7 +72,15 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
     let after: Known = others.into_iter().chain(live.into_values().flatten()).chain(restored).collect();
     for class in after.all() {
         let name = class.name_any();
+        if wanted.contains_key(&name)
+            && class.annotations().get(SUSPEND_ANNOTATION).is_some_and(|value| value == "true")
+        {
+            out.line(format!("NamespaceClass {name} is suspended, so the undo waits for nsclass resume {name}"))?;
+        }
         if !after.included_in(&name).is_disjoint(&changed) && goes_in_steps(&class, after.revision(&name)) {
+            if class.data["spec"]["rollout"]["paused"] == true {
+                out.line(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {name}"))?;
+            }
             let when = if is_to_commit { " once the commit is applied" } else { "" };
             out.line(format!("The undo reaches the namespaces of {name} in steps. To skip these{when}, run:"))?;
             out.line(format!("  {} --full", promote_command(&name, after.revision(&name))))?;

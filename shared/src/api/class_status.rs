@@ -105,13 +105,17 @@ impl Deref for FullClassStatus {
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct RolloutRecord {
-    /// When the current rollout began.
+    /// When the current rollout began, or the first of those that it has replaced.
     #[serde(default)]
     pub started_at: Option<Time>,
     /// Namespaces that fail with this revision and do not count: a promotion has passed them, or they failed before the rollout began.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub passed: Vec<String>,
+    /// The unfinished edits that this revision has replaced. Failures that began with them still count.
+    #[serde(default)]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub replaced: Vec<Revision>,
     /// The canaries that have been unhealthy during their step.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]

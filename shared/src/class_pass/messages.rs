@@ -83,7 +83,7 @@ impl Messages<'_> {
         let class = self.facts.class;
         let unhealthy = self.worst_canary().map(|(canary, _)| &canary.namespace).filter(|name| failing.contains(name));
         let not_ready = self.facts.namespaces.iter().find(|summary| {
-            summary.began_to_fail_with(self.facts.revision)
+            self.standing.began_to_fail(summary, self.facts.revision)
                 && !summary.is_on_hold()
                 && failing.binary_search(&summary.namespace).is_ok()
         });
@@ -119,7 +119,7 @@ impl Messages<'_> {
         if let Some(not_ready) = self.pass.usage.not_ready.get(name) {
             let cause = self.why_not_ready(summary, not_ready);
             return match dated(cause.clone(), Some(not_ready.since)) {
-                _ if summary.began_to_fail_with(self.facts.revision) => Cause::New(cause),
+                _ if self.standing.began_to_fail(summary, self.facts.revision) => Cause::New(cause),
                 Cause::New(_) => Cause::Older(format!("{cause}. It also failed before this edit")),
                 older => older,
             };

@@ -151,7 +151,11 @@ fn rolled_out(
         Wait::Applying => (false, Remark::RollingOut, format!("{reached} are getting the last revision{remark}")),
         Wait::Holding(until) => {
             let until = until.strftime("%Y-%m-%dT%H:%M:%SZ");
-            (false, Remark::RollingOut, format!("{reached} are ready; the next step begins at {until}{remark}"))
+            (
+                false,
+                Remark::RollingOut,
+                format!("the rollout has reached {reached}; the next step begins at {until}{remark}"),
+            )
         }
         Wait::Paused => (
             false,

@@ -24,6 +24,7 @@ use crate::reason::Reason;
 /// How many namespaces are remembered of a halted rollout, beyond `maxFailing`.
 const MAX_HALTED_BY: usize = 100;
 const MAX_EARLIER_REVISIONS: usize = 10;
+const MAX_REPLACED: usize = 100;
 
 /// All that the status of a class stores about its rollout.
 #[derive(Clone, Debug, Default)]
@@ -90,6 +91,11 @@ impl Standing {
         self.state.revision.is_some_and(|revision| self.record.earlier_revisions.contains(&revision))
     }
 
+    /// Whether a namespace began to fail with this revision, or with an unfinished edit that it has replaced.
+    pub(crate) fn began_to_fail(&self, summary: &NamespaceSummary, revision: Revision) -> bool {
+        summary.failing_since.is_some_and(|since| since == revision || self.record.replaced.contains(&since))
+    }
+
     /// Takes no step. The pause and the timeouts of the canaries begin again afterwards.
     pub(crate) fn frozen(mut self, revision: Revision) -> (Self, Wait) {
         self.record.canaries.clear();
@@ -147,15 +153,20 @@ impl Standing {
         (Self { state, halted_by: Vec::new(), ..self }, wait.unwrap_or(Wait::Applying))
     }
 
-    /// The rollout of an edit. A namespace that fails with this revision already has kept it from an earlier rollout.
+    /// The rollout of an edit. It inherits the failures of one that it replaces. Otherwise any second edit would carry a bad one past its canaries.
     fn begun(self, previous: Revision, facts: &Facts<'_>) -> Self {
-        let mut earlier_revisions = self.record.earlier_revisions;
-        earlier_revisions.retain(|revision| *revision != previous);
-        earlier_revisions.push(previous);
-        earlier_revisions.drain(..earlier_revisions.len().saturating_sub(MAX_EARLIER_REVISIONS));
-        let passed = facts.began_to_fail().into_iter().cloned().collect();
-        let record =
-            RolloutRecord { started_at: Some(Time(facts.now)), passed, canaries: Vec::new(), earlier_revisions };
+        let mut record = self.record;
+        remember(&mut record.earlier_revisions, previous, MAX_EARLIER_REVISIONS);
+        if let (Some(unfinished), Some(_)) = (self.state.revision, self.state.progress) {
+            remember(&mut record.replaced, unfinished, MAX_REPLACED);
+        }
+        if !record.replaced.contains(&facts.revision) {
+            // These have failed since an earlier use of this revision.
+            let older = facts.namespaces.iter().filter(|summary| summary.failing_since == Some(facts.revision));
+            record.passed.extend(older.map(|summary| summary.namespace.clone()));
+        }
+        record.started_at.get_or_insert(Time(facts.now));
+        record.canaries.clear();
         Self { record, ..Self::default() }
     }
 
@@ -192,7 +203,8 @@ impl Standing {
 
     /// Forgets the failures that are over, and adds up the unhealthy time of each canary.
     fn update_record(&mut self, rollout: &Rollout, facts: &Facts<'_>) {
-        let still_failing = facts.began_to_fail();
+        let still_failing = facts.namespaces.iter().filter(|summary| self.began_to_fail(summary, facts.revision));
+        let still_failing: BTreeSet<&String> = still_failing.map(|summary| &summary.namespace).collect();
         self.record.passed.retain(|name| still_failing.contains(name));
         let mut stored: BTreeMap<_, _> =
             self.record.canaries.drain(..).map(|canary| (canary.namespace.clone(), canary)).collect();
@@ -218,14 +230,15 @@ impl Standing {
         let cannot_check_health = facts.cannot_check_health();
         let verdict = |summary: &NamespaceSummary| {
             let name = &summary.namespace;
-            let is_new_failure = summary.began_to_fail_with(facts.revision) && !passed.contains(name);
+            let is_new_failure = self.began_to_fail(summary, facts.revision) && !passed.contains(name);
             let is_former_canary = facts.unhealthy.is_some() && !summary.is_canary && self.halted_by.contains(name);
             match (summary.ready, canaries.get(name)) {
                 _ if summary.is_canary && cannot_check_health => Verdict::Unhealthy,
                 // The class is accepted, so this binding is out of date.
                 _ if summary.says(&[Reason::ClassInvalid]) => Verdict::Applying,
                 _ if summary.is_on_hold() || is_former_canary => Verdict::Ignored,
-                (Some(false), _) if is_new_failure => Verdict::Failing,
+                (Some(false), _) if is_new_failure && summary.revision == Some(facts.revision) => Verdict::Failing,
+                (Some(false), _) if is_new_failure && summary.awaits(Some(facts.revision)) => Verdict::Applying,
                 (_, Some(CanaryRecord { healthy: false, timed_out: Some(_), .. })) => Verdict::Failing,
                 (_, Some(CanaryRecord { healthy: true, timed_out: Some(_), .. })) => Verdict::Recovering,
                 (_, Some(CanaryRecord { healthy: false, .. })) => Verdict::Unhealthy,
@@ -275,11 +288,6 @@ impl Standing {
 }
 
 impl Facts<'_> {
-    fn began_to_fail(&self) -> BTreeSet<&String> {
-        let failing = self.namespaces.iter().filter(|summary| summary.began_to_fail_with(self.revision));
-        failing.map(|summary| &summary.namespace).collect()
-    }
-
     fn active_canaries(&self) -> impl Iterator<Item = &NamespaceSummary> {
         self.namespaces.iter().filter(|summary| summary.is_canary && !summary.is_on_hold())
     }
@@ -292,6 +300,13 @@ impl Facts<'_> {
     pub(crate) fn cannot_check_health(&self) -> bool {
         self.checks_health() && self.active_canaries().next().is_none()
     }
+}
+
+/// Puts a revision at the end of a list, and drops the oldest beyond `max`.
+fn remember(revisions: &mut Vec<Revision>, revision: Revision, max: usize) {
+    revisions.retain(|other| *other != revision);
+    revisions.push(revision);
+    revisions.drain(..revisions.len().saturating_sub(max));
 }
 
 fn max_failing(rollout: &Rollout) -> usize {

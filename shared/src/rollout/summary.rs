@@ -81,11 +81,6 @@ impl NamespaceSummary {
         self.ready == Some(false) && self.says(&Reason::ON_HOLD)
     }
 
-    /// Whether it has this revision, began to fail with it, and has not been ready since.
-    pub(crate) fn began_to_fail_with(&self, revision: Revision) -> bool {
-        self.revision == Some(revision) && self.failing_since == Some(revision)
-    }
-
     /// Whether the operator has yet to apply this revision here, and will try without anybody's help.
     pub(crate) fn awaits(&self, revision: Option<Revision>) -> bool {
         let is_held =
