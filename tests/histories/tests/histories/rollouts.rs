@@ -67,7 +67,11 @@ struct World {
     is_suspended: bool,
     /// Whether a promotion was requested during this rollout.
     is_promoted: bool,
-    /// The namespaces that began to fail with this version during its rollout, and have not been ready since.
+    /// The same, also for the unfinished rollouts that it has replaced.
+    was_promoted: bool,
+    /// The versions of this rollout, and of those that it has replaced.
+    edits: BTreeSet<u8>,
+    /// The namespaces that began to fail with these versions during their rollouts, and have not been ready since.
     new_failures: BTreeSet<&'static str>,
     /// The namespaces that failed when the class was last applied to them.
     failing: BTreeSet<&'static str>,
@@ -88,6 +92,8 @@ impl World {
             is_paused: false,
             is_suspended: false,
             is_promoted: false,
+            was_promoted: false,
+            edits: BTreeSet::new(),
             new_failures: BTreeSet::new(),
             failing: BTreeSet::new(),
         };
@@ -149,6 +155,7 @@ impl World {
             Promote { full } => {
                 let promotion = Promotion::of(&self.status(), full);
                 self.is_promoted |= promotion.is_some();
+                self.was_promoted |= promotion.is_some();
                 self.operator.classes.change("one", |class| class.data["status"]["promotion"] = json!(promotion));
             }
             Restart => self.operator.change_leader(),
@@ -163,6 +170,7 @@ impl World {
         for event in events {
             self.act(event);
             let revision = self.status().revision;
+            let was_complete = self.step().is_none();
             for round in 0.. {
                 let status = self.status();
                 self.operator.reconcile_class("one", &self.operator.scope());
@@ -176,7 +184,12 @@ impl World {
             }
             if revision != self.status().revision {
                 self.is_promoted = false;
-                self.new_failures.clear();
+                if was_complete {
+                    self.was_promoted = false;
+                    self.edits.clear();
+                    self.new_failures.clear();
+                }
+                self.edits.insert(self.versions[0]);
             }
             self.note_failures();
         }
@@ -192,7 +205,7 @@ impl World {
             if !(lacks(OWNER) || (self.version(name) == STRICT && lacks(COST_CENTRE))) {
                 self.failing.remove(name);
                 self.new_failures.remove(name);
-            } else if self.failing.insert(name) && self.version(name) == self.versions[0] {
+            } else if self.failing.insert(name) && self.edits.contains(&self.version(name)) {
                 self.new_failures.insert(name);
             }
         }
@@ -250,7 +263,7 @@ fn laws(before: &World, event: Event, after: &World) -> [Law; 4] {
     [
         (
             "while too many canaries fail during their step, no other namespace gets the revision without a promotion",
-            is_same_rollout && before.step() == Some(0) && too_many_fail && !after.is_promoted,
+            is_same_rollout && before.step() == Some(0) && too_many_fail && !after.was_promoted,
             !spreads && after.step() == Some(0),
         ),
         (
@@ -341,6 +354,22 @@ fn c72_c125_a_halt_says_its_cause_and_a_promotion_passes_only_the_namespaces_tha
     assert!(matches!(&halted_by[..], [new] if OTHERS.contains(&new.as_str())), "{halted_by:?}");
     world.play([Label("n0", COST_CENTRE, true), Label("n0", COST_CENTRE, false)]);
     assert_eq!(world.status().basic.halted_by.unwrap().len(), 2, "a second failure counts again");
+}
+
+#[test]
+fn c72_a_second_edit_does_not_carry_a_failure_past_the_canaries() {
+    let mut world = World::new(false, 0);
+    world.play([Edit(1), Label("n0", OWNER, false)]);
+    for version in [2, 1, 4] {
+        assert_eq!(world.play([Edit(version)]).play([Wait(PAUSE); 3]).count(), 2);
+        assert!(world.message().starts_with("Rollout halted: n0 lacks the label owner"), "{}", world.message());
+    }
+    assert_eq!(world.play([Edit(0)]).count(), 5, "the undo does not wait");
+    assert_eq!(world.play([Edit(1)]).play([Wait(PAUSE); 3]).count(), 5, "the failure is an old one now");
+
+    let mut world = World::new(true, 0);
+    world.play([Edit(1), Wait(20), Healthy("n0", false), Wait(20), Edit(2), Wait(TIMEOUT)]);
+    assert!(world.message().ends_with("rollout undo one"), "{}", world.message());
 }
 
 #[test]
