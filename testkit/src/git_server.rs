@@ -12,7 +12,7 @@ pub use https::{BROKEN, Fault, Https};
 pub use origin::{Logged, Origin};
 pub use person::Person;
 pub use rights::Right;
-pub use sshd::Ssh;
+pub use sshd::{KeyPair, Ssh};
 
 /// A file with two objects in different styles: comments, a flow map, quotes.
 pub const SETTINGS: &str = "\

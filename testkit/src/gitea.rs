@@ -31,11 +31,11 @@ impl Gitea {
     /// The password of the administrator.
     pub const PASSWORD: &str = "opens-sesame";
 
-    /// Starts it with an empty database.
+    /// Starts it with an empty database. It trusts the signatures of this public SSH key.
     ///
     /// # Errors
     /// When it cannot be downloaded, or does not get ready.
-    pub async fn start() -> Result<Self> {
+    pub async fn start(signer: &str) -> Result<Self> {
         let program = tokio::task::spawn_blocking(assets::find_gitea).await??;
         let (dir, port, files) = (ScratchDir::new("nsclass-gitea-")?, Port::reserve()?, ServingFiles::new()?);
         let home = dir.path();
@@ -45,7 +45,7 @@ impl Gitea {
             fs::copy(files.dir().join(name), home.join(name))?;
         }
         fs::write(home.join("ca.crt"), files.ca())?;
-        fs::write(home.join("app.ini"), configuration(home, port.number))?;
+        fs::write(home.join("app.ini"), configuration(home, port.number, signer))?;
         if rustix::process::geteuid().is_root() {
             for name in [".", "tls.crt", "tls.key", "app.ini"] {
                 chown(home.join(name), Some(NOBODY), Some(NOBODY))?;
@@ -108,7 +108,7 @@ fn launch(home: &Path, command: &str) -> Result<Process> {
 }
 
 /// It listens only on loopback, and connects to nothing else.
-fn configuration(home: &Path, port: u16) -> String {
+fn configuration(home: &Path, port: u16, signer: &str) -> String {
     let home = home.display();
     format!(
         "[server]\nPROTOCOL = https\nHTTP_ADDR = 127.0.0.1\nHTTP_PORT = {port}\nDOMAIN = 127.0.0.1\n\
@@ -116,6 +116,7 @@ fn configuration(home: &Path, port: u16) -> String {
          [database]\nDB_TYPE = sqlite3\nSQLITE_JOURNAL_MODE = WAL\nSQLITE_TIMEOUT = 20000\n\
          [security]\nINSTALL_LOCK = true\nDISABLE_WEBHOOKS = true\nDISABLE_GIT_HOOKS = true\n\
          [cron.update_checker]\nENABLED = false\n\
+         [repository.signing]\nSIGNING_NAME = Signer\nSIGNING_EMAIL = signer@example.com\nTRUSTED_SSH_KEYS = {signer}\n\
          [actions]\nENABLED = false\n\
          [oauth2]\nENABLED = false\n"
     )

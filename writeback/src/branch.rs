@@ -25,6 +25,7 @@ pub use self::worker::Settings;
 use self::worker::{Assigned, BranchRemote, Cluster, Input, Watched, Worker as Task};
 use crate::{
     change::{Basis, Message, Remote, RepositoryKey},
+    git::SigningKey,
     merge::store::Store,
 };
 
@@ -110,7 +111,12 @@ impl Workers {
 
     /// Returns the worker of a repository, and starts it if necessary. It uses `remote` from now on.
     pub fn repository(&self, key: &RepositoryKey, remote: Remote) -> Worker {
-        self.branch(key, BranchRemote { remote, base: None, push_options: Vec::new() })
+        self.signing_repository(key, remote, None)
+    }
+
+    /// As [`Self::repository`]. With a `signing_key`, the worker signs its commits.
+    pub fn signing_repository(&self, key: &RepositoryKey, remote: Remote, signing_key: Option<SigningKey>) -> Worker {
+        self.branch(key, BranchRemote { remote, base: None, push_options: Vec::new(), signing_key })
     }
 
     /// As [`Self::repository`], with a base branch and push options.

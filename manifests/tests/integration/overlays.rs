@@ -358,3 +358,35 @@ fn f75_the_document_of_a_deleted_object_is_removed_unless_a_base_has_it() {
     let refused = planned(&folder, false, &[Change::Delete(id("settings"))]).unwrap_err().to_string();
     assert!(refused.contains("it comes from a base"), "{refused}");
 }
+
+#[test]
+fn f74_each_copy_of_a_base_that_is_used_twice_gets_its_own_patch() {
+    let shared = "patches:\n- target: {kind: ConfigMap, name: settings}\n  path: both.yaml\n";
+    for (setting, own, name) in [
+        ("nameSuffix: -", "namespace: pay\n", "settings-one"),
+        ("nameSuffix: -", &format!("namespace: pay\nnamePrefix: prod-\n{shared}"), "prod-settings-two"),
+        ("namespace: ", "", "settings"),
+    ] {
+        let [one, two] = ["one", "two"].map(|copy| format!("{setting}{copy}\nresources: [../base]\n"));
+        let prod = format!("resources:\n- ../one\n- ../two\n{own}");
+        let mut all = files(&[
+            ("base/kustomization.yaml", "resources: [settings.yaml]\n"),
+            ("base/settings.yaml", SETTINGS),
+            ("one/kustomization.yaml", &one),
+            ("two/kustomization.yaml", &two),
+            ("prod/kustomization.yaml", &prod),
+        ]);
+        if own.contains(shared) {
+            all.extend(files(&[("prod/both.yaml", SETTINGS)]));
+        }
+        let mut folder = overlay(&all, "prod");
+        for (level, changed_files) in [("debug", 2), ("trace", 1)] {
+            let mut value = live(&folder, "configmaps", name);
+            value["data"]["level"] = json!(level);
+            let plan = planned(&folder, true, &[Change::Put(value)]).unwrap();
+            assert_eq!(changed(&plan).len(), changed_files, "{plan}");
+            folder = plan.folder.unwrap();
+            assert_eq!(live(&folder, "configmaps", name)["data"]["level"], level);
+        }
+    }
+}

@@ -22,7 +22,8 @@ pub const ACCESS_REMAINS: &str = "AccessRemains";
 pub const LICENCE_REQUIRED: &str = "LicenceRequired";
 /// Of a class, followed by a dot and the name of an instance: some of its namespaces belong to another one.
 pub const OTHER_INSTANCE: &str = "OtherInstance";
-/// Of a binding: whether this instance of the operator manages the namespace.
+/// Of a binding: whether this instance of the operator manages the namespace. Of write-back, followed by a dot and the name of an
+/// instance: the same.
 pub const IN_SCOPE: &str = "InScope";
 /// Of write-back: whether the specification is valid.
 pub const VALIDATED: &str = "Validated";

@@ -66,7 +66,7 @@ pub struct GitProviderSpec {
     pub url: String,
     /// The Secret in this namespace with the credentials of the repository. For HTTPS: `token`, or `username` and
     /// `password`; add `ca.crt` for a private CA. For SSH: `identity` (a private key without a passphrase) and
-    /// `known_hosts`.
+    /// `known_hosts`. With `signing.key`, a private SSH key without a passphrase, every commit is signed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret_ref: Option<LocalRef>,
     /// The branches that GitTargets can write to.

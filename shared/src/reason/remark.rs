@@ -71,7 +71,8 @@ impl Remark {
             }
             Self::KeptByAnother | Self::NoOverlap => "class: OtherInstance.INSTANCE",
             Self::LicenceRequired | Self::NothingWaits => "class: LicenceRequired",
-            Self::InScope | Self::OutOfScope => "binding: InScope",
+            Self::InScope => "binding: InScope; provider, target, rule: InScope.INSTANCE",
+            Self::OutOfScope => "binding: InScope; provider, target, rule: InScope.INSTANCE, Ready",
         }
     }
 

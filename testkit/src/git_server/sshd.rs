@@ -180,6 +180,30 @@ fn as_another_user(dir: &Path) -> Result<Vec<OsString>> {
     Ok(words.split(' ').map(OsString::from).chain(variables).collect())
 }
 
+/// A new SSH key.
+#[derive(Debug)]
+pub struct KeyPair {
+    /// In the format of OpenSSH.
+    pub private: String,
+    /// As a line of `authorized_keys`.
+    pub public: String,
+    /// The directory that has `ssh-keygen`.
+    pub programs: std::path::PathBuf,
+}
+
+impl KeyPair {
+    /// Generates one. The passphrase can be empty.
+    ///
+    /// # Errors
+    /// When `ssh-keygen` is missing or fails.
+    pub fn new(passphrase: &str) -> Result<Self> {
+        let dir = crate::ScratchDir::new("nsclass-key-")?;
+        keygen(&dir.path().join("key"), passphrase)?;
+        let read = |name| fs::read_to_string(dir.path().join(name));
+        Ok(Self { private: read("key")?, public: read("key.pub")?.trim().to_owned(), programs: find_debian(&SSH)? })
+    }
+}
+
 fn keygen(path: &Path, passphrase: &str) -> Result<()> {
     let mut command = Command::new(find_debian(&SSH)?.join("ssh-keygen"));
     command.args(["-q", "-t", "ed25519", "-C", "test", "-N", passphrase, "-f"]).arg(path);

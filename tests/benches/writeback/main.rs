@@ -14,8 +14,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use clap::Parser;
-use nsclass_testkit::git_server::{Https, Origin};
+use nsclass_testkit::git_server::{Https, KeyPair, Origin};
 use nsclass_testkit::{cpu, eventually_within, holds_for};
+use nsclass_writeback::git::SigningKey;
 
 use stage::{Live, Stage, Wanted, https};
 
@@ -89,6 +90,16 @@ async fn main() -> Result<()> {
     // This includes the servers and objects of the benchmark.
     let resident = cpu::memory(std::process::id(), "VmHWM")?;
 
+    let signing_key = SigningKey::read(&[(SigningKey::NAME.to_owned(), KeyPair::new("")?.private.into())].into())?;
+    let stage = Stage::start(https(&server)?, &live, Wanted { signing_key, ..wanted(Duration::from_secs(2)) }).await?;
+    synced(&stage).await?;
+    let mut signed = f64::MAX;
+    for round in 0..args.rounds {
+        signed = signed.min(changes(&stage, &origin, &names[..args.changes], &format!("signed-{round}")).await?);
+    }
+    stage.stop().await?;
+    ensure!(origin.git(["cat-file", "commit", "main"])?.contains("SSH SIGNATURE"), "the commits are not signed");
+
     let commits = origin.log()?.len();
     let (fetches, pushes) = (server.fetches(), server.pushes());
     let stage = Stage::start(https(&server)?, &live, Wanted { window_bytes: 8 << 20, ..wanted(WINDOW) }).await?;
@@ -110,6 +121,8 @@ async fn main() -> Result<()> {
 
     println!("figure writeback.changes_per_s {:.0} 1/s", to_f64(args.changes) / ours);
     println!("figure writeback.changes_ratio {:.2} ratio", bare / ours);
+    println!("figure writeback.signed_changes_per_s {:.0} 1/s", to_f64(args.changes) / signed);
+    println!("figure writeback.signed_ratio {:.2} ratio", ours / signed);
     println!("figure writeback.seen_s {seen:.2} s");
     println!("figure writeback.rss_mb {resident:.0} MB");
     println!("figure writeback.restart_fetches {since} fetches");

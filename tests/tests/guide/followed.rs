@@ -17,8 +17,8 @@ use super::{ROOT, pages};
 
 /// Commands that build the image or need a node for it or for pods. They are skipped.
 const FOR_NODES: [&str; 4] = ["docker ", "kind ", "cargo ", "velero "];
-/// Kinds of configuration files, which cannot be applied.
-const FILE_KINDS: [&str; 2] = ["AdmissionConfiguration", "Config"];
+/// Kinds of configuration files and of other products, which cannot be applied.
+const UNSERVED_KINDS: [&str; 3] = ["AdmissionConfiguration", "Config", "ExternalSecret"];
 
 #[tokio::test]
 async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -> Result<()> {
@@ -66,7 +66,7 @@ async fn the_api_server_and_the_webhook_accept_every_manifest_of_the_guide() -> 
             let options = serde_saphyr::options! { legacy_octal_numbers: true };
             let documents: Vec<Value> = serde_saphyr::from_multiple_with_options(&manifests, options)
                 .with_context(|| format!("{}:\n{manifests}", page.display()))?;
-            let is_object = |it: &&Value| it["kind"].as_str().is_some_and(|kind| !FILE_KINDS.contains(&kind));
+            let is_object = |it: &&Value| it["kind"].as_str().is_some_and(|kind| !UNSERVED_KINDS.contains(&kind));
             for object in documents.iter().filter(is_object) {
                 count += 1;
                 ensure_accepted(&cp.admin(), object).await.with_context(|| page.display().to_string())?;

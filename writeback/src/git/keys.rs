@@ -93,15 +93,10 @@ impl Keys {
         let Some(identity) = &remote.credentials.ssh else { return Ok(()) };
         self.file("identity", &identity.key)?;
         self.file("known_hosts", &identity.known_hosts)?;
-        let path = |name| format!("'{}'", self.dir.join(name).display().to_string().replace('\'', r"'\''"));
-        let (identity, known_hosts) = (path("identity"), path("known_hosts"));
-        let mut ssh = "ssh".to_owned();
-        if let Some(User { library, passwd, group }) = user::substitute() {
-            self.file("passwd", &passwd)?;
-            self.file("group", &group)?;
-            let (passwd, group) = (path("passwd"), path("group"));
-            ssh = format!("LD_PRELOAD={library} NSS_WRAPPER_PASSWD={passwd} NSS_WRAPPER_GROUP={group} ssh");
-        }
+        let word = |path: PathBuf| format!("'{}'", path.display().to_string().replace('\'', r"'\''"));
+        let [identity, known_hosts] = ["identity", "known_hosts"].map(|name| word(self.dir.join(name)));
+        let variables = self.user()?.into_iter().map(|(name, path)| format!("{name}={}", word(path)));
+        let ssh = variables.chain(["ssh".to_owned()]).collect::<Vec<_>>().join(" ");
         self.ssh = Some(
             format!(
                 "{ssh} -F /dev/null -i {identity} -o UserKnownHostsFile={known_hosts} -o GlobalKnownHostsFile=/dev/null \
@@ -115,7 +110,19 @@ impl Keys {
         Ok(())
     }
 
-    fn file(&self, name: &str, text: &str) -> io::Result<()> {
+    /// The variables that give the programs of OpenSSH a user, if this process has none.
+    pub(super) fn user(&self) -> io::Result<Vec<(&'static str, PathBuf)>> {
+        let Some(User { library, passwd, group }) = user::substitute() else { return Ok(Vec::new()) };
+        self.file("passwd", &passwd)?;
+        self.file("group", &group)?;
+        Ok(vec![
+            ("LD_PRELOAD", library.into()),
+            ("NSS_WRAPPER_PASSWD", self.dir.join("passwd")),
+            ("NSS_WRAPPER_GROUP", self.dir.join("group")),
+        ])
+    }
+
+    pub(super) fn file(&self, name: &str, text: &str) -> io::Result<()> {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(self.dir.join(name))?;
         file.write_all(text.as_bytes())
     }

@@ -98,6 +98,11 @@ impl Repository {
         self.dir.join("repository.git")
     }
 
+    /// The private files for one call.
+    pub(super) fn keys(&self, remote: Option<&Remote>, addresses: &[std::net::IpAddr]) -> Result<Keys, GitError> {
+        Keys::write(self.dir.join("keys"), remote, addresses)
+    }
+
     /// Creates the copy if it does not exist, and removes temporary files of killed git processes.
     ///
     /// # Errors
@@ -151,7 +156,7 @@ impl Repository {
         read: impl FnOnce(&GitSource) -> T + Send + 'static,
     ) -> Result<T, GitError> {
         use std::os::unix::process::CommandExt;
-        let keys = Keys::write(self.dir.join("keys"), None, &[])?;
+        let keys = self.keys(None, &[])?;
         let mut command = std::process::Command::new(&self.program);
         command.args(["cat-file", "--batch"]);
         command.env_clear().envs(variables(keys.dir(), &self.git_dir())).process_group(0).current_dir("/");
@@ -198,7 +203,7 @@ impl Repository {
             Some(remote) => look_up(&remote.url).await?,
             None => Vec::new(),
         };
-        let keys = Keys::write(self.dir.join("keys"), remote, &addresses)?;
+        let keys = self.keys(remote, &addresses)?;
         let mut variables = variables(keys.dir(), &self.git_dir());
         variables.extend(keys.ssh_command().map(|ssh| ("GIT_SSH_COMMAND".into(), ssh.clone())));
         let call = Call { program: &self.program, args, variables, input, deadline, max_output: MAX_LISTING };

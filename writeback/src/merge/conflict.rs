@@ -9,7 +9,11 @@ pub(crate) enum Conflict {
     Fields(Vec<String>),
     /// As `Fields`, but the live values may be secret.
     FieldsNearHidden(Vec<String>),
+    /// As `FieldsNearHidden`, in an object to which an apply gave other values than its document has.
+    FieldsNearReplaced(Vec<String>),
     Hidden(Vec<String>),
+    /// As `Hidden`, where the document never had a variable or encrypted text.
+    Replaced(Vec<String>),
     Replicas,
     Encrypted,
     DocumentDeleted,
@@ -21,7 +25,7 @@ pub(crate) enum Conflict {
 impl fmt::Display for Conflict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const GONE: &str = "apply the folder, or delete the document";
-        const BY_HAND: &str = "change the document by hand, with a variable or encrypted text for each secret value";
+        const BY_HAND: &str = "change the document by hand, without any value that must stay out of Git";
         let few = |paths: &[String]| format!("{:.600}", first_few(paths, ", "));
         match self {
             Self::Fields(paths) => write!(
@@ -35,6 +39,16 @@ impl fmt::Display for Conflict {
             Self::Hidden(paths) => write!(
                 f,
                 "{} had a variable, encrypted text or a value that only the applier knows, or has such a value, so no change of this object is written; undo the live change, or {BY_HAND}",
+                few(paths)
+            ),
+            Self::Replaced(paths) => write!(
+                f,
+                "{} differed from the folder when it was applied. Admission may replace it, as for a mirror or a digest, or it has a value that only the applier knows. So no change of this object but spec.replicas is written; undo the live change, or {BY_HAND}",
+                few(paths)
+            ),
+            Self::FieldsNearReplaced(paths) => write!(
+                f,
+                "Git and the live object disagree on {}. A value of this object differed from the folder when it was applied. Admission may replace it, as for a mirror or a digest. Only spec.replicas is written until the folder is applied again. To keep the live change, first {BY_HAND}",
                 few(paths)
             ),
             Self::Replicas => f.write_str(

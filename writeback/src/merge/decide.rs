@@ -145,6 +145,7 @@ impl Decider<'_> {
                 is_literal: false,
                 is_healed: false,
                 had_document: false,
+                only_replicas: false,
             };
             let before = self.out.after.records.get(id);
             let outcome = compare(self.inputs, version, document, before);
@@ -185,6 +186,7 @@ impl Decider<'_> {
             is_literal,
             is_healed,
             had_document: self.out.after.removed.contains(id),
+            only_replicas: false,
         };
         let mut outcome = compare(self.inputs, version, document.as_ref(), before.as_ref());
         if let (Some((found, is_applied)), Some(document)) = (outcome.of_applier.take(), document.as_ref()) {
@@ -196,14 +198,14 @@ impl Decider<'_> {
         if outcome.write.is_some() && is_gone && !self.inputs.has_author {
             return None;
         }
-        self.hide(id, document.as_ref(), before.as_ref(), &mut outcome);
+        self.hide(version, document.as_ref(), before.as_ref(), &mut outcome);
         // What the commits have done is still true, and the applier can be behind them.
         if let (Some(record), Some(gone)) = (&mut outcome.record, gone) {
             record.remember(gone.earlier);
             record.withdrawn.extend(gone.withdrawn);
         }
         // The applier's reset ends this conflict before anybody sees it.
-        if let (Some(Conflict::Hidden(paths)), true) = (&outcome.conflict, is_healed) {
+        if let (Some(Conflict::Hidden(paths) | Conflict::Replaced(paths)), true) = (&outcome.conflict, is_healed) {
             note(&mut self.out.undone, id, paths, "that place is hidden, and an applier has undone it");
         }
         if outcome.overwrites {
@@ -220,6 +222,7 @@ impl Decider<'_> {
             "the document has a variable there; change the value of the variable",
         );
         note(&mut self.out.notes, id, &outcome.nulls, "this null can only be added or removed by hand");
+        note(&mut self.out.notes, id, &outcome.injected, "admission has added that element");
         if outcome.is_copy {
             note(&mut self.out.notes, id, &["its existence".into()], "it has the tracking marks of Flux or Argo CD");
         }
@@ -247,30 +250,43 @@ impl Decider<'_> {
     }
 
     /// Withholds a write that would show what the document has hidden (F62). No setting changes that.
-    fn hide(&self, id: &LiveId, document: Option<&Value>, before: Option<&Record>, outcome: &mut Outcome) {
+    fn hide(&self, version: Version<'_>, document: Option<&Value>, before: Option<&Record>, outcome: &mut Outcome) {
+        let (id, key) = (version.id, self.inputs.key);
         let Some(hidden) = self.out.after.hidden(id).filter(|hidden| hidden.hides()) else { return };
         // The folder engine refuses to edit a document that somebody else has encrypted, and says why.
         let is_refused = !is_secret(id) && document.is_some_and(|document| document["sops"].is_object());
         let new = outcome.write.as_ref().filter(|_| !is_refused);
-        let paths = new.map(|new| hidden.revealed(self.inputs.key, document, new)).unwrap_or_default();
+        let paths = new.map(|new| hidden.revealed(key, document, new)).unwrap_or_default();
         // A key or a name that only the live object has can be the value of a variable.
         let text = LazyCell::new(|| document.map(Value::to_string).unwrap_or_default());
         let shown = |path: &String| {
             let is_stated = path.split(['.', '[', ']', '=', '"']).all(|part| text.contains(part));
             if is_stated { path.clone() } else { "a field that the document lacks".to_owned() }
         };
-        if !paths.is_empty() {
-            let (record, conflict) = (before.filter(|_| document.is_some()).cloned(), Some(Conflict::Hidden(paths)));
-            *outcome = Outcome { record, conflict, differs: true, ..Outcome::default() };
+        let nothing =
+            || Outcome { record: before.filter(|_| document.is_some()).cloned(), differs: true, ..Outcome::default() };
+        // The number of replicas depends on no other field, so it need not wait for them (F63).
+        let only_replicas = || {
+            let scaled = compare(self.inputs, Version { only_replicas: true, ..version }, document, before);
+            let is_safe = scaled.write.as_ref().zip(document).is_some_and(|(new, old)| {
+                new["spec"]["replicas"] != old["spec"]["replicas"] && hidden.revealed(key, document, new).is_empty()
+            });
+            if is_safe { scaled } else { nothing() }
+        };
+        if new.is_some_and(|new| hidden.are_all_replaced(key, new, &paths)) {
+            *outcome = Outcome { conflict: Some(Conflict::Replaced(paths)), ..only_replicas() };
+        } else if !paths.is_empty() {
+            *outcome = Outcome { conflict: Some(Conflict::Hidden(paths)), ..nothing() };
         } else if let Some(Conflict::Fields(paths)) = &outcome.conflict {
-            let conflict = Some(Conflict::FieldsNearHidden(paths.iter().map(shown).collect()));
+            let kind = if hidden.has_unseen() { Conflict::FieldsNearReplaced } else { Conflict::FieldsNearHidden };
+            let conflict = Some(kind(paths.iter().map(shown).collect()));
             // The other half of a rename, or of a switch to `valueFrom`, would make the document invalid.
             if hidden.has_unseen() && outcome.write.is_some() {
-                *outcome = Outcome { record: before.cloned(), differs: true, ..Outcome::default() };
+                *outcome = only_replicas();
             }
             outcome.conflict = conflict;
         }
-        for paths in [&mut outcome.undone, &mut outcome.variables, &mut outcome.nulls] {
+        for paths in [&mut outcome.undone, &mut outcome.variables, &mut outcome.nulls, &mut outcome.injected] {
             *paths = paths.iter().map(shown).collect();
         }
     }

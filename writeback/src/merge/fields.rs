@@ -40,6 +40,8 @@ pub(super) struct Found {
     pub(super) variables: Vec<String>,
     /// The paths at which a null cannot be written or removed.
     pub(super) nulls: Vec<String>,
+    /// The paths of elements that admission has added, and that a change of a person would have written.
+    pub(super) injected: Vec<String>,
     /// Whether the replicas have changed, and nothing shows who did it.
     pub(super) is_scaled: bool,
     /// Whether a live value was taken.
@@ -71,6 +73,8 @@ pub(super) struct Merge<'a> {
     pub(super) is_healed: bool,
     /// Whether its kind is a custom one, whose defaults are not known.
     pub(super) is_custom: bool,
+    /// Whether all changes but that of `spec.replicas` stay open.
+    pub(super) only_replicas: bool,
     pub(super) path: Vec<Step>,
     pub(super) found: Found,
 }
@@ -124,6 +128,9 @@ impl Merge<'_> {
         }
         self.found.replaced.extend([now.git, before.live]);
         let taken = sides.wanted.map(|wanted| self.writers.owned(&mut self.path, wanted, sides.live));
+        if taken.as_ref().is_some_and(Value::is_array) && taken.as_ref() != sides.wanted {
+            self.found.injected.push(format!("a part of {}", display(&self.path)));
+        }
         let sides = Sides { git: taken.as_ref(), ..sides };
         let now = self.hashes(now.path, sides);
         if let Some(shape) = self.shape(sides) {
@@ -171,7 +178,7 @@ impl Merge<'_> {
         let git_changed = before.git != now.git;
         // A default that came from a field that was just written, such as `targetPort`, must be stated now.
         let is_implied = before.live == now.live && before.is_equal && !git_changed && self.found.is_changed;
-        if is_implied {
+        if is_implied && !self.only_replicas && !self.writers.is_injected(&self.path) {
             return true;
         }
         let writer = (before.live != now.live).then(|| match self.writers.of(&self.path, live) {
@@ -183,6 +190,10 @@ impl Merge<'_> {
             }
             writer => writer,
         });
+        if writer == Some(Writer::Nobody) && self.writers.has_edited(&self.path) && self.writers.is_injected(&self.path)
+        {
+            self.found.injected.push(display(&self.path));
+        }
         let mut after = Field { git: before.git, is_equal: false, ..now };
         match writer {
             // The default of a custom resource, for example. No apply would end that conflict.
@@ -193,6 +204,9 @@ impl Merge<'_> {
             }
             Some(Writer::Person | Writer::Unclear) if !is_current || (self.is_healed && git_changed) => {
                 self.found.undone.push(display(&self.path));
+                after = Field { shape: 0, ..before };
+            }
+            Some(Writer::Person | Writer::Unclear) if self.only_replicas && !is_replicas(&self.path) => {
                 after = Field { shape: 0, ..before };
             }
             // An autoscaler never agrees with the document, so there is no agreement to wait for.

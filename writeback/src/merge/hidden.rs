@@ -315,6 +315,14 @@ impl Hidden {
         paths
     }
 
+    /// Whether these [revealed](Self::revealed) paths are hidden only because an apply left other values there than the document has.
+    pub(super) fn are_all_replaced(&self, key: &Key, new: &Value, paths: &[String]) -> bool {
+        let leaves = LazyCell::new(|| self.leaves(key, new));
+        let is_replaced =
+            |leaf: &Leaf<'_>| leaf.is_unseen && leaf.within.is_none_or(|place| !self.places.contains_key(&place));
+        !paths.is_empty() && paths.iter().all(|path| leaves.iter().any(|leaf| leaf.path == *path && is_replaced(leaf)))
+    }
+
     fn leaves<'v>(&self, key: &Key, object: &'v Value) -> Vec<Leaf<'v>> {
         // What a Secret has besides its labels is never written in clear.
         let labels = object["metadata"].get("labels").filter(|_| object["kind"] == "Secret");

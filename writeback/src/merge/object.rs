@@ -40,6 +40,8 @@ pub(super) struct Outcome {
     pub(super) variables: Vec<String>,
     /// The paths at which a null cannot be written or removed.
     pub(super) nulls: Vec<String>,
+    /// The paths of elements that are left out, because admission has added them.
+    pub(super) injected: Vec<String>,
     pub(super) conflict: Option<Conflict>,
     /// Whether it gets no document only because it has the marks of an applier that has not written it.
     pub(super) is_copy: bool,
@@ -68,6 +70,8 @@ pub(super) struct Version<'a> {
     pub(super) is_healed: bool,
     /// Whether this target has removed a document of an earlier object with its name.
     pub(super) had_document: bool,
+    /// Whether all changes but that of `spec.replicas` stay open.
+    pub(super) only_replicas: bool,
 }
 
 /// Compares a version with the rendered document and the agreed state.
@@ -162,6 +166,7 @@ impl Object<'_> {
             undone: take(&mut found.undone),
             variables: take(&mut found.variables),
             nulls: take(&mut found.nulls),
+            injected: take(&mut found.injected),
             conflict: (!conflicts.is_empty())
                 .then_some(Conflict::Fields(conflicts))
                 .or(found.is_scaled.then_some(Conflict::Replicas)),
@@ -180,12 +185,12 @@ impl Object<'_> {
             replicas.remove(&mut wanted);
         }
         let new = self.writers.owned(&mut Vec::new(), &wanted, Some(self.live));
-        let (_, mut record, _) = self.merge(&new, &wanted);
+        let (_, mut record, Found { injected, .. }) = self.merge(&new, &wanted);
         let replicas = keys.iter().fold(ROOT, |path, key| self.inputs.key.text(path, key));
         record.fields.iter_mut().filter(|field| field.path == replicas).for_each(|field| field.is_equal = false);
         // A Secret is encrypted as it is, with its defaults.
         let new = if self.is_secret { self.live.clone() } else { new };
-        Outcome { write: Some(self.identified(new)), record: Some(record), ..Outcome::default() }
+        Outcome { write: Some(self.identified(new)), record: Some(record), injected, ..Outcome::default() }
     }
 
     /// A commit has deleted the document, and the object still exists.
@@ -253,6 +258,7 @@ impl Object<'_> {
             is_literal: self.version.is_literal,
             is_healed: self.version.is_healed,
             is_custom: self.version.id.group.contains('.') && !BUILT_IN.contains(&&*self.version.id.group),
+            only_replicas: self.version.only_replicas,
             path: Vec::new(),
             found: Found::default(),
         };

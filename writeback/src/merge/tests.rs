@@ -1,5 +1,6 @@
 //! Tests of the decisions, with the real folder engine and the stored form of the agreed state.
 
+mod admission;
 mod appliers;
 mod deletions;
 mod fields;

@@ -96,6 +96,7 @@ impl<'a> Writers<'a> {
         let [person, applier, controller] =
             [Writer::Person, Writer::Applier, Writer::Controller].map(|writer| self.share(writer, path));
         match applier {
+            _ if self.is_injected(path) => Writer::Nobody,
             _ if controller > person.max(applier) => Writer::Controller,
             _ if is_replicas(path) && self.is_autoscaled == Some(true) => Writer::Controller,
             Share::Nothing if is_replicas(path) && self.is_autoscaled.is_none() => Writer::Nobody,
@@ -109,9 +110,48 @@ impl<'a> Writers<'a> {
         }
     }
 
+    /// Whether this is an element of a list whose key no manager owns. Admission has added it, whoever has edited it since.
+    pub(super) fn is_injected(&self, path: &[Step]) -> bool {
+        let Some((Step::Item { live_index: Some(index), .. }, above)) = path.split_last() else { return false };
+        let lists = self.managers.iter().filter_map(|(_, manager)| below(&manager.fields, self.object, above));
+        let mut is_keyed = false;
+        for (fields, list) in lists {
+            for (keys, owned) in elements(fields) {
+                let is_whole = owned.get(".").is_some() || owned.as_object().is_some_and(Map::is_empty);
+                if has_keys(&list[index], &keys)
+                    && (is_whole || keys.keys().any(|key| owned.get(format!("f:{key}")).is_some()))
+                {
+                    return false;
+                }
+                is_keyed = true;
+            }
+        }
+        is_keyed && self.is_complete
+    }
+
+    /// Whether a person has set the field or a part of it.
+    pub(super) fn has_edited(&self, path: &[Step]) -> bool {
+        self.share(Writer::Person, path) >= Share::Whole
+    }
+
+    /// A list that is merged as one field, without what admission has added.
+    fn without_injected(&self, path: &[Step], value: &Value, live: Option<&Value>) -> Value {
+        let step = |index| Step::Item { name: String::new(), live_index: Some(index) };
+        match (value, live) {
+            (Value::Array(items), Some(Value::Array(live))) if items.len() == live.len() => {
+                let own =
+                    items.iter().enumerate().filter(|(index, _)| !self.is_injected(&[path, &[step(*index)]].concat()));
+                own.map(|(_, item)| item.clone()).collect()
+            }
+            _ => value.clone(),
+        }
+    }
+
     /// The value without the fields in it that nobody owns.
     pub(super) fn owned(&self, path: &mut Vec<Step>, value: &Value, live: Option<&Value>) -> Value {
-        let Some(shape) = Shape::of(&[Some(value), live]).filter(|_| self.is_complete) else { return value.clone() };
+        let Some(shape) = Shape::of(&[Some(value), live]).filter(|_| self.is_complete) else {
+            return self.without_injected(path, value, live);
+        };
         let (own, live) = (shape.children(Some(value)), shape.children(live));
         let kept = own.names.iter().filter_map(|name| {
             let child = own.get(name)?;
@@ -119,7 +159,8 @@ impl<'a> Writers<'a> {
             let is_owned = live.get(name).is_none() || self.of(path, Some(child)) != Writer::Nobody;
             let kept = is_owned.then(|| (name, self.owned(path, child, live.get(name))));
             path.pop();
-            kept
+            // A list of only injected elements is not an empty list that a person has set.
+            kept.filter(|(_, kept)| kept == child || !kept.as_array().is_some_and(Vec::is_empty))
         });
         if shape == Shape::Mapping { kept.collect() } else { kept.map(|(_, item)| item).collect() }
     }
@@ -160,20 +201,34 @@ impl<'a> Writers<'a> {
 
 /// Follows a path through a set of fields in the format `FieldsV1`, and through the object.
 fn share(fields: &Value, object: &Value, path: &[Step]) -> Option<Share> {
-    let fields = fields.as_object()?;
-    let Some((step, rest)) = path.split_first() else {
-        return Some(if fields.is_empty() { Share::Whole } else { Share::Part });
-    };
-    match step {
-        _ if fields.is_empty() => Some(Share::Above),
-        Step::Key(key) => share(fields.get(&format!("f:{key}"))?, object.get(key)?, rest),
-        Step::Item { live_index, .. } => {
-            let item = object.get((*live_index)?)?;
-            let is_item = |name: &str| {
-                let keys = name.strip_prefix("k:").and_then(|keys| serde_json::from_str::<Map<_, _>>(keys).ok());
-                keys.is_some_and(|keys| keys.iter().all(|(key, value)| item[key] == *value))
-            };
-            share(fields.iter().find(|(name, _)| is_item(name))?.1, item, rest)
+    let is_empty = fields.as_object()?.is_empty();
+    match path.split_first() {
+        None => Some(if is_empty { Share::Whole } else { Share::Part }),
+        Some(_) if is_empty => Some(Share::Above),
+        Some((step, rest)) => {
+            let (fields, object) = below(fields, object, std::slice::from_ref(step))?;
+            share(fields, object, rest)
         }
     }
+}
+
+/// The set of fields at a path, and the value there.
+fn below<'v>(fields: &'v Value, object: &'v Value, path: &[Step]) -> Option<(&'v Value, &'v Value)> {
+    path.iter().try_fold((fields, object), |(fields, object), step| match step {
+        Step::Key(key) => Some((fields.get(format!("f:{key}"))?, object.get(key)?)),
+        Step::Item { live_index, .. } => {
+            let item = object.get((*live_index)?)?;
+            Some((elements(fields).find(|(keys, _)| has_keys(item, keys))?.1, item))
+        }
+    })
+}
+
+/// The elements in the set of fields of a list: the keys of each, and its own set.
+fn elements(fields: &Value) -> impl Iterator<Item = (Map<String, Value>, &Value)> {
+    let all = fields.as_object().into_iter().flatten();
+    all.filter_map(|(name, owned)| Some((serde_json::from_str(name.strip_prefix("k:")?).ok()?, owned)))
+}
+
+fn has_keys(item: &Value, keys: &Map<String, Value>) -> bool {
+    keys.iter().all(|(key, value)| item[key] == *value)
 }

@@ -13,18 +13,21 @@ use nsclass_shared::{
     api::GitProvider,
     config::Config,
     runtime::{Scoped, ScopedClient},
+    text::shell_word,
 };
 use tokio::time::{Instant, timeout};
 
 use crate::{
     branch::worker::BranchRemote,
     change::Remote,
+    git::SigningKey,
     spec::{
         credentials::Credentials,
+        failure::Failure,
         fault::{Fault, Reason},
         message::MessageTemplate,
         person::Person,
-        url::RepositoryUrl,
+        url::{RepositoryUrl, Transport},
         world::Name,
     },
 };
@@ -43,8 +46,7 @@ pub(super) struct Remotes(HashMap<Name, Cached>);
 struct Cached {
     uid: Option<String>,
     generation: Option<i64>,
-    remote: Result<Remote, Fault>,
-    push_options: Vec<String>,
+    remote: Result<BranchRemote, Fault>,
     until: Instant,
 }
 
@@ -72,7 +74,7 @@ impl Remotes {
         });
         for (provider, data) in read.buffer_unordered(MAX_CONCURRENT_READS).collect::<Vec<_>>().await {
             let remote = match data {
-                Ok(data) => remote(&provider, data.as_ref(), config.writeback.allow_local),
+                Ok(data) => self.usable(&provider, data.as_ref(), config).await,
                 Err(ReadError::Missing(fault)) => Err(fault),
                 // Keep the cached Secret if the API server cannot be reached.
                 Err(ReadError::NoAnswer) => continue,
@@ -82,9 +84,30 @@ impl Remotes {
                 }
             };
             let (uid, generation) = (provider.uid(), provider.metadata.generation);
-            let push_options = provider.spec.push_options.clone();
-            self.0.insert(name(&provider), Cached { uid, generation, remote, push_options, until: now + TTL });
+            self.0.insert(name(&provider), Cached { uid, generation, remote, until: now + TTL });
         }
+    }
+
+    /// The access data, unless it has a key that cannot sign. Each key is tried once.
+    async fn usable(
+        &self,
+        provider: &Arc<GitProvider>,
+        data: Option<&BTreeMap<String, Vec<u8>>>,
+        config: &Config,
+    ) -> Result<BranchRemote, Fault> {
+        let remote = remote(provider, data, config.writeback.allow_local)?;
+        let tried = self.of(&name(provider), None).and_then(|before| before.signing_key);
+        if let Some(key) = remote.signing_key.as_ref().filter(|key| Some(*key) != tried.as_ref()) {
+            key.try_out(&config.writeback.directory).await.map_err(|error| {
+                let why = if error.failure == Failure::ProgramMissing {
+                    format!("a program is missing: {}", error.detail)
+                } else {
+                    error.detail
+                };
+                invalid(provider, format!("its key {} cannot sign commits: {why}", SigningKey::NAME))
+            })?;
+        }
+        Ok(remote)
     }
 
     /// The providers whose Secret is missing or invalid.
@@ -96,12 +119,7 @@ impl Remotes {
 
     /// The access data of a provider, if it is valid, for a branch with this base.
     pub(super) fn of(&self, provider: &Name, base: Option<&str>) -> Option<BranchRemote> {
-        let Cached { remote, push_options, .. } = self.0.get(provider)?;
-        Some(BranchRemote {
-            remote: remote.clone().ok()?,
-            base: base.map(Arc::from),
-            push_options: push_options.clone(),
-        })
+        Some(BranchRemote { base: base.map(Arc::from), ..self.0.get(provider)?.remote.clone().ok()? })
     }
 }
 
@@ -131,7 +149,7 @@ async fn secret(
         ))),
         Err(kube::Error::Api(status)) if status.code == 403 => Err(ReadError::Missing(fault(
             format!("the operator may not read Secret {}", reference.name),
-            &how_to_allow(&provider.namespace().unwrap_or_default(), config),
+            &how_to_allow(&provider.namespace().unwrap_or_default(), &reference.name, config),
         ))),
         Err(error) => {
             tracing::warn!(secret = reference.name, %error, "could not read the Secret of a GitProvider; still using its last known contents");
@@ -141,11 +159,12 @@ async fn secret(
 }
 
 /// The chart names the account of write-back like the Service of the webhook.
-fn how_to_allow(namespace: &str, Config { instance, operator_namespace, certificates, .. }: &Config) -> String {
+fn how_to_allow(namespace: &str, secret: &str, Config { operator_namespace, certificates, .. }: &Config) -> String {
     let prefix = certificates.service.strip_suffix("-webhook").unwrap_or("nsclass");
+    let (role, secret) = (shell_word(&format!("nsclass-writeback-{secret}")), shell_word(secret));
     format!(
-        "let it read the Secrets of this namespace; for the Deployment of write-back, run: kubectl create rolebinding nsclass-writeback \
-         -n {namespace} --clusterrole nsclass-{instance}-writeback-secrets --serviceaccount {operator_namespace}:{prefix}-writeback"
+        "let it get this Secret; for the Deployment of write-back, run: kubectl create role {role} -n {namespace} --verb get --resource secrets \
+         --resource-name {secret} && kubectl create rolebinding {role} -n {namespace} --role {role} --serviceaccount {operator_namespace}:{prefix}-writeback"
     )
 }
 
@@ -154,22 +173,35 @@ fn remote(
     provider: &GitProvider,
     data: Option<&BTreeMap<String, Vec<u8>>>,
     allow_local: bool,
-) -> Result<Remote, Fault> {
+) -> Result<BranchRemote, Fault> {
     let spec = &provider.spec;
     let url = RepositoryUrl::parse(&spec.url, allow_local)?;
     let message = spec.commit.message.as_deref().map(MessageTemplate::parse).transpose()?;
-    let credentials = Credentials::read(url.transport, data).map_err(|error| {
-        let secret = spec.secret_ref.as_ref().map_or_else(String::new, |secret| format!("Secret {}: ", secret.name));
-        fault(format!("{secret}{error}"), "correct the Secret; the operator reads it again within seconds")
-    })?;
-    Ok(Remote {
+    let credentials = Credentials::read(url.transport, data).map_err(|error| invalid(provider, error))?;
+    let is_anonymous = url.transport == Transport::Https && credentials.secrets().next().is_none();
+    // Flux and Argo CD name these keys alike.
+    if is_anonymous && data.is_some_and(|data| data.keys().any(|key| key.starts_with("githubApp"))) {
+        return Err(invalid(
+            provider,
+            "the keys of a GitHub App are not supported; let another tool renew a token of that App in the key token",
+        ));
+    }
+    let signing_key = data.map_or(Ok(None), SigningKey::read).map_err(|error| invalid(provider, error))?;
+    let remote = Remote {
         url,
         credentials,
         creates_branches: spec.create_branches,
         window: spec.commit.window.0,
         committer: Person::new(&spec.commit.name, &spec.commit.email),
         message,
-    })
+    };
+    Ok(BranchRemote { remote, base: None, push_options: spec.push_options.clone(), signing_key })
+}
+
+fn invalid(provider: &GitProvider, why: impl std::fmt::Display) -> Fault {
+    let secret =
+        provider.spec.secret_ref.as_ref().map_or_else(String::new, |secret| format!("Secret {}: ", secret.name));
+    fault(format!("{secret}{why}"), "correct the Secret; the operator reads it again within seconds")
 }
 
 fn fault(what: String, remedy: &str) -> Fault {

@@ -10,13 +10,14 @@ use kube::{
 };
 use nsclass_shared::api::conditions;
 use nsclass_shared::{
-    api::{get_condition, set_condition},
+    api::{Assessment, get_condition, set_condition},
     names,
+    reason::Remark,
     runtime::Unscoped,
 };
 use serde_json::{Value, json};
 
-use crate::spec::status::Conditions;
+use crate::spec::status::{Conditions, out_of_scope};
 
 /// The status that an object should have.
 pub(super) struct Draft {
@@ -27,6 +28,7 @@ pub(super) struct Draft {
     before: Value,
     conditions: Conditions,
     fields: Value,
+    is_in_scope: bool,
 }
 
 /// A status that has to be written.
@@ -57,8 +59,26 @@ impl Draft {
             before,
             conditions,
             fields,
+            is_in_scope: true,
         }
     }
+
+    /// The last status of an object whose namespace is out of scope, if its status still says that this instance manages it. If another
+    /// instance has taken it over, only that claim ends.
+    pub(super) fn last<K: Resource<DynamicType = ()>>(object: &K, before: Value, instance: &str) -> Option<Self> {
+        let stored: Vec<Condition> = serde_json::from_value(before["conditions"].clone()).ok()?;
+        let claims =
+            || stored.iter().filter(|said| said.status == "True" && said.type_.starts_with(conditions::IN_SCOPE));
+        claims().find(|claim| claim.type_ == in_scope_of(instance))?;
+        let mut last = if claims().count() == 1 { out_of_scope() } else { Conditions::new() };
+        last.retain(|(kind, _)| get_condition(&stored, kind).is_some());
+        Some(Self { is_in_scope: false, ..Self::of(object, before, last, json!({})) })
+    }
+}
+
+/// The type of the condition that says whether this instance manages an object. Each instance sees the objects of all others too.
+fn in_scope_of(instance: &str) -> String {
+    format!("{}.{instance}", conditions::IN_SCOPE)
 }
 
 /// The last written statuses, which the watch may not have returned yet.
@@ -67,15 +87,16 @@ pub(super) struct Statuses(HashMap<String, (String, Value)>);
 
 impl Statuses {
     /// Returns the statuses that have changed.
-    pub(super) fn due(&mut self, drafts: Vec<Draft>, now: Timestamp) -> Vec<Due> {
+    pub(super) fn due(&mut self, drafts: Vec<Draft>, instance: &str, now: Timestamp) -> Vec<Due> {
         let uid = |draft: &Draft| draft.about.uid.clone().unwrap_or_default();
         let all: HashMap<String, &Draft> = drafts.iter().map(|draft| (uid(draft), draft)).collect();
         self.0.retain(|uid, _| all.contains_key(uid));
-        drafts.into_iter().filter_map(|draft| self.due_of(draft, now)).collect()
+        drafts.into_iter().filter_map(|draft| self.due_of(draft, instance, now)).collect()
     }
 
-    fn due_of(&self, draft: Draft, now: Timestamp) -> Option<Due> {
-        let Draft { resource, about, resource_version, generation, before, conditions: wanted, fields } = draft;
+    fn due_of(&self, draft: Draft, instance: &str, now: Timestamp) -> Option<Due> {
+        let Draft { resource, about, resource_version, generation, before, conditions: wanted, fields, is_in_scope } =
+            draft;
         let uid = about.uid.clone().unwrap_or_default();
         // If the watch has not returned our last write yet, compare with that.
         let written = self.0.get(&uid).filter(|(over, _)| *over == resource_version).map(|(_, status)| status.clone());
@@ -87,8 +108,13 @@ impl Statuses {
         for (kind, assessment) in &wanted {
             set_condition(&mut conditions, kind, assessment, generation, now);
         }
+        if about.namespace.is_some() {
+            let reason = if is_in_scope { Remark::InScope } else { Remark::OutOfScope };
+            let scope = Assessment { status: Some(is_in_scope), reason: reason.to_string(), message: String::new() };
+            set_condition(&mut conditions, &in_scope_of(instance), &scope, generation, now);
+        }
         let event = get_condition(&conditions, conditions::READY)
-            .filter(|ready| Some(&ready.reason) != reason_before.as_ref())
+            .filter(|ready| is_in_scope && Some(&ready.reason) != reason_before.as_ref())
             .map(|ready| {
                 let stalls =
                     get_condition(&conditions, conditions::STALLED).is_some_and(|stalled| stalled.status == "True");
@@ -157,20 +183,37 @@ mod tests {
     }
 
     #[test]
+    fn f54_only_the_instance_that_managed_an_object_gives_it_a_last_status_and_only_once() {
+        let written = |draft, instance| {
+            target("1", &Statuses::default().due(vec![draft], instance, Timestamp::UNIX_EPOCH)[0].status)
+        };
+        let last = |target: &GitTarget, instance| Draft::last(target, json!(target.status), instance);
+        let reason = |target: &GitTarget| {
+            get_condition(&target.status.as_ref().unwrap().conditions, "Ready").unwrap().reason.clone()
+        };
+        let managed = written(draft(&target("1", &Value::Null), None), "blue");
+        assert!(last(&managed, "green").is_none());
+        let left = written(last(&managed, "blue").unwrap(), "blue");
+        assert!(reason(&left) == "OutOfScope" && last(&left, "blue").is_none());
+        let taken_over = written(draft(&managed, None), "green");
+        assert_eq!(reason(&written(last(&taken_over, "blue").unwrap(), "blue")), "Unused");
+    }
+
+    #[test]
     fn f20_an_unchanged_status_is_not_written_and_a_new_reason_of_ready_causes_one_event() {
         let (mut statuses, now) = (Statuses::default(), Timestamp::UNIX_EPOCH);
         let first = target("1", &Value::Null);
-        let due = statuses.due(vec![draft(&first, Some(Reason::UrlInvalid))], now);
+        let due = statuses.due(vec![draft(&first, Some(Reason::UrlInvalid))], "blue", now);
         assert_eq!(
             due[0].event.as_ref().map(|(reason, is_warning, _)| (reason.as_str(), *is_warning)),
             Some(("UrlInvalid", true))
         );
         statuses.written(&due[0]);
         // The watch has not returned the write yet.
-        assert!(statuses.due(vec![draft(&first, Some(Reason::UrlInvalid))], now).is_empty());
+        assert!(statuses.due(vec![draft(&first, Some(Reason::UrlInvalid))], "blue", now).is_empty());
         let shown = target("2", &due[0].status);
-        assert!(statuses.due(vec![draft(&shown, Some(Reason::UrlInvalid))], now).is_empty());
-        let fixed = statuses.due(vec![draft(&shown, None)], now);
+        assert!(statuses.due(vec![draft(&shown, Some(Reason::UrlInvalid))], "blue", now).is_empty());
+        let fixed = statuses.due(vec![draft(&shown, None)], "blue", now);
         assert_eq!(
             fixed[0].event.as_ref().map(|(reason, is_warning, _)| (reason.as_str(), *is_warning)),
             Some(("Unused", false))
@@ -178,6 +221,6 @@ mod tests {
         // Somebody else has overwritten the status.
         statuses.written(&fixed[0]);
         let overwritten = target("4", &json!({}));
-        assert_eq!(statuses.due(vec![draft(&overwritten, None)], now).len(), 1);
+        assert_eq!(statuses.due(vec![draft(&overwritten, None)], "blue", now).len(), 1);
     }
 }

@@ -11,7 +11,7 @@ use kube::ResourceExt;
 use nsclass_shared::{
     api::{Assessment, ClusterWatchRule, GitProvider, GitTarget, WatchRule},
     runtime::ScopedClient,
-    scope::Verdict,
+    scope::{Snapshot as Scope, Verdict},
 };
 use serde_json::{Value, json};
 
@@ -53,9 +53,7 @@ impl Reconciler {
         };
         let scope = self.parts.process.scope.handle().load_full();
         let allow_local = (self.parts.process.settings)().config.writeback.allow_local;
-        let in_scope =
-            |provider: &&Arc<GitProvider>| scope.verdict(&provider.namespace().unwrap_or_default()) == Verdict::InScope;
-        let used: Vec<_> = seen.providers.iter().filter(in_scope).cloned().collect();
+        let used: Vec<_> = having(Verdict::InScope, &scope, &seen.providers).cloned().collect();
         let client = ScopedClient::new(self.parts.process.client.clone(), self.parts.process.scope.handle().clone());
         self.remotes.refresh(&client, &used, &(self.parts.process.settings)().config).await;
         let answers = self.readers.answers();
@@ -80,7 +78,7 @@ impl Reconciler {
         self.ask(due);
         self.publish_watched(&evaluation);
         self.update_workers(&seen, &evaluation);
-        self.write_statuses(&seen, &evaluation).await;
+        self.write_statuses(&seen, &scope, &evaluation).await;
         self.delete_unused_states(&seen.targets).await;
     }
 
@@ -124,10 +122,23 @@ impl Reconciler {
     }
 
     /// Writes changed statuses and publishes events.
-    async fn write_statuses(&mut self, seen: &Snapshot, evaluation: &Evaluation) {
-        let drafts = self.drafts(seen, evaluation);
-        self.parts.count_not_ready(&seen.targets);
-        let due = self.statuses.due(drafts, Timestamp::now());
+    async fn write_statuses(&mut self, seen: &Snapshot, scope: &Scope, evaluation: &Evaluation) {
+        let instance = &(self.parts.process.settings)().config.instance;
+        let mut drafts = self.drafts(seen, evaluation);
+        drafts.extend(
+            having(Verdict::OutOfScope, scope, &seen.providers)
+                .filter_map(|provider| Draft::last(&**provider, json!(provider.status), instance)),
+        );
+        drafts.extend(
+            having(Verdict::OutOfScope, scope, &seen.targets)
+                .filter_map(|target| Draft::last(&**target, json!(target.status), instance)),
+        );
+        drafts.extend(
+            having(Verdict::OutOfScope, scope, &seen.rules)
+                .filter_map(|rule| Draft::last(&**rule, json!(rule.status), instance)),
+        );
+        self.parts.count_not_ready(&having(Verdict::InScope, scope, &seen.targets).cloned().collect::<Vec<_>>());
+        let due = self.statuses.due(drafts, instance, Timestamp::now());
         let client = &self.parts.process.client;
         let write = |due: Due| async move {
             let written = due.write(client).await;
@@ -220,6 +231,15 @@ impl Reconciler {
         let worst = reports.iter().find(|(_, report)| report.reachable.status != Some(true)).or(reports.first());
         worst.map(|(_, report)| assessment(&report.reachable))
     }
+}
+
+/// The objects whose namespaces have this verdict.
+fn having<'a, K: ResourceExt>(
+    verdict: Verdict,
+    scope: &'a Scope,
+    all: &'a [Arc<K>],
+) -> impl Iterator<Item = &'a Arc<K>> {
+    all.iter().filter(move |object| scope.verdict(&object.namespace().unwrap_or_default()) == verdict)
 }
 
 fn assessment(state: &State) -> Assessment {

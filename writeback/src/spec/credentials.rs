@@ -125,23 +125,10 @@ impl Credentials {
     }
 
     fn ssh(data: &BTreeMap<String, Vec<u8>>) -> Result<Self, CredentialsError> {
-        let mut found = None;
-        for name in ["identity", "ssh-privatekey"] {
-            if let Some(text) = text(data, name)? {
-                found = Some((name, text));
-                break;
-            }
-        }
-        let Some((name, key)) = found else { return Err(CredentialsError::NoIdentity) };
-        match ssh_key::kind(key) {
-            ssh_key::Kind::Plain => {}
-            ssh_key::Kind::Encrypted => return Err(CredentialsError::Passphrase(name)),
-            ssh_key::Kind::NoKey => return Err(CredentialsError::NoKey(name)),
-        }
+        let name = if data.contains_key("identity") { "identity" } else { "ssh-privatekey" };
+        let key = private_key(data, name)?.ok_or(CredentialsError::NoIdentity)?;
         let known_hosts = text(data, "known_hosts")?.filter(|text| !text.trim().is_empty());
         let known_hosts = known_hosts.ok_or(CredentialsError::NoKnownHosts)?.to_owned();
-        // ssh refuses a key without a final newline.
-        let key = format!("{}\n", key.replace("\r\n", "\n").trim_end());
         Ok(Self { ssh: Some(SshIdentity { key, known_hosts }), ..Self::default() })
     }
 
@@ -150,6 +137,20 @@ impl Credentials {
         let basic = self.basic.iter().map(|(_, password)| password.as_str());
         let key = self.ssh.iter().map(|identity| identity.key.as_str());
         basic.chain(self.bearer.as_deref()).chain(key)
+    }
+}
+
+/// An SSH key without a passphrase, if the Secret has this name.
+pub(crate) fn private_key(
+    data: &BTreeMap<String, Vec<u8>>,
+    name: &'static str,
+) -> Result<Option<String>, CredentialsError> {
+    let Some(key) = text(data, name)? else { return Ok(None) };
+    match ssh_key::kind(key) {
+        // ssh refuses a key without a final newline.
+        ssh_key::Kind::Plain => Ok(Some(format!("{}\n", key.replace("\r\n", "\n").trim()))),
+        ssh_key::Kind::Encrypted => Err(CredentialsError::Passphrase(name)),
+        ssh_key::Kind::NoKey => Err(CredentialsError::NoKey(name)),
     }
 }
 

@@ -190,6 +190,7 @@ impl PushAnswer {
                         "non-fast-forward",
                         "cannot lock ref",
                         "failed to update ref",
+                        "incorrect old value",
                         "reference already exists",
                         "needs force",
                         "remote ref updated since checkout",
@@ -266,6 +267,10 @@ mod tests {
         assert_eq!(
             answer("!\tabc:refs/heads/main\t[remote failure] (remote failed to report status)"),
             PushAnswer::Unknown
+        );
+        assert_eq!(
+            answer("!\tabc:refs/heads/main\t[remote rejected] (incorrect old value provided)"),
+            PushAnswer::Moved
         );
         assert_eq!(answer(""), PushAnswer::Unknown);
     }

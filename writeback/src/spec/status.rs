@@ -11,7 +11,11 @@ pub use target::{TargetFacts, target};
 
 use super::{WritebackReason, fault::Fault};
 use nsclass_shared::api::conditions;
-use nsclass_shared::{api::Assessment, text::and_more};
+use nsclass_shared::{
+    api::Assessment,
+    reason::Remark,
+    text::{and_more, with_remedy},
+};
 
 /// Conditions by type, in display order.
 pub type Conditions = Vec<(&'static str, Assessment)>;
@@ -66,6 +70,16 @@ impl Explanation {
     pub(crate) fn with_status(self, status: Option<bool>) -> Assessment {
         Assessment { status, reason: self.reason, message: self.message }
     }
+}
+
+/// The last conditions of an object whose namespace has left the scope (folders.md F54).
+pub(crate) fn out_of_scope() -> Conditions {
+    let cause = "its namespace is outside the operator's scope, so nothing is watched or written until it returns";
+    let message = with_remedy(cause, Remark::OutOfScope.remedy());
+    let said = |status| Assessment { status, reason: Remark::OutOfScope.to_string(), message: message.clone() };
+    let stopped =
+        [conditions::RECONCILING, conditions::STALLED, conditions::STREAMING].map(|kind| (kind, said(Some(false))));
+    [(conditions::READY, said(None))].into_iter().chain(stopped).collect()
 }
 
 impl Overall {

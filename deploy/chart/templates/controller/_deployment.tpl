@@ -33,6 +33,10 @@ spec:
         {{- with .Values.controller.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "nsclass.fullname" . }}-{{ $component }}
+      {{- if $writes }}
+      # A git that fails leaves its helpers to process 1. This makes that the pause container, which reaps them.
+      shareProcessNamespace: true
+      {{- end }}
       # Current reconciles can take 25 s.
       terminationGracePeriodSeconds: 40
       securityContext: {{- include "nsclass.podSecurity" .Values.controller | nindent 8 }}

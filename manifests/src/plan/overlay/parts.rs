@@ -140,6 +140,14 @@ impl<'o> Parts<'o> {
         own.into_iter().map(|(at, _)| at).filter(is_usable).collect()
     }
 
+    /// Whether a patch, or its target, has exactly the name of this object, and a namespace if that has one.
+    pub(super) fn names(&self, patch: usize, object: &crate::identity::Identity) -> bool {
+        self.listed().into_iter().filter(|(at, _)| *at == patch).any(|(_, target)| {
+            let named = target.unwrap_or(&self.all[patch].value["metadata"]);
+            named["name"] == *object.name && (object.namespace.is_none() || named["namespace"].is_string())
+        })
+    }
+
     /// All patches with their targets, in the order in which they apply.
     fn listed(&self) -> Vec<(usize, Option<&Value>)> {
         let mut found = Vec::new();

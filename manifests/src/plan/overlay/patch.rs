@@ -35,7 +35,10 @@ pub(super) fn set(
     form: Form,
 ) -> Result<(), Refusal> {
     let (rendered, path) = (&one.rendered.value, &field.path);
-    let patches = parts.patches(one);
+    let mut patches = parts.patches(one);
+    if let (Some(copy), true) = (&one.as_copy, policy.new_patches) {
+        patches.retain(|at| parts.names(*at, copy));
+    }
     // kustomize replaces the lists of custom resources, so later items of the base would not arrive.
     let keys = path.steps().iter().take_while(|step| matches!(step, Step::Key(_)));
     let list = keys.fold(FieldPath::default(), |list, step| list.then(step.clone()));
@@ -83,7 +86,7 @@ fn source<'w>(one: &'w Wanted<'_>) -> &'w str {
 
 /// A strategic merge patch that changes nothing.
 fn head(one: &Wanted<'_>) -> Value {
-    let own = &one.written;
+    let own = one.in_patches();
     let mut value = json!({"apiVersion": &*own.api_version, "kind": &*own.kind, "metadata": {"name": &*own.name}});
     if let Some(namespace) = &own.namespace {
         value["metadata"]["namespace"] = Value::from(&**namespace);
@@ -93,7 +96,7 @@ fn head(one: &Wanted<'_>) -> Value {
 
 /// Adds a patch in a new file, and lists it in the kustomization.
 fn create(parts: &mut Parts<'_>, one: &Wanted<'_>, suffix: &str, value: Value) -> Result<usize, Refusal> {
-    let own = &one.written;
+    let own = one.in_patches();
     let stem: String = format!("{}-{}", own.kind.to_lowercase(), own.name).chars().take(MAX_STEM).collect();
     let numbers = std::iter::once(String::new()).chain((2..100).map(|number| format!("-{number}")));
     let directory = parts.overlay.directory();

@@ -36,6 +36,8 @@ pub(super) struct Wanted<'o> {
     pub(super) identity: Identity,
     /// As its document or generator states it. kustomize can add a prefix or suffix to its name.
     pub(super) written: Identity,
+    /// As the overlay's patches see it, if its document gives several objects. The written name then means all of them.
+    pub(super) as_copy: Option<Identity>,
     /// The object as kustomize renders it now.
     pub(super) rendered: &'o Rendered,
     /// How it must render, or `None` if it was deleted. It has variables, not their values.
@@ -44,6 +46,11 @@ pub(super) struct Wanted<'o> {
 }
 
 impl Wanted<'_> {
+    /// The identity that a new patch names.
+    pub(super) fn in_patches(&self) -> &Identity {
+        self.as_copy.as_ref().unwrap_or(&self.written)
+    }
+
     /// Whether a document or patch is for this object.
     pub(super) fn is_described_by(&self, document: &Value) -> bool {
         document["kind"] == *self.identity.kind && self.is_named_by(&document["metadata"])
@@ -51,7 +58,7 @@ impl Wanted<'_> {
 
     /// Whether a mapping has the name of this object, and no other namespace.
     pub(super) fn is_named_by(&self, entry: &Value) -> bool {
-        let known = [&self.identity, &self.written];
+        let known = [&self.identity, &self.written, self.in_patches()];
         let namespace = entry["namespace"].as_str().filter(|namespace| !namespace.is_empty());
         known.iter().any(|known| entry["name"] == *known.name)
             && (namespace.is_none() || known.iter().any(|known| known.namespace.as_deref() == namespace))
@@ -71,7 +78,8 @@ pub(super) fn need<'o>(inputs: &Inputs<'_>, overlay: &'o Overlay, change: &'o Ch
     };
     let edit = |identity: Identity, rendered, value, differences| {
         let written = written(overlay, &identity, rendered);
-        Need::Edit(Box::new(Wanted { identity, written, rendered, value, differences }))
+        let as_copy = as_copy(overlay, &identity, rendered, &written);
+        Need::Edit(Box::new(Wanted { identity, written, as_copy, rendered, value, differences }))
     };
     let live = match change {
         Change::Put(live) => live,
@@ -135,6 +143,24 @@ pub(super) fn generator_key(kind: &str) -> Option<&'static str> {
         "Secret" => Some("secretGenerator"),
         _ => None,
     }
+}
+
+/// The identity before the overlay's own prefix, suffix and namespace, if another object comes from the same document.
+fn as_copy(overlay: &Overlay, own: &Identity, object: &Rendered, in_document: &Identity) -> Option<Identity> {
+    let mut siblings = overlay.objects.iter().filter(|(other, rendered)| {
+        *other != own
+            && other.kind == own.kind
+            && rendered.origin == object.origin
+            && other.name.contains(&*in_document.name)
+    });
+    siblings.find(|(other, rendered)| written(overlay, other, rendered) == *in_document)?;
+    let files = FILE_NAMES.iter().filter_map(|name| overlay.directory().child(name).ok());
+    let kustomization = files.flat_map(|file| overlay.documents(&file)).next()?;
+    let [prefix, suffix, namespace] =
+        ["namePrefix", "nameSuffix", "namespace"].map(|key| kustomization[key].as_str().unwrap_or_default());
+    let name = own.name.strip_prefix(prefix)?.strip_suffix(suffix)?.into();
+    let namespace = if namespace.is_empty() { &own.namespace } else { &in_document.namespace };
+    Some(Identity { name, namespace: namespace.clone(), ..own.clone() })
 }
 
 /// The identity of an object in the document or generator that it comes from.

@@ -17,7 +17,8 @@ const BASE: &str = "localhost/nsclass-writeback-base";
 /// Replaces the official image of Go: this machine's toolchain and caches are mounted into it during the build.
 const GO_BUILDER: &str = "localhost/nsclass-go-builder";
 /// The programs of a base that is assembled locally.
-const PROGRAMS: [&str; 4] = ["/usr/bin/sh", "/usr/bin/git", "/usr/bin/ssh", "/usr/lib/git-core/git-remote-https"];
+const PROGRAMS: [&str; 5] =
+    ["/usr/bin/sh", "/usr/bin/git", "/usr/bin/ssh", "/usr/bin/ssh-keygen", "/usr/lib/git-core/git-remote-https"];
 
 /// Where git, ssh and the CA roots come from.
 #[derive(Debug, Clone, Copy)]

@@ -12,8 +12,8 @@ pub struct Repository(Gitea);
 
 impl Repository {
     /// Starts Gitea, and creates a repository with a protected `main`.
-    pub async fn create() -> Result<Self> {
-        let gitea = Gitea::start().await?;
+    pub async fn create(signer: &str) -> Result<Self> {
+        let gitea = Gitea::start(signer).await?;
         let robot = json!({
             "username": ROBOT, "password": Gitea::PASSWORD, "email": "robot@example.com", "must_change_password": false,
         });
@@ -31,6 +31,11 @@ impl Repository {
             repository.send("POST", "branch_protections", protection).await?;
         }
         Ok(repository)
+    }
+
+    /// From now on, `live` refuses commits without a trusted signature.
+    pub async fn require_signatures(&self) -> Result<()> {
+        self.send("PATCH", "branch_protections/live", json!({ "require_signed_commits": true })).await.map(drop)
     }
 
     pub fn url(&self) -> String {

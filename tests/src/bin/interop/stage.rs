@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams};
+use nsclass_testkit::git_server::KeyPair;
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::{ControlPlane, Flux, Operator, OperatorOptions, Options, ScratchDir, Screen};
 use serde_json::{Value, json};
@@ -21,6 +22,8 @@ pub struct Stage {
     _operator: Operator,
     flux: Flux,
     pub repository: Repository,
+    /// Gitea trusts its signatures.
+    pub key: KeyPair,
     pub cp: ControlPlane,
     _copies: ScratchDir,
 }
@@ -29,7 +32,9 @@ impl Stage {
     pub async fn start() -> Result<Self> {
         let screen = Screen::default();
         screen.title("Namespace Class with Gitea and Flux. Each line with a ✓ was checked.");
-        let (repository, cp) = tokio::try_join!(Repository::create(), ControlPlane::start(Options::default()))?;
+        let key = KeyPair::new("")?;
+        let (repository, cp) =
+            tokio::try_join!(Repository::create(&key.public), ControlPlane::start(Options::default()))?;
         let (flux, copies) = (Flux::start(&cp).await?, ScratchDir::new("nsclass-interop-")?);
         let writeback = json!({ "enabled": true, "allowLocal": true, "directory": copies.path(), "pollSeconds": 5 });
         let permit = ["kustomize.toolkit.fluxcd.io/*/Kustomization", "*/ServiceAccount"]
@@ -42,7 +47,7 @@ impl Stage {
             "stringData": repository.credentials(),
         });
         cp.apply_yaml(&secret.to_string()).await?;
-        Ok(Self { screen, _operator: operator, flux, repository, cp, _copies: copies })
+        Ok(Self { screen, _operator: operator, flux, repository, key, cp, _copies: copies })
     }
 
     /// Checks something; see [`Screen::check_within`].
@@ -85,7 +90,7 @@ impl Stage {
 
 fn resource(kind: &str) -> ApiResource {
     let (group, version) = match kind {
-        "ConfigMap" | "Namespace" | "ServiceAccount" => ("", "v1"),
+        "ConfigMap" | "Namespace" | "Secret" | "ServiceAccount" => ("", "v1"),
         "GitRepository" => ("source.toolkit.fluxcd.io", "v1"),
         "Kustomization" => ("kustomize.toolkit.fluxcd.io", "v1"),
         _ => ("nsclass.io", "v1alpha1"),

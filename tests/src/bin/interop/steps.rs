@@ -44,6 +44,7 @@ pub async fn play(stage: &Stage) -> Result<()> {
     protected_branch(stage).await?;
     squash_merges(stage).await?;
     late_applier(stage).await?;
+    signed_commits(stage).await?;
     crate::move_in::play(stage).await?;
     keys_set_by_hand(stage).await?;
     value_of_a_cluster(stage).await?;
@@ -137,6 +138,16 @@ async fn late_applier(stage: &Stage) -> Result<()> {
     ensure!(live["data"] == json!({ "image": "v2", "level": "trace", "size": "small" }), "{live}");
     edit(stage, "size", "large").await?;
     proposes(stage, "Flux has reset the unmerged change, and the branch keeps it", &web("v2", "warn", "large")).await
+}
+
+async fn signed_commits(stage: &Stage) -> Result<()> {
+    stage.screen.step("Signed commits", "The branch live begins to require signatures.");
+    stage.repository.require_signatures().await?;
+    edit(stage, "size", "huge").await?;
+    let refused = async || stage.ready_says("GitTarget", "live", "reason", "PushRefused").await;
+    stage.check("without a key, the target reports PushRefused", refused).await?;
+    stage.patch("Secret", "git", json!({ "stringData": { "signing.key": stage.key.private } })).await?;
+    proposes(stage, "with the key, the branch gets the change", &web("v2", "warn", "huge")).await
 }
 
 async fn keys_set_by_hand(stage: &Stage) -> Result<()> {

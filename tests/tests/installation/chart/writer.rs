@@ -164,13 +164,17 @@ async fn f68_a_writer_needs_a_role_for_secrets_delays_no_class_and_stops_at_a_re
     let stage = Stage::open(true).await?;
     let (writer, controller) = tokio::try_join!(stage.start("writeback"), stage.start("controller"))?;
     let providers = Api::<GitProvider>::namespaced(stage.cp.admin(), "pay");
-    let remedy =
-        "-n pay --clusterrole nsclass-default-writeback-secrets --serviceaccount nsclass-system:nsclass-writeback";
+    let remedy = "--resource-name git && kubectl create rolebinding nsclass-writeback-git -n pay --role nsclass-writeback-git --serviceaccount nsclass-system:nsclass-writeback";
     eventually("the provider says what to do", async || {
         says(&json!(providers.get("origin").await?.status).to_string(), &[remedy])
     })
     .await?;
-    stage.cp.apply_yaml(SECRETS).await?;
+    let role = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": { "name": "git", "namespace": "pay" },
+        "rules": [{ "apiGroups": [""], "resources": ["secrets"], "resourceNames": ["git"], "verbs": ["get"] }],
+    });
+    let binding = SECRETS.replace("ClusterRole, name: nsclass-default-writeback-secrets", "Role, name: git");
+    stage.cp.apply_yaml(&format!("{role}\n---{binding}")).await?;
     stage.writes("first").await?;
     let requests = stage.cp.audit().all().await?.by_agent("nsclass-controller");
     let of_tenant = requests.on("secrets").in_namespace("pay");
@@ -223,7 +227,13 @@ fn f68_only_the_pods_of_the_writer_have_its_image_its_volumes_and_the_audit_port
     let text = |kind: &str, name: &str| anyhow::Ok(rendered.get(kind, name)?["spec"].to_string());
     says(
         &text("Deployment", "nsclass-writeback")?,
-        &["--role=writeback", "nsclass:writeback", "/var/lib/nsclass/writeback", "9444"],
+        &[
+            "--role=writeback",
+            "nsclass:writeback",
+            "/var/lib/nsclass/writeback",
+            "9444",
+            r#""shareProcessNamespace":true"#,
+        ],
     )?;
     says(&text("NetworkPolicy", "nsclass-writeback")?, &["audit"])?;
     for service in ["nsclass-audit", "nsclass-writeback-metrics"] {

@@ -53,6 +53,9 @@ async fn f54_s24_a_rule_out_of_scope_is_not_reconciled_and_catches_up_later() ->
         Ok(())
     })
     .await?;
+    for (kind, name) in [("GitProvider", "origin"), ("GitTarget", "apps"), ("WatchRule", "maps")] {
+        stage.until(kind, "pay", name, "Ready", "Unknown", "OutOfScope").await?;
+    }
     let mark = stage.cp.audit().mark().await?;
     let commits = stage.commits()?;
     stage.put("pay", "one", "debug").await?;
@@ -65,6 +68,10 @@ async fn f54_s24_a_rule_out_of_scope_is_not_reconciled_and_catches_up_later() ->
     let requests = stage.cp.audit().since(mark).await?.filter(|request| request.namespace == namespace);
     let ours = requests.by_agent("nsclass-controller").writes();
     ensure!(ours.is_empty(), "unexpected requests:\n{ours}");
+    ensure!(
+        operator.metric("nsclass_writeback_targets_not_ready{reason=\"OutOfScope\"}").await.is_err(),
+        "it would raise an alert"
+    );
     stage.manage("pay", true).await?;
     stage.file_says("apps/settings.yaml", "level: debug # or debug").await?;
     stage.ready().await?;

@@ -20,7 +20,7 @@ use nsclass_writeback::audit::Audit;
 use nsclass_writeback::change::{
     Change, Message, ObjectKey, Prune, Remote, RepositoryKey, Resync, Streamed, Target, TargetKey, What,
 };
-use nsclass_writeback::git::Budget;
+use nsclass_writeback::git::{Budget, SigningKey};
 use nsclass_writeback::metrics::WritebackMetrics;
 use nsclass_writeback::report::{Leadership, Notice, Reports, RepositoryReport, TargetReport};
 use nsclass_writeback::rules::credentials::Credentials;
@@ -51,6 +51,7 @@ pub(crate) struct Wanted {
     pub(crate) window_bytes: usize,
     pub(crate) audit: Option<Arc<Audit>>,
     pub(crate) sealer: Option<Sealer>,
+    pub(crate) signing_key: Option<SigningKey>,
     pub(crate) directory: Option<PathBuf>,
     pub(crate) prune: Prune,
     pub(crate) creates_branches: bool,
@@ -75,6 +76,7 @@ impl Default for Wanted {
             window_bytes: 8 << 20,
             audit: None,
             sealer: None,
+            signing_key: None,
             directory: None,
             prune: Prune::OnEvent,
             creates_branches: false,
@@ -144,7 +146,7 @@ impl Stage {
             branch: wanted.branch.into(),
         };
         let remote = Remote { window: wanted.window, creates_branches: wanted.creates_branches, ..remote };
-        let worker = workers.repository(&key, remote);
+        let worker = workers.signing_repository(&key, remote, wanted.signing_key);
         *lock(&recorder.worker) = Some(worker.clone());
         let target = Target {
             key: target(),

@@ -7,7 +7,7 @@ use nsclass_shared::text::few;
 use super::{Tip, Worker};
 use crate::{
     change::Remote,
-    git::{GitError, Pushed, Tips},
+    git::{GitError, Pushed, SigningKey, Tips},
     report::{Notice, State, verdict},
     spec::failure::Failure,
 };
@@ -23,6 +23,7 @@ pub(crate) struct BranchRemote {
     pub base: Option<Arc<str>>,
     /// The options for pushes of live changes.
     pub push_options: Vec<String>,
+    pub signing_key: Option<SigningKey>,
 }
 
 impl Deref for BranchRemote {
@@ -66,7 +67,8 @@ impl Worker {
         } else {
             let merged = copy.merge(&ours, &theirs).await?;
             let message = merge_message(base, name, &merged.conflicts);
-            (copy.commit_merge([&ours, &theirs], &merged, &self.remote.committer, &message).await?, merged.conflicts)
+            let commit = copy.commit_merge([&ours, &theirs], &merged, &self.remote.committer, &message).await?;
+            (copy.signed(vec![commit], self.remote.signing_key.as_ref()).await?.remove(0), merged.conflicts)
         };
         let Some(_permit) = self.settings.leadership.begin() else { return Ok(Some(Tip::At(ours))) };
         // Without push options, which would open a merge request that proposes nothing.

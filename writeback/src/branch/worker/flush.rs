@@ -170,6 +170,7 @@ impl Worker {
     async fn write(&self, round: &Round) -> Result<Option<Vec<String>>, GitError> {
         let repository = self.copy()?;
         let made = repository.commit(self.tip.commit(), &round.commits).await?;
+        let made = repository.signed(made, self.remote.signing_key.as_ref()).await?;
         let Some(new) = made.last() else { return Ok(Some(made)) };
         let old = if let Tip::At(commit) = &self.tip { Some(commit.as_str()) } else { None };
         match repository.push_with(&self.remote, &self.key.branch, old, new, &self.remote.push_options).await? {

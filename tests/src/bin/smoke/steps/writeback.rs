@@ -25,7 +25,8 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
     );
     let (plane, origin) = (stage.plane(), Origin::with(&FILES)?);
     let ssh = Ssh::start(&origin).await?;
-    let credentials = json!({ "identity": ssh.identity()?, "known_hosts": ssh.known_hosts()? });
+    let credentials =
+        json!({ "identity": ssh.identity()?, "known_hosts": ssh.known_hosts()?, "signing.key": ssh.identity()? });
     let manifests = MANIFESTS
         .replace("$NAMESPACE", NAMESPACE)
         .replace("$IMAGE", &format!("{REGISTRY}/nsclass:{WRITEBACK_TAG}"))
@@ -35,6 +36,8 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
     plane.apply_yaml(&manifests).await?;
     let pushed = |words| says(&origin.files()?.into_values().collect::<String>(), &[words]);
     stage.check("sops encrypts a Secret, and git pushes it over SSH", async || pushed("password: ENC[")).await?;
+    let is_signed = async || says(&origin.git(["log", "--all", "-1", "--format=raw"])?, &["BEGIN SSH SIGNATURE"]);
+    stage.check("ssh-keygen signs the commit", is_signed).await?;
     let targets: Api<GitTarget> = Api::namespaced(plane.admin(), "written");
     let rendered = async || says(&json!(targets.get("prod").await?.status).to_string(), &["all changes are pushed"]);
     stage.check("kustomize renders an overlay", rendered).await?;
