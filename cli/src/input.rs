@@ -138,6 +138,12 @@ pub(crate) fn all_shown(paths: &[PathBuf]) -> String {
     paths.iter().map(|path| shown(path)).collect::<Vec<_>>().join(", ")
 }
 
+/// The flags that give another command the same files, each after a space.
+pub(crate) fn flags(paths: &[PathBuf], recursion: Recursion) -> String {
+    let file = |path: &PathBuf| format!(" -f {}", crate::escape::shell(&without_secrets(path)));
+    paths.iter().map(file).chain(recursion.recursive.then(|| " -R".to_owned())).collect()
+}
+
 /// The name of a file in messages.
 pub(crate) fn shown(path: &Path) -> String {
     if path == Path::new("-") { "standard input".to_owned() } else { without_secrets(path) }

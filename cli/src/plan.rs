@@ -9,7 +9,6 @@
 
 mod access;
 mod adopt;
-mod bind;
 mod check;
 mod effect;
 mod files;
@@ -18,6 +17,7 @@ mod lists;
 mod manifests;
 mod print;
 mod report;
+mod rights;
 mod summary;
 mod timing;
 
@@ -38,7 +38,7 @@ use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::ClassSpec};
 use nsclass_shared::claims::is_home;
 use nsclass_shared::names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL};
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
-use nsclass_shared::wanted::suspension;
+use nsclass_shared::wanted::{Catalog, suspension};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -75,7 +75,8 @@ The command only reads, with your own permissions: it lists namespaces, bindings
 during a rollout also the revisions in the operator's namespace, and says what it could not see.
 It assumes that nobody changed the objects by hand, and that the API server accepts every change.
 With --check, it sends the changes as dry runs. This requires the permission to write the objects,
-and the verb manage on namespaceclassbindings. With --adopt, it also reads the objects that the
+and the verb manage on namespaceclassbindings. It also asks what nsclass rbac-check asks, and counts
+the roles in the files. With --adopt, it also reads the objects that the
 classes would create, and sends dry runs for those that differ.
 
 Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
@@ -189,14 +190,10 @@ async fn plan(command: &Plan) -> Result<Report> {
         new_namespaces: BTreeSet::new(),
     };
     if classes.values().chain(changed.values()).any(access::has_role_bindings) {
-        environment.roles =
-            KnownRoles::read(&server.client, &files.cluster_roles, |note| reader.notes.push(note)).await;
-        if command.check.is_some() {
-            server.controller =
-                bind::Controller::find(&server.client, &environment.settings.config, &files.cluster_roles).await;
-            let note = "the controller's rights cannot be read; nsclass rbac-check says whether it may bind the roles";
-            reader.notes.extend(server.controller.is_none().then(|| note.to_owned()));
-        }
+        environment.roles = KnownRoles::read(&server.client, &files.rbac, |note| reader.notes.push(note)).await;
+    }
+    if command.check.is_some() {
+        server.controller = rights::Controller::find(&server.client, &environment.settings.config, &files.rbac).await;
     }
     let written = files.namespaces()?;
     let guarded = &environment.settings.guarded;
@@ -241,9 +238,37 @@ async fn plan(command: &Plan) -> Result<Report> {
     if let Some(check) = command.check {
         report.notes.extend(files.dry_run(&server.client, &report.blocked_items).await?);
         check::ask(&mut report, check, &server, &cluster, &edit, &next).await;
+        check_rights(command, &mut report, &server, &edit, &next).await;
     }
     report.notes.append(&mut reader.notes);
     Ok(report)
+}
+
+/// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces.
+async fn check_rights(command: &Plan, report: &mut Report, server: &Server, edit: &Edit, next: &Classes<'_>) {
+    let unchecked =
+        |why: &str| format!("the controller's rights are not checked, because {why}; nsclass rbac-check checks them");
+    let Some(controller) = &server.controller else {
+        return report
+            .notes
+            .push(unchecked("you may not create SubjectAccessReviews, or its account is not that of the chart"));
+    };
+    let with_included = |class: &str| next.catalog.included_in(class);
+    let in_files: BTreeSet<String> = edit.changed.keys().map(String::as_str).flat_map(with_included).collect();
+    let requested =
+        edit.namespaces.values().filter_map(class_of).chain(edit.labelled.iter().map(|(_, class)| class.as_str()));
+    let names: BTreeSet<String> = requested.flat_map(with_included).chain(in_files.clone()).collect();
+    let spec = |name: String| next.catalog.get(&name).map(|class| (name, class.data["spec"].clone()));
+    let missing = match controller.missing(&server.client, names.into_iter().filter_map(spec).collect()).await {
+        Ok(missing) => missing,
+        Err(error) => return report.notes.push(unchecked(&format!("a request failed ({error:#})"))),
+    };
+    let files = crate::input::flags(&command.files, command.recursion);
+    let remedies =
+        missing.iter().map(|item| controller.remedy(if in_files.contains(&item.class) { &files } else { "" }));
+    report.notes.extend(remedies.collect::<BTreeSet<_>>());
+    report.blocked_items.extend(missing);
+    report.blocked_items.sort_by(|a, b| a.class.cmp(&b.class));
 }
 
 /// The three lists.

@@ -127,7 +127,7 @@ async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {
         verdicts.push(judge(class, &resources, &holder).await.with_context(|| format!("class {}", class.name))?);
     }
     if let Some(client) = &client {
-        recorded::add(&mut verdicts, command, client, &resources, &holder).await?;
+        recorded::add(&mut verdicts, &command.instance, command.files.is_empty(), client, &resources, &holder).await?;
         let roles: Vec<_> = documents.into_iter().map(|it| it.value).filter(|it| it["kind"] == "ClusterRole").collect();
         let roles = KnownRoles::read(client, &roles, |note| print_warning(&note)).await;
         for Class { name, compiled } in &classes {
@@ -161,6 +161,30 @@ pub(crate) async fn classes_without_rights(client: &Client, account: &[String; 2
         }
     }
     Ok(names)
+}
+
+/// What the check finds in these specs, as a class and a sentence each. The rights of `added` count too.
+pub(crate) async fn missing_rights(
+    client: &Client,
+    instance: &str,
+    specs: BTreeMap<String, serde_json::Value>,
+    holder: &Holder,
+    added: &Holder,
+) -> Result<Vec<(String, String)>> {
+    let resources = Resources::of_cluster(client);
+    let mut verdicts = Vec::new();
+    for (name, spec) in specs {
+        verdicts.push(judge(&Class::of(&name, spec)?, &resources, holder).await?);
+    }
+    recorded::add(&mut verdicts, instance, false, client, &resources, holder).await?;
+    let mut missing = Vec::new();
+    for mut verdict in verdicts {
+        for requirement in &mut verdict.requirements {
+            requirement.is_granted |= added.has(&requirement.right).await?;
+        }
+        missing.extend(role::missing(&verdict).into_iter().map(|sentence| (verdict.class.clone(), sentence)));
+    }
+    Ok(missing)
 }
 
 async fn judge(class: &Class, resources: &Resources, holder: &Holder) -> Result<Verdict> {

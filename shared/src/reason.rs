@@ -82,6 +82,21 @@ impl Reason {
     pub(crate) const ON_HOLD: [Self; 5] =
         [Self::OptingOut, Self::Suspended, Self::LicenceRequired, Self::ClassNotFound, Self::ClassInvalid];
 
+    /// Whether something is wrong that nobody has asked for. The alert `NsclassNamespacesFailing` and both dashboards count these.
+    /// The licence has an alert of its own.
+    pub fn is_failure(self) -> bool {
+        !matches!(
+            self,
+            Self::BindingRecorded
+                | Self::Applying
+                | Self::OptingOut
+                | Self::NamespaceTerminating
+                | Self::OutOfScope
+                | Self::Suspended
+                | Self::LicenceRequired
+        )
+    }
+
     /// What to do about it.
     pub fn remedy(self) -> &'static str {
         match self {

@@ -1,4 +1,4 @@
-//! `nsclass dashboard` in a real browser (class.md C100 to C104).
+//! `nsclass dashboard` in a real browser (class.md C100 to C105).
 
 mod pictures;
 mod stage;
@@ -7,10 +7,10 @@ use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use nsclass_testkit::browser::key;
-use nsclass_testkit::{Identity, eventually, http_send};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, eventually, http_get, http_send};
 use serde_json::json;
 
-use stage::{Dashboard, Stage};
+use stage::{Dashboard, Stage, webhook_endpoint};
 
 #[tokio::test]
 async fn c100_only_the_printed_address_answers_and_only_to_reads() -> Result<()> {
@@ -38,7 +38,51 @@ async fn c100_only_the_printed_address_answers_and_only_to_reads() -> Result<()>
 async fn c100_without_permissions_it_says_what_is_missing() -> Result<()> {
     let stage = Stage::shared().await?;
     let tenant = Dashboard::start(stage.cp, &Identity::user("tess", &[])).await?;
-    tenant.says("/", &["namespaceclasses of the cluster cannot be read", "cannot list resource"]).await
+    tenant
+        .says(
+            "/",
+            &[
+                "namespaceclasses of the cluster cannot be read",
+                "unknown: leases",
+                "unknown: endpointslices",
+                "Namespaces: unknown",
+            ],
+        )
+        .await?;
+    let (_, page) = http_get(tenant.listens, &format!("{}/", tenant.root)).await?;
+    ensure!(!page.contains("icon ready"), "something is green: {page}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c105_the_overview_says_when_the_operator_is_down_and_counts_namespaces_without_a_binding() -> Result<()> {
+    let cp = ControlPlane::start(Options::default()).await?;
+    let operator = Operator::start(&cp, OperatorOptions::default()).await?;
+    webhook_endpoint(&cp, true).await?;
+    let dashboard = Dashboard::start(&cp, &Identity::Admin).await?;
+    dashboard.says("/", &[" leads</span>", "has ready endpoints", "0 namespaces"]).await?;
+
+    drop(operator);
+    webhook_endpoint(&cp, false).await?;
+    dashboard.says("/", &["no controller leads", "has no ready endpoint"]).await?;
+    for name in ["late", "kube-public"] {
+        let metadata = json!({ "name": name, "labels": { "nsclass.io/name": "team" } });
+        cp.apply_yaml(&json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata }).to_string()).await?;
+    }
+    dashboard.says("/", &["1 waiting, 1 out-of-scope", "a class label and no binding", "late"]).await?;
+    dashboard.says("/namespaces/late", &["no controller leads"]).await
+}
+
+#[tokio::test]
+async fn c101_a_namespace_shows_its_inputs_access_and_quotas_and_the_item_that_fails() -> Result<()> {
+    let stage = Stage::shared().await?;
+    let facts = ["<code>shop-devs</code>", "Group shop-devs</strong><span>ClusterRole admin", "pods</strong><span>200"];
+    stage.dashboard.says("/namespaces/payments", &facts).await?;
+    stage
+        .dashboard
+        .says("/namespaces/newsletter", &["about</strong><p>It does not follow its class (RenderFailed)"])
+        .await?;
+    stage.dashboard.says("/", &["ledger: ConfigMap about", ".Namespace.Labels.team"]).await
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 use nsclass_shared::reason::{Reason, Remark};
 
-use super::cluster::State;
+use super::cluster::{NO_BINDING, State};
 use crate::escape::shell;
 
 /// What a reason means, and what to do.
@@ -14,6 +14,13 @@ pub(super) struct Advice {
 
 /// For the reason of a binding's condition `Ready`.
 pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option<Advice> {
+    if reason == NO_BINDING {
+        return Some(Advice {
+            meaning: "The namespace has a class label and no binding, so it has not got its objects.",
+            remedy: "if that lasts, check that a controller leads, and that the namespace is in its scope",
+            command: Some(format!("nsclass explain {}", shell(namespace))),
+        });
+    }
     let reason = *Reason::ALL.iter().find(|known| known.as_str() == reason)?;
     let (class, namespace) = (shell(class), shell(namespace));
     let command = match reason {
@@ -56,12 +63,11 @@ pub(super) fn of_class(reason: &str, class: &str) -> Option<(State, Advice)> {
     let class = shell(class);
     let (state, command) = match remark {
         Remark::Invalid => (State::Failing, Some(format!("kubectl edit namespaceclass {class}"))),
-        // The message of a halt has the command, which depends on its cause.
+        // The message of a halt or pause has its command.
         Remark::RolloutHalted | Remark::SelectionRefused => (State::Failing, None),
-        Remark::RolloutPaused => (State::Waiting, Some(format!("nsclass rollout resume {class}"))),
         Remark::RemovalsPaced => (State::Waiting, Some(format!("nsclass allow-removals {class} --for 1h"))),
         Remark::Suspended => (State::Waiting, Some(format!("nsclass resume {class}"))),
-        Remark::SelectorsOverlap | Remark::KeptByAnother => (State::Waiting, None),
+        Remark::RolloutPaused | Remark::SelectorsOverlap | Remark::KeptByAnother => (State::Waiting, None),
         // These need no action, or repeat the state of the namespaces or another condition.
         Remark::Valid
         | Remark::NotAccepted

@@ -1,4 +1,4 @@
-//! What the dashboard knows of the cluster: a few fields of each class and each binding, from two watches.
+//! What the dashboard knows of the cluster: the operator, and a few fields of each class, binding and labelled namespace.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,17 +9,27 @@ use kube::runtime::watcher::{Error, Event, Result};
 use nsclass_shared::api::conditions;
 use nsclass_shared::api::{ClassStatus, Rollout, get_condition};
 use nsclass_shared::class_pass::status::NamespaceSummary;
+use nsclass_shared::config::Settings;
+use nsclass_shared::names::CLASS_LABEL;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
+use nsclass_shared::scope::Verdict;
 use serde_json::Value;
 
+use super::operator::Processes;
 use crate::preview::reader::binding;
 
-/// All classes and bindings.
+/// Stands for the reason of a namespace that has a class label and no binding.
+pub(super) const NO_BINDING: &str = "NoBinding";
+
+/// All that is known.
 #[derive(Default)]
 pub(super) struct Cluster {
     pub(super) classes: Kept<Class>,
-    pub(super) namespaces: Kept<Namespace>,
+    pub(super) bindings: Kept<Namespace>,
+    pub(super) labelled: Kept<Labelled>,
+    pub(super) processes: Processes,
+    settings: Option<Settings>,
     /// The number of changes so far.
     changes: u64,
 }
@@ -46,7 +56,15 @@ pub(super) struct Class {
     pub(super) rollout: Option<Rollout>,
 }
 
-/// A namespace with a binding.
+/// A namespace with a class label.
+pub(super) struct Labelled {
+    labels: BTreeMap<String, String>,
+    is_deleted: bool,
+    /// How it is shown while it has no binding.
+    unbound: Namespace,
+}
+
+/// A namespace as the pages show it.
 pub(super) struct Namespace {
     pub(super) summary: NamespaceSummary,
     pub(super) state: State,
@@ -65,17 +83,19 @@ pub(super) enum State {
     Failing,
     Waiting,
     Leaving,
+    OutOfScope,
     Ready,
 }
 
 impl State {
-    pub(super) const ALL: [Self; 4] = [Self::Failing, Self::Waiting, Self::Leaving, Self::Ready];
+    pub(super) const ALL: [Self; 5] = [Self::Failing, Self::Waiting, Self::Leaving, Self::OutOfScope, Self::Ready];
 
     pub(super) fn word(self) -> &'static str {
         match self {
             Self::Failing => "failing",
             Self::Waiting => "waiting",
             Self::Leaving => "leaving",
+            Self::OutOfScope => "out-of-scope",
             Self::Ready => "ready",
         }
     }
@@ -103,28 +123,65 @@ impl Cluster {
 
     pub(super) fn on_binding(&mut self, event: Result<Event<DynamicObject>>) {
         self.changes += 1;
-        self.namespaces.on(event, |object| Namespace::of(object, self.changes));
+        self.bindings.on(event, |object| Namespace::of(object, self.changes));
+    }
+
+    pub(super) fn on_namespace(&mut self, event: Result<Event<DynamicObject>>) {
+        self.changes += 1;
+        self.labelled.on(event, |object| Labelled {
+            unbound: Namespace::unbound(&object.name_any(), object.labels(), self.settings.as_ref()),
+            is_deleted: object.metadata.deletion_timestamp.is_some(),
+            labels: object.metadata.labels.unwrap_or_default(),
+        });
+    }
+
+    pub(super) fn on_operator(&mut self, processes: Processes, settings: Option<Settings>) {
+        self.changes += u64::from(processes != self.processes);
+        self.processes = processes;
+        self.settings = settings.or(self.settings.take());
+        for (name, labelled) in &mut self.labelled.by_name {
+            let unbound = Namespace::unbound(name, &labelled.labels, self.settings.as_ref());
+            self.changes += u64::from(unbound.state != labelled.unbound.state);
+            labelled.unbound = unbound;
+        }
+    }
+
+    /// Those with a binding, and then those with only a class label.
+    pub(super) fn namespaces(&self) -> impl Iterator<Item = &Namespace> {
+        self.bindings.by_name.values().chain(self.labelled.by_name.keys().filter_map(|name| self.unbound(name)))
+    }
+
+    pub(super) fn namespace(&self, name: &str) -> Option<&Namespace> {
+        self.bindings.by_name.get(name).or_else(|| self.unbound(name))
+    }
+
+    fn unbound(&self, name: &str) -> Option<&Namespace> {
+        if !self.bindings.is_complete || self.bindings.by_name.contains_key(name) {
+            return None;
+        }
+        self.labelled.by_name.get(name).filter(|labelled| !labelled.is_deleted).map(|labelled| &labelled.unbound)
     }
 
     /// A number that changes with every change, or only with those of one namespace.
     pub(super) fn version(&self, namespace: Option<&str>) -> u64 {
-        let change = |name| self.namespaces.by_name.get(name).map_or(0, |namespace| namespace.change);
+        let change = |name| self.bindings.by_name.get(name).map_or(0, |namespace| namespace.change);
         namespace.map_or(self.changes, change)
     }
 
     pub(super) fn is_complete(&self) -> bool {
-        self.classes.is_complete && self.namespaces.is_complete
+        self.classes.is_complete && self.bindings.is_complete
     }
 
-    /// Whether all classes and bindings were read, or cannot be read.
+    /// Whether everything was read, or cannot be read.
     pub(super) fn is_known(&self) -> bool {
-        let has_error = self.classes.error.is_some() || self.namespaces.error.is_some();
-        self.is_complete() || has_error
+        let has_error = self.classes.error.is_some() || self.bindings.error.is_some();
+        let has_labels = self.labelled.is_complete || self.labelled.error.is_some();
+        (self.is_complete() || has_error) && has_labels && self.processes != Processes::default()
     }
 
     /// The namespaces of a class.
     pub(super) fn of_class(&self, class: &str) -> impl Iterator<Item = &Namespace> {
-        self.namespaces.by_name.values().filter(move |namespace| namespace.class == class)
+        self.namespaces().filter(move |namespace| namespace.class == class)
     }
 
     /// Whether the rollout of its class has not reached a namespace yet.
@@ -172,6 +229,36 @@ impl<T> Kept<T> {
 }
 
 impl Namespace {
+    fn unbound(name: &str, labels: &BTreeMap<String, String>, settings: Option<&Settings>) -> Self {
+        let is_out = |settings: &Settings| {
+            settings.is_reserved(name) || settings.scope.judge(name, labels) == Verdict::OutOfScope
+        };
+        let (state, reason) = if settings.is_some_and(is_out) {
+            (State::OutOfScope, Reason::OutOfScope.as_str())
+        } else {
+            (State::Waiting, NO_BINDING)
+        };
+        Self {
+            summary: NamespaceSummary {
+                namespace: name.to_owned(),
+                reason: reason.to_owned(),
+                ..NamespaceSummary::default()
+            },
+            state,
+            class: labels.get(CLASS_LABEL).cloned().unwrap_or_default(),
+            message: String::new(),
+            removal: None,
+            change: 0,
+        }
+    }
+
+    /// Whether the overview names it: it fails, is suspended, or has not got its class.
+    pub(super) fn needs_attention(&self) -> bool {
+        self.state == State::Failing
+            || self.summary.reason == NO_BINDING
+            || self.summary.says(&[Reason::Suspended, Reason::LicenceRequired])
+    }
+
     fn of(object: DynamicObject, change: u64) -> Self {
         let (name, class) =
             (object.name_any(), object.data["spec"]["className"].as_str().unwrap_or_default().to_owned());
@@ -187,11 +274,14 @@ impl Namespace {
         let (summary, removal) = (NamespaceSummary::of(&binding), binding.leaves_at());
         let status = binding.status.unwrap_or_default();
         let is_leaving = status.requested_class.is_empty() && !binding.spec.class_name.is_empty();
-        let state = match summary.ready {
+        let state = match Reason::ALL.iter().find(|known| known.as_str() == summary.reason) {
+            Some(Reason::OutOfScope) => State::OutOfScope,
+            Some(reason) if reason.is_failure() => State::Failing,
+            None if summary.ready == Some(false) => State::Failing,
+            Some(Reason::OptingOut | Reason::NamespaceTerminating) => State::Leaving,
             _ if is_leaving => State::Leaving,
-            Some(true) => State::Ready,
-            Some(false) => State::Failing,
-            None => State::Waiting,
+            _ if summary.ready == Some(true) => State::Ready,
+            _ => State::Waiting,
         };
         Self {
             message: get_condition(&status.conditions, conditions::READY)
@@ -232,12 +322,20 @@ pub(super) mod tests {
         }
         let (all, of_b) = (cluster.version(None), cluster.version(Some("b")));
         cluster.on_binding(Ok(Event::Init));
-        assert_eq!(cluster.namespaces.by_name.len(), 2);
+        assert_eq!(cluster.bindings.by_name.len(), 2);
         for event in [Event::InitApply(b), Event::InitDone] {
             cluster.on_binding(Ok(event));
         }
-        assert_eq!(cluster.namespaces.by_name.keys().collect::<Vec<_>>(), ["b"]);
+        assert_eq!(cluster.bindings.by_name.keys().collect::<Vec<_>>(), ["b"]);
         assert!(cluster.version(None) != all && cluster.version(Some("b")) != of_b && cluster.version(Some("a")) == 0);
+    }
+
+    #[test]
+    fn c105_a_namespace_fails_only_for_the_reasons_of_the_alert() {
+        let states =
+            [("Unknown", "OutOfScope"), ("Unknown", "KindUnreachable"), ("False", "Suspended"), ("False", "Newer")]
+                .map(|(ready, reason)| Namespace::of(namespace("a", "std", ready, reason), 0).state);
+        assert_eq!(states, [State::OutOfScope, State::Failing, State::Waiting, State::Failing]);
     }
 
     #[test]
@@ -247,7 +345,7 @@ pub(super) mod tests {
         let mut cluster = Cluster::default();
         cluster.on_binding(Ok(Event::Apply(damaged)));
         cluster.on_binding(Ok(Event::Apply(namespace("b", "std", "False", "OptingOut"))));
-        let states = cluster.namespaces.by_name.values().map(|namespace| namespace.state).collect::<Vec<_>>();
+        let states = cluster.bindings.by_name.values().map(|namespace| namespace.state).collect::<Vec<_>>();
         assert_eq!(states, [State::Failing, State::Leaving]);
     }
 }

@@ -5,6 +5,7 @@ mod history;
 mod homes;
 mod namespace;
 mod namespaces;
+mod operator;
 mod overview;
 mod parts;
 
@@ -129,6 +130,7 @@ impl View<'_> {
                         button #keys type="button" title="Keys" aria-label="Keys" { "?" }
                     }
                     main data-changes={ (self.root) "/changes?" (query) } {
+                        (operator::operator(&self.cluster.processes, up.is_none()))
                         (self.trouble())
                         @if let Some((path, name)) = up { nav { a rel="up" href=(path) { "← " (name) } } }
                         (content)
@@ -145,8 +147,8 @@ impl View<'_> {
 
     /// Why the page may be incomplete.
     fn trouble(&self) -> Markup {
-        let Cluster { classes, namespaces, .. } = self.cluster;
-        let errors = [("namespaceclasses", &classes.error), ("namespaceclassbindings", &namespaces.error)];
+        let Cluster { classes, bindings, labelled, .. } = self.cluster;
+        let errors = [("namespaceclasses", &classes.error), ("namespaceclassbindings", &bindings.error)];
         html! {
             @for (kind, error) in errors {
                 @if let Some(error) = error {
@@ -156,9 +158,15 @@ impl View<'_> {
                     }))
                 }
             }
+            @if let Some(error) = &labelled.error {
+                (callout("unknown", &html! {
+                    strong { "It is unknown whether labelled namespaces lack a binding." }
+                    p { (error) }
+                }))
+            }
             @if !self.cluster.is_complete() && errors.iter().all(|(_, error)| error.is_none()) {
                 (callout("waiting", &html! {
-                    strong { "Reading the cluster: " (number(namespaces.by_name.len())) " namespaces so far." }
+                    strong { "Reading the cluster: " (number(bindings.by_name.len())) " namespaces so far." }
                 }))
             }
         }

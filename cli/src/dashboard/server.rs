@@ -35,6 +35,7 @@ use tokio::time::{sleep, timeout};
 
 use super::access::{Access, guard};
 use super::cluster::Cluster;
+use super::operator::Probe;
 use super::pages::{self, Filter, Page, View};
 use crate::explain::claims::members;
 use crate::explain::{Explanation, look};
@@ -49,6 +50,8 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// How often the page of a namespace is updated without a change of its binding, because its objects and events are not
 /// watched.
 const PERIOD: Duration = Duration::from_secs(10);
+/// How often the state of the operator is read.
+const PROBE_PERIOD: Duration = Duration::from_secs(5);
 
 /// What the handlers share.
 struct App {
@@ -92,9 +95,11 @@ pub(super) async fn serve(
         .layer(from_fn_with_state(access, guard))
         .with_state(Arc::clone(&app));
     let server = async { Ok(axum::serve(listener, router).await?) };
-    let classes = app.follow::<NamespaceClass>(Cluster::on_class);
-    let bindings = app.follow::<NamespaceClassBinding>(Cluster::on_binding);
-    tokio::try_join!(server, classes, bindings)?;
+    let classes = app.follow::<NamespaceClass>(Config::default(), Cluster::on_class);
+    let bindings = app.follow::<NamespaceClassBinding>(Config::default(), Cluster::on_binding);
+    let with_class = Config::default().labels(&format!("{CLASS_LABEL},{CLASS_LABEL}!="));
+    let labelled = app.follow::<Namespace>(with_class, Cluster::on_namespace);
+    tokio::try_join!(server, classes, bindings, labelled, app.probe())?;
     Ok(())
 }
 
@@ -102,15 +107,26 @@ impl App {
     /// Keeps what the pages show of one kind up to date.
     async fn follow<K: Resource<DynamicType = ()>>(
         &self,
+        config: Config,
         on: fn(&mut Cluster, watcher::Result<watcher::Event<DynamicObject>>),
     ) -> Result<()> {
         let api = Api::<DynamicObject>::all_with(self.reader.client.clone(), &ApiResource::erase::<K>(&()));
-        let events = watch_in_pages(api, Config::default().timeout(WATCH_SECONDS));
+        let events = watch_in_pages(api, config.timeout(WATCH_SECONDS));
         pin_mut!(events);
         while let Some(event) = events.next().await {
             self.cluster.send_modify(|cluster| on(cluster, event));
         }
         Err(anyhow!("the watch of {} ended", K::plural(&())))
+    }
+
+    /// Keeps the state of the operator up to date.
+    async fn probe(&self) -> Result<()> {
+        let mut probe = Probe::default();
+        loop {
+            let (processes, settings) = probe.read(self.reader.clone(), &self.operator).await;
+            self.cluster.send_modify(|cluster| cluster.on_operator(processes, settings));
+            sleep(PROBE_PERIOD).await;
+        }
     }
 
     /// Waits for the first list. If it takes too long, the page says that it is not complete.

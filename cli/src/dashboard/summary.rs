@@ -1,7 +1,7 @@
 //! Namespaces by state and reason, and what needs attention first.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::api::conditions;
 use nsclass_shared::text::before_remedy;
@@ -11,7 +11,7 @@ use super::cluster::{Class, Cluster, Namespace, State};
 
 /// How many namespaces have each state, in the order of [`State::ALL`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Counts(pub(super) [usize; 4]);
+pub(super) struct Counts(pub(super) [usize; State::ALL.len()]);
 
 impl Counts {
     pub(super) fn of<'c>(namespaces: impl Iterator<Item = &'c Namespace>) -> Self {
@@ -70,13 +70,14 @@ pub(super) struct Notice<'c> {
 
 /// The conditions of a class that need attention.
 pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Item = Notice<'c>> {
-    // These two repeat the reasons of other conditions.
+    // Several conditions can have one reason.
+    let mut reasons = BTreeSet::new();
     let conditions = class
         .status
         .conditions
         .iter()
         .filter(|it| ![conditions::RECONCILING, conditions::STALLED].contains(&it.type_.as_str()));
-    conditions.filter_map(move |condition| {
+    conditions.filter(move |condition| reasons.insert(&condition.reason)).filter_map(move |condition| {
         let (state, advice) = advice::of_class(&condition.reason, name)?;
         let message = before_remedy(&condition.message, advice.remedy);
         Some(Notice { state, class: name, reason: None, advice, message, namespaces: Vec::new() })
@@ -87,8 +88,8 @@ pub(super) fn of_class<'c>(name: &'c str, class: &'c Class) -> impl Iterator<Ite
 pub(super) fn attention(cluster: &Cluster) -> Vec<Notice<'_>> {
     let mut notices: Vec<Notice<'_>> =
         cluster.classes.by_name.iter().flat_map(|(name, class)| of_class(name, class)).collect();
-    let failing = cluster.namespaces.by_name.values().filter(|namespace| namespace.state == State::Failing);
-    notices.extend(groups(failing).into_iter().filter_map(|group| {
+    let troubled = cluster.namespaces().filter(|namespace| namespace.needs_attention());
+    notices.extend(groups(troubled).into_iter().filter_map(|group| {
         Some(Notice {
             state: group.state,
             class: group.class,
@@ -134,6 +135,6 @@ mod tests {
             [("std", None, 0), ("std", Some("NotOwned"), 2), ("std", Some("QuotaExceeded"), 1), ("other", None, 0)];
         assert_eq!(found, wanted);
         let counts = Counts::of(cluster.of_class("std"));
-        assert_eq!((counts, counts.total()), (Counts([3, 1, 0, 1]), 5));
+        assert_eq!((counts, counts.total()), (Counts([3, 1, 0, 0, 1]), 5));
     }
 }

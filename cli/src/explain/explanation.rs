@@ -10,16 +10,20 @@ use nsclass_shared::class::inputs::InputValue;
 use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
-use nsclass_shared::plan::{Decision, Failure};
+use nsclass_shared::plan::Failure;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::text::first_few;
 use serde_json::{Value, json};
 
 use super::causes;
 use super::claims::Claims;
+use super::entitlements::{self, Quota, Table};
 use super::look::Seen;
+use super::verdicts::{Evidence, Explained};
 use crate::preview::classes::{Classes, class_of};
 use crate::preview::existing::ExistingObjects;
+use crate::preview::grant::Grant;
 use crate::preview::keys::variables;
 
 /// Why a namespace has its objects, and what is wrong with them.
@@ -37,6 +41,8 @@ pub(crate) struct Explanation {
     /// When all objects are removed.
     pub(crate) removal: Option<Timestamp>,
     pub(crate) inputs: Vec<InputValue>,
+    pub(crate) access: Table<Grant>,
+    pub(crate) quotas: Table<Quota>,
     pub(crate) objects: Vec<Explained>,
     pub(crate) exceptions: Vec<Exception>,
     /// What the operator could not do now.
@@ -49,27 +55,14 @@ pub(crate) struct Explanation {
     pub(crate) notes: Vec<String>,
 }
 
-/// An object of the namespace's class.
-pub(crate) struct Explained {
-    pub(crate) identity: ObjectIdentity,
-    /// The class that it is from. It can be an included one, and is empty if the user cannot see it.
-    pub(crate) class: String,
-    /// What is not as it should be.
-    pub(crate) faults: Vec<String>,
-    /// Other managers that write fields of it.
-    pub(crate) others: Vec<String>,
-    /// Why it is kept, if the class as rendered does not have it.
-    pub(crate) kept_because: Option<&'static str>,
-    pub(crate) is_leaving: bool,
-}
-
 impl Explanation {
     /// For programs. It is complete if the user may see the namespace, its binding and the classes.
     pub(super) fn data(&self, is_complete: bool) -> Value {
-        let object = |Explained { identity, class, faults, others, is_leaving, .. }: &Explained| {
+        let object = |Explained { identity, class, verdict, faults, remarks, others, is_leaving }: &Explained| {
             json!({
                 "group": identity.group, "kind": identity.kind, "name": identity.name, "class": class,
                 "problems": faults, "otherManagers": others, "leaving": is_leaving, "namespace": identity.namespace,
+                "state": verdict, "remarks": remarks,
             })
         };
         let failure = |Failure { object, reason, message }: &Failure| {
@@ -87,7 +80,7 @@ impl Explanation {
         json!({
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
             "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": self.notes,
-            "halt": self.halt, "claims": self.claims, "exceptions": self.exceptions,
+            "halt": self.halt, "claims": self.claims, "exceptions": self.exceptions, "access": self.access, "quotas": self.quotas,
             "inputs": self.inputs.iter().map(input).collect::<Value>(),
             "objects": self.objects.iter().map(object).collect::<Value>(),
             "failures": self.failures.iter().map(failure).collect::<Value>(),
@@ -97,9 +90,22 @@ impl Explanation {
 
     /// Whether the API server does not know the kind or a field of an item.
     pub(super) fn has_wrong_item(&self) -> bool {
-        let mut reasons =
-            self.failures.iter().map(|it| it.reason.as_str()).chain(self.ready.iter().map(|it| &*it.reason));
-        reasons.any(|it| it == Reason::KindNotFound.as_str() || it == Reason::InvalidManifest.as_str())
+        self.reasons().any(|it| it == Reason::KindNotFound.as_str() || it == Reason::InvalidManifest.as_str())
+    }
+
+    /// The events that do not repeat a current failure.
+    pub(crate) fn other_events(&self) -> Vec<&Event> {
+        let is_repeated = |event: &Event| self.reasons().any(|reason| event.reason.as_deref() == Some(reason));
+        self.events.iter().filter(|event| !is_repeated(event)).collect()
+    }
+
+    fn reasons(&self) -> impl Iterator<Item = &str> {
+        self.failures.iter().map(|it| it.reason.as_str()).chain(self.ready.iter().map(|it| &*it.reason))
+    }
+
+    /// Whether it requests a class, or still has objects of one.
+    pub(crate) fn has_class(&self) -> bool {
+        self.class_name.is_some() || !self.objects.is_empty()
     }
 
     /// Whether everything is as it should be.
@@ -116,7 +122,19 @@ impl Explanation {
 impl Seen {
     /// Compares what there is with what the operator would do now, if it ran.
     pub(crate) fn explain(self, classes: &Classes<'_>) -> Explanation {
-        let Self { name, namespace, binding, home, objects: found, events, is_earlier, halt, missing } = self;
+        let Self {
+            name,
+            namespace,
+            binding,
+            home,
+            objects: found,
+            excepted,
+            unlisted,
+            events,
+            is_earlier,
+            halt,
+            missing,
+        } = self;
         let labelled = namespace.as_ref().map(|namespace| classes.labelled(namespace));
         let is_known = |it: &&WatchedNamespace| {
             missing.is_empty() && (!is_earlier || class_of(it).is_some_and(|it| classes.has_history(it)))
@@ -125,6 +143,7 @@ impl Seen {
             .as_deref()
             .filter(is_known)
             .map(|it| classes.simulation(it, binding.as_ref()).run(&ExistingObjects::new()));
+        let is_known = simulation.is_some();
         let next = simulation.as_ref().and_then(|simulation| simulation.binding()).or(binding.as_ref());
         let exceptions = next.and_then(|it| it.status.as_ref()).map(|it| it.exceptions.clone()).unwrap_or_default();
         let (changes, failures, waiting, decisions) =
@@ -138,7 +157,7 @@ impl Seen {
         let from = |object: &ObjectIdentity, class: Option<&str>| {
             let is_requested = class.is_none() || class == requested.map(|(class, _)| class);
             let part = parts.get(object).filter(|_| is_requested);
-            part.map_or(class.unwrap_or_default(), String::as_str).to_owned()
+            part.map_or(class.or(requested.map(|(class, _)| class)).unwrap_or_default(), String::as_str).to_owned()
         };
         let seen = namespace.as_ref().filter(|_| missing.is_empty());
         let unbound = seen.filter(|_| binding.is_none()).and_then(|it| causes::unbound(it, classes));
@@ -149,43 +168,36 @@ impl Seen {
         // While the operator writes nothing, an object can differ from its manifest without any admission.
         let held = [Reason::Suspended, Reason::LicenceRequired, Reason::OutOfScope];
         let is_held = binding.as_ref().is_some_and(|it| NamespaceSummary::of(it).says(&held));
-        if let Some((version, namespace)) = version.filter(|(_, namespace)| is_known(namespace) && !is_held) {
-            for found in found.iter().filter(|found| !changes.contains_key(&found.object.identity)) {
-                let origin = classes.origin(&version, namespace, &found.object.identity);
-                notes.extend(origin.and_then(|origin| found.changed_by_admission(&origin.manifest)));
-            }
-        }
-        let mut objects: Vec<Explained> = Vec::new();
-        for found in &found {
-            let identity = found.object.identity.clone();
-            let decision = decisions.get(&identity).copied();
-            let (leaves, stays) = (decision.filter(|it| it.fate().leaves()), decision.filter(|it| !it.fate().leaves()));
-            objects.push(Explained {
-                class: from(&identity, found.class()),
-                faults: found
-                    .states(&name, &changes, leaves)
-                    .into_iter()
-                    .chain(found.unserved_version(&waiting))
-                    .collect(),
-                others: found.others(),
-                kept_because: stays.map(Decision::reason),
-                is_leaving: found.is_leaving(&changes),
-                identity,
-            });
-        }
-        for identity in changes.into_keys().filter(|object| !found.iter().any(|it| it.object.identity == *object)) {
-            let faults = vec!["not applied yet".to_owned()];
-            let class = from(&identity, None);
-            objects.push(Explained {
-                identity,
-                class,
-                faults,
-                others: Vec::new(),
-                kept_because: None,
-                is_leaving: false,
-            });
-        }
         let status = binding.as_ref().and_then(|binding| binding.status.as_ref());
+        let evidence = Evidence {
+            namespace: &name,
+            status,
+            is_known,
+            is_held,
+            changes: &changes,
+            decisions: &decisions,
+            waiting: &waiting,
+            failures: &failures,
+        };
+        let mut objects = Vec::new();
+        for found in &found {
+            let identity = &found.object.identity;
+            let mut difference = None;
+            if let Some((version, namespace)) = &version
+                && is_known
+                && !is_held
+                && !changes.contains_key(identity)
+                && let Some(origin) = classes.origin(version, namespace, identity)
+            {
+                notes.extend(found.changed_by_admission(&origin.manifest));
+                let paths = found.differences(&origin.manifest);
+                difference =
+                    (!paths.is_empty()).then(|| format!("it differs from its class in {}", first_few(paths, ", ")));
+            }
+            objects.push(evidence.existing(found, from(identity, found.class()), difference));
+        }
+        objects.extend(evidence.absent(&found, |object| from(object, None)));
+        let in_effect: Vec<_> = found.into_iter().chain(excepted).collect();
         Explanation {
             name,
             class: namespace.as_ref().map(choice),
@@ -195,6 +207,8 @@ impl Seen {
             halt,
             removal: binding.as_ref().and_then(|it| Some(it.leaves_at()?).max(status?.waits_until())),
             inputs: inputs.unwrap_or_default(),
+            access: entitlements::access(&in_effect, &unlisted),
+            quotas: entitlements::quotas(&in_effect, &unlisted),
             objects,
             exceptions,
             failures,

@@ -9,6 +9,7 @@ use kube::Api;
 use kube::api::{DynamicObject, ListParams};
 use nsclass_shared::api::{ClassStatus, NamespaceClassBinding};
 use nsclass_shared::claims::Home;
+use nsclass_shared::identity::GroupKind;
 use nsclass_shared::names::REPORTING_CONTROLLER;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::url_segment;
@@ -27,6 +28,9 @@ pub(crate) struct Seen {
     pub(super) binding: Option<Arc<NamespaceClassBinding>>,
     pub(super) home: Option<Home>,
     pub(super) objects: Vec<Found>,
+    pub(super) excepted: Vec<Found>,
+    /// The kinds in which the user cannot look for objects.
+    pub(super) unlisted: Vec<GroupKind>,
     pub(super) events: Vec<Event>,
     /// Whether the rollout of the class has not reached the namespace yet, so that it keeps an earlier revision.
     pub(super) is_earlier: bool,
@@ -51,11 +55,16 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
             allowed(Err(error), &mut missing, "list namespaceclasses.nsclass.io")?.unwrap_or_default()
         }
     };
-    let objects = match &binding {
-        Some(Some(binding)) => objects::recorded(reader, binding).await?,
-        Some(None) => Vec::new(),
+    let (objects, unlisted) = match &binding {
+        Some(Some(binding)) => (objects::recorded(reader, binding).await?, Vec::new()),
+        Some(None) => (Vec::new(), Vec::new()),
         None => objects::labelled(reader, name).await?,
     };
+    let mut excepted = match &namespace {
+        Some(namespace) => objects::excepted(reader, namespace).await?,
+        None => Vec::new(),
+    };
+    excepted.retain(|found| objects.iter().all(|other| other.object.identity != found.object.identity));
     let home = match super::claims::read(&reader.client, namespace.as_ref()).await {
         Ok(home) => home,
         Err(error) => allowed(Err(error.downcast()?), &mut missing, "list namespaces and namespaceclaims.nsclass.io")?,
@@ -77,7 +86,22 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
         });
     let binding = binding.flatten().map(Arc::new);
     let halt = classes.values().find_map(|class| super::causes::halt(name, class));
-    Ok((Seen { name: name.to_owned(), namespace, binding, home, objects, events, is_earlier, halt, missing }, classes))
+    Ok((
+        Seen {
+            name: name.to_owned(),
+            namespace,
+            binding,
+            home,
+            objects,
+            excepted,
+            unlisted,
+            events,
+            is_earlier,
+            halt,
+            missing,
+        },
+        classes,
+    ))
 }
 
 /// The answer, or nothing if the user lacks a permission, which is noted.

@@ -1,6 +1,7 @@
 //! The objects of a namespace's class: their state, and where their fields come from.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use anyhow::Result;
 use futures::{StreamExt, stream};
@@ -9,11 +10,12 @@ use kube::discovery::{Discovery, Scope, verbs};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{InventoryEntry, NamespaceClassBinding};
 use nsclass_shared::class::path::{FieldPath, Step};
+use nsclass_shared::class::rights::RBAC_GROUP;
 use nsclass_shared::class::schema::nearest;
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
-use nsclass_shared::names::{OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
+use nsclass_shared::names::{EXCEPT_ANNOTATION, OBJECT_CLASS_LABEL, OBJECT_NAMESPACE_LABEL};
 use nsclass_shared::plan::fields::paths;
-use nsclass_shared::plan::{Decision, Fate, Held, LiveObject, ObjectRef, Ownership, Waiting, altered};
+use nsclass_shared::plan::{Decision, Exceptions, Fate, Held, LiveObject, ObjectRef, Ownership, Waiting, altered};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::WatchedNamespace;
@@ -37,59 +39,101 @@ pub(super) struct Found {
     /// Its inventory entry, if the user can see the binding.
     entry: Option<InventoryEntry>,
     /// The live object, or why it is not there.
-    live: Result<LiveObject, String>,
+    live: Result<LiveObject, Missing>,
+}
+
+enum Missing {
+    Kind,
+    Object,
+    Unreadable(String),
+}
+
+impl fmt::Display for Missing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Kind => f.write_str("the API server does not serve its kind"),
+            Self::Object => f.write_str("it does not exist"),
+            Self::Unreadable(why) => write!(f, "it cannot be read: {why}"),
+        }
+    }
+}
+
+fn with_content(object: &DynamicObject) -> LiveObject {
+    LiveObject { whole: json!(object), ..live(&object.metadata) }
 }
 
 /// Reads the objects that a binding records.
 pub(super) async fn recorded(reader: &Reader, binding: &NamespaceClassBinding) -> Result<Vec<Found>> {
     let entries = binding.status.iter().flat_map(|status| status.inventory.clone());
-    let read = entries.map(async |entry| {
-        let object = ObjectRef { identity: entry.identity(), version: entry.version.clone() };
-        let resource = reader.kinds.resource_in_any_version(&object.gvk()).await?;
-        let live = match &resource {
-            None => Err("the API server does not serve its kind".to_owned()),
-            Some(resource) => {
-                let api = api(reader, object.identity.namespace.as_deref(), resource);
-                match with_managers(&reader.client, &api, &object.identity.name).await {
-                    Ok(found) => Ok(LiveObject { whole: found.data, ..live(&found.metadata) }),
-                    Err(kube::Error::Api(status)) if status.code == 404 => Err("it does not exist".to_owned()),
-                    Err(error) => Err(format!("it cannot be read: {}", sentence(&error))),
-                }
-            }
-        };
-        anyhow::Ok(Found { object, resource, entry: Some(entry), live })
+    let all = entries.map(|entry| {
+        read(reader, ObjectRef { identity: entry.identity(), version: entry.version.clone() }, Some(entry))
     });
-    stream::iter(read).buffered(AT_ONCE).collect::<Vec<_>>().await.into_iter().collect()
+    stream::iter(all).buffered(AT_ONCE).collect::<Vec<_>>().await.into_iter().collect()
 }
 
-/// Finds the objects in a namespace by their labels, for users who cannot see its binding.
-pub(super) async fn labelled(reader: &Reader, namespace: &str) -> Result<Vec<Found>> {
+/// Reads the role bindings and quotas that are exceptions. The binding no longer records them, but they are still in effect.
+pub(super) async fn excepted(reader: &Reader, namespace: &WatchedNamespace) -> Result<Vec<Found>> {
+    let exceptions = Exceptions::of(namespace.labels(), namespace.annotations());
+    let entries = namespace.annotations().get(EXCEPT_ANNOTATION).into_iter().flat_map(|text| text.split([',', '\n']));
+    let names: BTreeSet<&str> = entries.filter_map(|entry| Some(entry.trim().split_once('/')?.1)).collect();
+    let home = namespace.metadata.name.as_deref();
+    let mut found = Vec::new();
+    for (group, kind, place) in
+        [(RBAC_GROUP, "RoleBinding", home), (RBAC_GROUP, "ClusterRoleBinding", None), ("", "ResourceQuota", home)]
+    {
+        let kind = GroupKind { group: group.to_owned(), kind: kind.to_owned() };
+        for name in names.iter().filter(|name| exceptions.covers(&kind, name)) {
+            let object = ObjectRef { identity: ObjectIdentity::new(&kind, place, name), version: "v1".to_owned() };
+            found.push(read(reader, object, None).await?);
+        }
+    }
+    Ok(found)
+}
+
+async fn read(reader: &Reader, object: ObjectRef, entry: Option<InventoryEntry>) -> Result<Found> {
+    let resource = reader.kinds.resource_in_any_version(&object.gvk()).await?;
+    let live = match &resource {
+        None => Err(Missing::Kind),
+        Some(resource) => {
+            let api = api(reader, object.identity.namespace.as_deref(), resource);
+            match with_managers(&reader.client, &api, &object.identity.name).await {
+                Ok(found) => Ok(with_content(&found)),
+                Err(kube::Error::Api(status)) if status.code == 404 => Err(Missing::Object),
+                Err(error) => Err(Missing::Unreadable(sentence(&error))),
+            }
+        }
+    };
+    Ok(Found { object, resource, entry, live })
+}
+
+/// Finds the objects in a namespace by their labels, for users who cannot see its binding. Also returns the kinds that they cannot read.
+pub(super) async fn labelled(reader: &Reader, namespace: &str) -> Result<(Vec<Found>, Vec<GroupKind>)> {
     let discovery = Discovery::new(reader.client.clone()).run_aggregated().await?;
     let kinds = discovery.groups().flat_map(kube::discovery::ApiGroup::recommended_resources);
     let kinds = kinds.filter(|(_, can)| can.scope == Scope::Namespaced && can.supports_operation(verbs::LIST));
     let ours = ListParams::default().labels(&format!("{OBJECT_NAMESPACE_LABEL}={namespace}"));
     let lists = kinds.map(async |(resource, _)| {
         let api = api(reader, Some(namespace), &resource);
-        // Kinds that the user cannot list are skipped.
-        let names = api.list_metadata(&ours).await.map(|list| list.items).unwrap_or_default();
+        let kind = GroupKind { group: resource.group.clone(), kind: resource.kind.clone() };
+        let Ok(names) = api.list_metadata(&ours).await else { return Err(kind) };
         let mut found = Vec::new();
         for name in names.iter().map(ResourceExt::name_any) {
-            let Ok(object) = with_managers(&reader.client, &api, &name).await else { continue };
-            let kind = GroupKind { group: resource.group.clone(), kind: resource.kind.clone() };
+            let Ok(object) = with_managers(&reader.client, &api, &name).await else { return Err(kind) };
             let identity = ObjectIdentity::new(&kind, Some(namespace), &name);
-            let live = live(&object.metadata);
+            let live = with_content(&object);
             // Other controllers copy labels to their own objects.
             if live.ownership(&identity, namespace, "") == Ownership::Ours {
                 let object = ObjectRef { identity, version: resource.version.clone() };
                 found.push(Found { object, resource: Some(resource.clone()), entry: None, live: Ok(live) });
             }
         }
-        found
+        Ok(found)
     });
-    let lists: Vec<Vec<Found>> = stream::iter(lists).buffer_unordered(AT_ONCE).collect().await;
-    let mut found: Vec<Found> = lists.into_iter().flatten().collect();
+    let lists: Vec<Result<Vec<Found>, GroupKind>> = stream::iter(lists).buffer_unordered(AT_ONCE).collect().await;
+    let unlisted = lists.iter().filter_map(|list| list.as_ref().err().cloned()).collect();
+    let mut found: Vec<Found> = lists.into_iter().flatten().flatten().collect();
     found.sort_by(|a, b| a.object.cmp(&b.object));
-    Ok(found)
+    Ok((found, unlisted))
 }
 
 fn api(reader: &Reader, namespace: Option<&str>, resource: &ApiResource) -> Api<DynamicObject> {
@@ -124,6 +168,23 @@ pub(super) fn like(objects: &[Found], text: &str) -> Option<String> {
 }
 
 impl Found {
+    /// The whole live object. It can be a Secret.
+    pub(super) fn content(&self) -> Option<&Value> {
+        self.live.as_ref().ok().map(|live| &live.whole)
+    }
+
+    pub(super) fn is_unreadable(&self) -> bool {
+        matches!(self.live, Err(Missing::Unreadable(_)))
+    }
+
+    /// The paths, and never the values, in which it differs from its manifest.
+    pub(super) fn differences(&self, manifest: &Value) -> Vec<String> {
+        let mut changed = self.content().map(|content| altered(manifest, content)).unwrap_or_default();
+        // The API server does not store the first, and the second keeps the entries of others.
+        changed.retain(|path| ![".stringData", ".imagePullSecrets"].iter().any(|field| path.starts_with(field)));
+        changed
+    }
+
     /// What is not as it should be. `changes` is what the operator would do now.
     pub(super) fn states(
         &self,
@@ -133,7 +194,7 @@ impl Found {
     ) -> Vec<String> {
         let mut states = Vec::new();
         match &self.live {
-            Err(why) => states.push(why.clone()),
+            Err(why) => states.push(why.to_string()),
             Ok(live) => {
                 if live.deleting_since.is_some() {
                     states
@@ -188,13 +249,12 @@ impl Found {
 
     /// A note if values of its manifest are not stored, although the operator was the last to write them.
     pub(super) fn changed_by_admission(&self, manifest: &Value) -> Option<String> {
-        let live = self.live.as_ref().ok().filter(|live| !live.whole.is_null())?;
-        let (own, mut changed) = (paths(&live.own.read(), usize::MAX), altered(manifest, &live.whole));
+        let live = self.live.as_ref().ok()?;
+        let own = paths(&live.own.read(), usize::MAX);
+        let mut changed = self.differences(manifest);
         changed.retain(|path| {
             let field = path.split('[').next().unwrap_or(path);
-            // The API server does not store the first, and the second keeps the entries of others.
-            let is_stored = ![".stringData", ".imagePullSecrets"].iter().any(|it| field.starts_with(it));
-            is_stored && own.contains(field) && !live.others_own(field)
+            own.contains(field) && !live.others_own(field)
         });
         let object = self.object.identity.readable();
         (!changed.is_empty()).then(|| format!("{object}: admission has changed {}", first_few(changed, ", ")))
@@ -228,7 +288,9 @@ pub(super) fn fields(
             let mut all = Vec::new();
             leaves(&origin.manifest, &mut FieldPath::default(), &mut all);
             for (path, value) in all {
-                let template = origin.template(&path);
+                let is_secret = identity.group_kind().is("", "Secret")
+                    && ["data", "stringData"].iter().any(|field| path.to_string().starts_with(field));
+                let (value, template) = if is_secret { (&json!("***"), None) } else { (value, origin.template(&path)) };
                 fields.push(json!({ "path": path.to_string(), "value": value, "template": template }));
                 let from = template.map(|template| format!("   from {template}"));
                 out.line(format!("  {path}: {value}{}", out.paint(Style::Quiet, &from.unwrap_or_default())))?;

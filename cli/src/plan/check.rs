@@ -19,9 +19,9 @@ use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::first_few;
 use serde_json::{Value, json};
 
-use super::bind::Controller;
 use super::effect::Effect;
 use super::report::{self, Group, Report};
+use super::rights::Controller;
 use super::{CHECKED_AT_ONCE, Check, Cluster, Edit};
 use crate::cluster::with_managers;
 use crate::output::progress;

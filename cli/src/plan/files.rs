@@ -22,7 +22,8 @@ use crate::preview::items::BlockedItem;
 pub(super) struct Files {
     classes: BTreeMap<String, Document>,
     namespaces: BTreeMap<String, Document>,
-    pub(super) cluster_roles: Vec<Value>,
+    /// Roles and role bindings.
+    pub(super) rbac: Vec<Value>,
     /// The number of other documents, by kind.
     pub(super) skipped: BTreeMap<String, usize>,
 }
@@ -46,7 +47,7 @@ impl Files {
             object["apiVersion"].as_str().is_some_and(|it| it.split('/').next() == Some(GROUP))
                 && !kinds.iter().any(|kind| object["kind"] == **kind)
         };
-        let (mut classes, mut cluster_roles, mut errors) = (BTreeMap::new(), Vec::new(), Vec::new());
+        let (mut classes, mut rbac, mut errors) = (BTreeMap::new(), Vec::new(), Vec::new());
         let (mut namespaces, mut skipped) = (BTreeMap::new(), BTreeMap::new());
         for document in input::read(paths, recursion)? {
             let Some(kind) = document.value["kind"].as_str().map(str::to_owned) else { continue };
@@ -57,7 +58,11 @@ impl Files {
             } else if document.is_namespace() {
                 &mut namespaces
             } else {
-                cluster_roles.extend((kind == "ClusterRole").then_some(document.value));
+                rbac.extend(
+                    ["ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding"]
+                        .contains(&&*kind)
+                        .then_some(document.value),
+                );
                 *skipped.entry(kind).or_default() += 1;
                 continue;
             };
@@ -68,7 +73,7 @@ impl Files {
         ensure!(errors.is_empty(), "{}", errors.join("\nerror: "));
         let has_some = paths.is_empty() || !(classes.is_empty() && namespaces.is_empty());
         ensure!(has_some, "there is no NamespaceClass in {}, and no Namespace", input::all_shown(paths));
-        Ok(Self { classes, namespaces, cluster_roles, skipped })
+        Ok(Self { classes, namespaces, rbac, skipped })
     }
 
     pub(super) fn namespaces(&self) -> Result<Vec<WatchedNamespace>> {

@@ -120,7 +120,8 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
         let kinds =
             few(report.skipped.iter().map(|(kind, count)| format!("{count} {}", text(kind))), most_entries, ", ");
         let count = counted(report.skipped.values().sum::<usize>(), "document");
-        lines.push(format!("Skipped, because a plan reads only classes and namespaces: {count} ({kinds})\n"));
+        lines
+            .push(format!("Skipped, because a plan shows only changes of classes and namespaces: {count} ({kinds})\n"));
     }
     if let Some(Asked { asked, not_asked }) = report.check.as_ref().filter(|check| !check.asked.is_empty()) {
         let others = (*not_asked > 0).then(|| format!(" Not asked: {}; use --check=all.", namespaces(*not_asked)));

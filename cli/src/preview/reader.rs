@@ -186,7 +186,7 @@ impl Reader {
     }
 
     /// The configuration of the operator.
-    async fn settings(&mut self, operator: &Operator) -> Result<Settings> {
+    pub(crate) async fn settings(&mut self, operator: &Operator) -> Result<Settings> {
         let Operator { installation, config } = operator;
         if let Some(path) = config {
             return input::settings(path);

@@ -26,7 +26,10 @@ impl KnownRoles {
                 sentence(&*error)
             ));
         });
-        let written = in_files.iter().filter_map(|role| role["metadata"]["name"].as_str().map(str::to_owned));
+        let written = in_files
+            .iter()
+            .filter(|object| object["kind"] == "ClusterRole")
+            .filter_map(|role| role["metadata"]["name"].as_str().map(str::to_owned));
         Self(listed.ok().map(|all| Arc::new(all.iter().map(ResourceExt::name_any).chain(written).collect())))
     }
 

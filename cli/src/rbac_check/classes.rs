@@ -22,7 +22,7 @@ pub(super) struct Class {
 }
 
 impl Class {
-    fn of(name: &str, spec: Value) -> Result<Self> {
+    pub(super) fn of(name: &str, spec: Value) -> Result<Self> {
         let read = ReadClass::of_value(name, spec).with_context(|| format!("class {name}"))?;
         Ok(Self { name: name.to_owned(), compiled: read.compiled })
     }

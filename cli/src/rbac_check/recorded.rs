@@ -10,24 +10,25 @@ use nsclass_shared::identity::Gvk;
 
 use super::holder::Holder;
 use super::kinds::Resources;
-use super::{RbacCheck, Requirement, Verdict};
+use super::{Requirement, Verdict};
 use crate::output::print_warning;
 use crate::preview::reader::Reader;
 
 /// What it takes to watch an object, and to delete or release it.
 const VERBS: [Verb; 5] = [Verb::Get, Verb::List, Verb::Watch, Verb::Patch, Verb::Delete];
 
-/// Adds the missing permissions to the verdict of each class. Without files, a class that is gone gets a verdict too.
+/// Adds the missing permissions to the verdict of each class. With `of_all_classes`, a class that is gone gets a verdict too.
 pub(super) async fn add(
     verdicts: &mut Vec<Verdict>,
-    command: &RbacCheck,
+    instance: &str,
+    of_all_classes: bool,
     client: &Client,
     resources: &Resources,
     holder: &Holder,
 ) -> Result<()> {
     let of_classes: Vec<Spelled> = verdicts.iter().flat_map(|it| &it.requirements).map(|it| it.right.clone()).collect();
-    for (gvk, mut classes) in kinds(client, &command.instance).await {
-        classes.retain(|class| command.files.is_empty() || verdicts.iter().any(|it| it.class == *class));
+    for (gvk, mut classes) in kinds(client, instance).await {
+        classes.retain(|class| of_all_classes || verdicts.iter().any(|it| it.class == *class));
         let Some(resource) = resources.find(&gvk).await.ok().flatten().filter(|_| !classes.is_empty()) else {
             continue;
         };

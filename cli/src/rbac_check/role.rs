@@ -148,13 +148,18 @@ fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
     let mut say = |text: String| out.line(crate::escape::comment(&format!("class {}: {text}", verdict.class)));
     for kind in &verdict.unknown {
         say(format!(
-            "the kind {kind} is unknown, so its permissions cannot be checked; install its definition, or \
+            "the kind {kind} is unknown, so its permissions cannot be checked; install its CRD, or \
              pass --api-resources"
         ))?;
     }
     if verdict.is_fine() {
         return say("no permissions are missing".to_owned());
     }
+    missing(verdict).into_iter().try_for_each(say)
+}
+
+/// A sentence for each resource on which the controller lacks a permission.
+pub(super) fn missing(verdict: &Verdict) -> Vec<String> {
     let mut missing: BTreeMap<String, Missing<'_>> = BTreeMap::new();
     for requirement in verdict.requirements.iter().filter(|requirement| !requirement.is_granted) {
         let Spelled { group, resource, namespace, name, .. } = &requirement.right;
@@ -169,10 +174,9 @@ fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
             }
         }
     }
-    for (resource, Missing { verbs, items }) in missing {
-        let line = format!("the controller cannot {} {resource}", verbs.join(", "));
+    let sentence = |(resource, Missing { verbs, items })| {
         let purpose = if items.is_empty() { "spec.namespaceSelector".to_owned() } else { items.join(", ") };
-        say(format!("{line}, which is needed for {purpose}"))?;
-    }
-    Ok(())
+        format!("the controller cannot {} {resource}, which is needed for {purpose}", verbs.join(", "))
+    };
+    missing.into_iter().map(sentence).collect()
 }

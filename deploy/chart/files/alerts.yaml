@@ -1,7 +1,7 @@
 # Alerts for an installation. The chart puts them into a PrometheusRule (metrics.prometheusRule.enabled). For a Prometheus without an
 # operator, add this file to rule_files. The labels namespace and app_kubernetes_io_instance distinguish installations; the ServiceMonitor
 # of the chart adds them. With a single installation, they are not needed. `cargo generate` writes a section in docs/reference/alerts.md for each
-# alert.
+# alert, and the reasons that NsclassNamespacesFailing leaves out.
 groups:
 - name: nsclass
   rules:

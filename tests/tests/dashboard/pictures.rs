@@ -9,8 +9,8 @@ use super::stage::Stage;
 
 /// Each with its page, its size and whether the user prefers dark pages.
 const PICTURES: [(&str, &str, [u32; 2], bool); 2] = [
-    ("dashboard.png", "/", [1120, 780], false),
-    ("dashboard-namespace.png", "/namespaces/payments", [1120, 700], true),
+    ("dashboard.png", "/", [1120, 930], false),
+    ("dashboard-namespace.png", "/namespaces/payments", [1120, 930], true),
 ];
 
 /// With `NSCLASS_PICTURES=DIR`, it writes the pictures to this directory.

@@ -107,6 +107,7 @@ impl Stage {
         });
         let maps: Api<ConfigMap> = Api::namespaced(cp.admin(), OPERATOR_NAMESPACE);
         maps.create(&PostParams::default(), &serde_json::from_value(config)?).await?;
+        webhook_endpoint(cp, true).await?;
         let start = cp.audit().mark().await?;
         let dashboard = Dashboard::start(cp, &Identity::Admin).await?;
         let stage = Self { cp, dashboard, start, _operator: operator };
@@ -161,10 +162,17 @@ impl Stage {
         self.class("baseline", &baseline).await?;
         let about = |data: Value| json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": data });
         let team = json!({ "team": "{{ .Namespace.Labels.team }}" });
+        let inputs =
+            json!({ "admins": { "default": "shop-devs", "description": "The group that administers the namespace" } });
+        let admins = json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "admins" },
+            "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "admin" },
+            "subjects": [{ "kind": "Group", "name": "{{ .Inputs.admins }}" }],
+        });
         let rollout = json!({ "canary": { "matchLabels": { "kubernetes.io/metadata.name": "bill*" } } });
         self.class(
             "team-standard",
-            &json!({ "includes": ["baseline"], "rollout": rollout, "resources": [about(team)] }),
+            &json!({ "includes": ["baseline"], "rollout": rollout, "inputs": inputs, "resources": [about(team), admins] }),
         )
         .await?;
         let sandbox =
@@ -186,6 +194,17 @@ impl Stage {
         api.patch(name, &PatchParams::apply("tests").force(), &Patch::Apply(namespace)).await?;
         Ok(())
     }
+}
+
+/// No pod runs on this control plane, so the test writes what Kubernetes would.
+pub(super) async fn webhook_endpoint(cp: &ControlPlane, is_ready: bool) -> Result<()> {
+    let labels = json!({ "kubernetes.io/service-name": "nsclass-webhook" });
+    let slice = json!({
+        "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "FQDN",
+        "metadata": { "name": "webhook", "namespace": OPERATOR_NAMESPACE, "labels": labels },
+        "endpoints": [{ "addresses": ["webhook.localhost"], "conditions": { "ready": is_ready } }],
+    });
+    cp.apply_yaml(&slice.to_string()).await.map(drop)
 }
 
 fn quota(name: &str, pods: &str) -> Value {

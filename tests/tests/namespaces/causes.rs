@@ -1,7 +1,7 @@
 //! `nsclass explain` names each cause, once, and the word that a typo may mean (class.md C81).
 
 use anyhow::{Context, Result, ensure};
-use k8s_openapi::api::core::v1::Namespace;
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
@@ -28,6 +28,74 @@ async fn c81_a_cause_and_its_remedy_are_said_once() -> Result<()> {
     for text in [message, said] {
         let times = ["default/nowhere does not exist", "copied as soon as"].map(|words| text.matches(words).count());
         ensure!(times == [1, 1], "{text}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c81_it_shows_access_and_quotas_and_calls_only_what_follows_its_class_ok() -> Result<()> {
+    let world = Stage::open("c81-facts").await?;
+    world.namespace("hub").create().await?;
+    let metadata = json!({ "name": "source", "namespace": world.name("hub") });
+    world
+        .cp
+        .apply_yaml(
+            &json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": { "a": "1" } }).to_string(),
+        )
+        .await?;
+    let source = format!("{}/source", world.name("hub"));
+    let resources = json!([
+        {
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "readers" },
+            "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view" },
+            "subjects": [{ "kind": "Group", "name": "support" }],
+        },
+        { "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute" }, "spec": { "hard": { "pods": "7" } } },
+        { "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "login" }, "stringData": { "word": "opens-sesame" } },
+        config_map("about", &json!({ "team": "{{ .Namespace.Labels.team }}" })),
+        { "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "copy", "annotations": { "nsclass.io/from": source } } },
+        config_map("loose", &json!({ "level": "info" })),
+    ]);
+    world.class("std", json!({ "drift": "Ignore", "resources": resources })).await?;
+    world.namespace("pay").of_class("std").label("team", "blue").create().await?;
+    world.ready("pay", "std").await?;
+    let name = world.name("pay");
+    let maps = Api::<ConfigMap>::namespaced(world.cp.admin(), &name);
+    maps.patch("loose", &PatchParams::default(), &Patch::Merge(json!({ "data": { "level": "debug" } }))).await?;
+    let said = explained(world.cp, &[&name], 0).await? + &explained(world.cp, &[&name, "secret/login"], 0).await?;
+    says(
+        &said,
+        &[
+            "Group support: ClusterRole view (RoleBinding readers)",
+            "pods: 7",
+            "ok RoleBinding readers",
+            "ok Secret login",
+        ],
+    )?;
+    says(
+        &said,
+        &["ok ConfigMap about", "ok ConfigMap copy", "-- ConfigMap loose", "differs from its class in .data.level"],
+    )?;
+    ensure!(!said.contains("sesame") && !said.contains("b3BlbnM"), "{said}");
+
+    let namespaces = Api::<Namespace>::all(world.cp.admin());
+    maps.patch("copy", &PatchParams::default(), &Patch::Merge(json!({ "data": { "a": "2" } }))).await?;
+    let except = json!({ "nsclass.io/except": "RoleBinding/readers" });
+    for (metadata, reason, marks) in [
+        (
+            json!({ "labels": { "team": null }, "annotations": except }),
+            "RenderFailed",
+            ["!! ConfigMap about", "ok ResourceQuota", "?? ConfigMap copy"],
+        ),
+        (
+            json!({ "annotations": { "nsclass.io/suspend": "true" } }),
+            "Suspended",
+            ["Group support: ClusterRole view", "-- Secret", "-- ResourceQuota"],
+        ),
+    ] {
+        namespaces.patch(&name, &PatchParams::default(), &Patch::Merge(json!({ "metadata": metadata }))).await?;
+        world.not_ready("pay", reason).await?;
+        says(&explained(world.cp, &[&name], 1).await?, &marks)?;
     }
     Ok(())
 }

@@ -191,7 +191,12 @@ async fn c81_explain_shows_objects_fields_and_other_managers() -> Result<()> {
         let (_, said) = nsclass(world.cp, &Identity::user(tenant.clone(), &[]), &["explain", &name]).await?;
         says(
             &said,
-            &["ConfigMap about", "ConfigMap a\n", "with the permission to get namespaceclassbindings.nsclass.io"],
+            &[
+                "ConfigMap about",
+                "?? ConfigMap a\n",
+                "unknown: you cannot read RoleBindings",
+                "with the permission to get namespaceclassbindings.nsclass.io",
+            ],
         )
     })
     .await

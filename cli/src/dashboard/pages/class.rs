@@ -7,10 +7,11 @@ use serde_json::json;
 use super::super::cluster::{Class, Namespace, State};
 use super::super::summary::{Counts, Group, groups, of_class};
 use super::overview::{about, legend};
-use super::parts::{bar, callout, count, icon, number, remedy, row, sentence};
+use super::parts::{bar, callout, capital, count, icon, number, remedy, row, row_with, sentence};
 use super::{Page, View};
 use nsclass_shared::api::conditions;
 use nsclass_shared::api::{ExceptionCounts, get_condition};
+use nsclass_shared::reason::Remark;
 
 /// How many namespaces of a group are shown.
 const MOST: usize = 12;
@@ -23,8 +24,8 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
         @for notice in of_class(name, class) {
             (callout(notice.state.word(), &html! {
                 strong { (sentence(notice.advice.meaning)) }
-                p { (sentence(notice.message)) }
-                (remedy(&notice.advice))
+                p { (capital(notice.message)) }
+                @if !notice.message.contains(" run nsclass ") { (remedy(&notice.advice)) }
             }))
         }
         (rollout(view, name, class))
@@ -32,7 +33,7 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
             h2 { (count(counts.total(), "namespace")) }
             (bar(counts))
             (legend(view, counts, name))
-        } @else {
+        } @else if view.cluster.is_complete() {
             p.soft { "No namespace has this class. To give it to one:" }
             (super::parts::command(&format!("kubectl label namespace NAMESPACE nsclass.io/name={name} --field-manager=nsclass")))
         }
@@ -61,8 +62,11 @@ pub(super) fn heading(view: &View<'_>, name: &str, class: &Class, is_history: bo
 fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
     let said =
         get_condition(&class.status.conditions, conditions::ROLLED_OUT).filter(|_| class.status.rollout.is_some());
-    let (behind, there): (Vec<_>, Vec<_>) =
-        view.cluster.of_class(name).partition(|namespace| view.cluster.is_behind(namespace));
+    let (behind, there): (Vec<_>, Vec<_>) = view
+        .cluster
+        .of_class(name)
+        .filter(|namespace| namespace.state != State::OutOfScope)
+        .partition(|namespace| view.cluster.is_behind(namespace));
     html! {
         @if let Some(said) = said {
             section.rollout {
@@ -72,8 +76,9 @@ fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
                     " have the last revision."
                 }
                 (steps(class))
-                progress max=(there.len() + behind.len()) value=(there.len()) {}
-                p.soft { (sentence(&said.message)) }
+                progress.halted[said.reason == Remark::RolloutHalted.as_str()] max=(there.len() + behind.len()) value=(there.len()) {}
+                // A halt or a pause has its own box above.
+                @if said.reason == Remark::RollingOut.as_str() { p.soft { (sentence(&said.message)) } }
             }
         }
     }
@@ -96,14 +101,14 @@ fn steps(class: &Class) -> Markup {
 
 /// The namespaces that get an edit first.
 fn canaries(view: &View<'_>, class: &str, names: &Result<Vec<String>>) -> Markup {
-    let found = names.iter().flatten().filter_map(|name| view.cluster.namespaces.by_name.get(name));
+    let found = names.iter().flatten().filter_map(|name| view.cluster.namespace(name));
     let namespaces: Vec<&Namespace> = found.filter(|namespace| namespace.class == class).collect();
     html! {
         @if names.is_err() { p.soft { "With the permission to list namespaces, you also see the canaries." } }
         @if !namespaces.is_empty() {
             section.group #canaries {
                 h3 { "Canaries" span.reason { "get an edit first · " (count(namespaces.len(), "namespace")) } }
-                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row(view, namespace)) } }
+                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row_with(view, namespace, "")) } }
             }
         }
     }
@@ -138,7 +143,7 @@ fn exceptions(view: &View<'_>, class: &str) -> Markup {
                     "Exceptions"
                     span.reason { (active) " active · " (unused) " without effect · " (count(namespaces.len(), "namespace")) }
                 }
-                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row(view, namespace)) } }
+                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row_with(view, namespace, "")) } }
                 @if namespaces.len() > MOST {
                     (super::parts::command("kubectl get nscb -o custom-columns='NAME:metadata.name,EXCEPTIONS:status.exceptions[*].object'"))
                 }

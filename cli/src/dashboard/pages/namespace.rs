@@ -1,20 +1,22 @@
-//! A namespace: what is wrong, its objects as a tree, and its last events.
+//! A namespace: what is wrong, its inputs, access and quotas, its objects as a tree, and its last events.
 
 use std::collections::BTreeMap;
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Event;
 use maud::{Markup, html};
+use nsclass_shared::class::inputs::InputValue;
 use nsclass_shared::plan::Failure;
 
-use super::super::advice;
+use super::super::advice::{self, Advice};
 use super::super::cluster::{Namespace, State};
 use super::parts::{badge, callout, command, icon, remedy, sentence, time, without_remedy};
 use super::{Page, View};
-use crate::explain::{Explained, Explanation};
+use crate::explain::entitlements::{Entry, Row, Table};
+use crate::explain::{Explained, Explanation, Verdict};
 
 pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Result<Explanation>) -> Option<Page> {
-    let known = view.cluster.namespaces.by_name.get(name);
+    let known = view.cluster.namespace(name);
     let is_missing =
         |error: &anyhow::Error| matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code == 404);
     let content = match explanation {
@@ -29,7 +31,9 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
         h1 {
             (name)
             @if let Some(namespace) = known {
-                " " (badge(namespace.state))
+                // The binding can be out of date.
+                @let is_refuted = namespace.state == State::Ready && !explanation.as_ref().is_ok_and(Explanation::is_fine);
+                @if !is_refuted { " " (badge(namespace.state)) }
                 @if let Some(at) = namespace.removal { " " small.soft { (time(view, at)) } }
             }
         }
@@ -45,8 +49,9 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
 }
 
 fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>) -> Markup {
-    let Explanation { name, class: choice, revision, ready, objects, failures, events, notes, .. } = explanation;
+    let Explanation { name, class: choice, revision, ready, objects, failures, notes, .. } = explanation;
     let problem = ready.as_ref().filter(|ready| ready.status != "True");
+    let events = explanation.other_events();
     let (state, class) = known.map_or((State::Waiting, ""), |known| (known.state, known.class.as_str()));
     html! {
         p.soft {
@@ -57,20 +62,24 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
         }
         @if let Some(ready) = problem {
             (callout(state.word(), &html! {
-                strong { (sentence(without_remedy(&ready.message, &ready.reason))) }
+                strong { (without_remedy(&ready.message, &ready.reason)) }
                 @if let Some(advice) = advice::of_namespace(&ready.reason, class, name) {
-                    (remedy(&advice))
+                    // This page says all that the command says.
+                    (remedy(&Advice { command: advice.command.filter(|it| !it.starts_with("nsclass explain")), ..advice }))
                 }
             }))
         }
+        (failed(failures, problem.map_or("", |ready| &ready.message)))
+        @if let Some(halt) = &explanation.halt { (callout("failing", &html! { strong { (halt) } })) }
+        @for note in notes { (callout("waiting", &html! { p { (sentence(note)) } })) }
+        (inputs(&explanation.inputs))
+        @if explanation.has_class() { (table(&explanation.access)) (table(&explanation.quotas)) }
         h2 { "Objects" }
         @if objects.is_empty() {
             p.soft { "The namespace has no objects of a class." }
         } @else {
             (tree(view, name, objects))
         }
-        // The condition has the same problems, unless the operator does not run.
-        @if problem.is_none() { @for failure in failures { (failed(failure)) } }
         @if !explanation.exceptions.is_empty() {
             h2 { "Exceptions" }
             @for exception in &explanation.exceptions {
@@ -82,7 +91,38 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
             h2 { "Last events" }
             ol.events { @for event in events.iter().rev() { (self::event(view, event)) } }
         }
-        @for note in notes { (callout("waiting", &html! { p { (sentence(note)) } })) }
+    }
+}
+
+fn inputs(inputs: &[InputValue]) -> Markup {
+    html! {
+        @if !inputs.is_empty() {
+            h2 { "Inputs" }
+            ul.rows.facts {
+                @for InputValue { name, description, value, source, bad, .. } in inputs {
+                    li.row {
+                        (icon(if bad.is_some() { "failing" } else { "ready" }))
+                        strong { (name) }
+                        @if let Some(value) = value { code { (value) } }
+                        span.soft { (description) }
+                        span.kind { (source) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn table<T: Row>(table: &Table<T>) -> Markup {
+    html! {
+        h2 { (T::TITLE) }
+        ul.rows.facts {
+            @for Entry { object, row } in &table.entries {
+                @let (name, value) = row.cells();
+                li.row { strong { (name) } span { (value) } span.kind { (object) } }
+            }
+        }
+        @if let Some(remark) = table.remark() { p.soft { (sentence(&remark)) } }
     }
 }
 
@@ -108,34 +148,41 @@ fn tree(view: &View<'_>, name: &str, objects: &[Explained]) -> Markup {
 }
 
 fn leaf(object: &Explained, home: &str) -> Markup {
-    let Explained { identity, faults, others, is_leaving, .. } = object;
-    let state = match (is_leaving, faults.is_empty()) {
-        (true, _) => State::Leaving,
-        (_, false) => State::Failing,
-        _ => State::Ready,
+    let Explained { identity, verdict, faults, remarks, others, is_leaving, .. } = object;
+    let state = match verdict {
+        _ if *is_leaving => "leaving",
+        Verdict::Ok => "ready",
+        Verdict::Failing => "failing",
+        Verdict::Differs => "differs",
+        Verdict::Unknown => "unknown",
     };
     html! {
         li #{ "object-" (identity) } {
             div.node.object {
-                (icon(state.word()))
+                (icon(state))
                 span.kind { (identity.kind) }
                 strong { (identity.name) (identity.place(home)) }
-                @for fault in faults { p { (sentence(fault)) } }
+                @for fault in faults.iter().chain(remarks) { p { (sentence(fault)) } }
                 @for other in others { p.soft { (other) } }
             }
         }
     }
 }
 
-fn failed(failure: &Failure) -> Markup {
-    let Failure { object, reason, message } = failure;
-    callout(
-        "failing",
-        &html! {
-            strong { @if let Some(object) = object { (object.readable()) ": " } (message) }
-            p.remedy { (sentence(reason.remedy())) }
-        },
-    )
+/// The failures that are not in `said`, as when the operator does not run. Those with the same remedy stand together.
+fn failed(failures: &[Failure], said: &str) -> Markup {
+    let mut by_remedy: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for failure in failures.iter().filter(|failure| !said.contains(&failure.message)) {
+        by_remedy.entry(failure.reason.remedy()).or_default().push(failure.phrase());
+    }
+    html! {
+        @for (remedy, causes) in by_remedy {
+            (callout("failing", &html! {
+                @for cause in causes { div { strong { (cause) } } }
+                @if !said.contains(remedy) { p.remedy { (sentence(remedy)) } }
+            }))
+        }
+    }
 }
 
 fn event(view: &View<'_>, event: &Event) -> Markup {

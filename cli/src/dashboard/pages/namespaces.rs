@@ -46,8 +46,7 @@ impl Filter {
 }
 
 pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
-    let mut found: Vec<&Namespace> =
-        view.cluster.namespaces.by_name.values().filter(|namespace| filter.matches(namespace)).collect();
+    let mut found: Vec<&Namespace> = view.cluster.namespaces().filter(|namespace| filter.matches(namespace)).collect();
     // Those with the text in their own name first, then the urgent ones.
     found.sort_by_key(|it| (!it.summary.namespace.contains(&filter.search), it.state));
     let is_search = !filter.search.is_empty();

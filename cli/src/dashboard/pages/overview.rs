@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::super::cluster::{Class, State};
 use super::super::summary::{Counts, Notice, attention};
-use super::parts::{bar, command, count, icon, number, sentence};
+use super::parts::{bar, command, count, icon, number, sentence, without_remedy};
 use super::{Page, View};
 use nsclass_shared::claims::home_of;
 use nsclass_shared::text::first_few;
@@ -28,10 +28,14 @@ END";
 
 pub(in super::super) fn overview(view: &View<'_>) -> Page {
     let cluster = view.cluster;
-    let all = Counts::of(cluster.namespaces.by_name.values());
+    let all = Counts::of(cluster.namespaces());
     let notices = attention(cluster);
     let content = html! {
-        h1 { (count(all.total(), "namespace")) }
+        @if all.total() == 0 && !cluster.bindings.is_complete {
+            h1 { "Namespaces: unknown" }
+        } @else {
+            h1 { (count(all.total(), "namespace")) }
+        }
         @if all.total() > 0 { (bar(all)) (legend(view, all, "")) }
         @if !notices.is_empty() {
             h2 { "Needs attention" }
@@ -46,11 +50,11 @@ pub(in super::super) fn overview(view: &View<'_>) -> Page {
         } @else if cluster.is_complete() {
             (first_steps())
         }
-        @if cluster.namespaces.by_name.keys().any(|name| home_of(name).is_some()) {
+        @if cluster.bindings.by_name.keys().any(|name| home_of(name).is_some()) {
             h2 { "Claims" }
             p { a data-row href={ (view.home()) "homes" } { "Homes and their budgets" } }
         }
-        @if all.total() == 0 && !cluster.classes.by_name.is_empty() {
+        @if all.total() == 0 && cluster.is_complete() && !cluster.classes.by_name.is_empty() {
             h2 { "Give a namespace a class" }
             p { "A namespace gets the objects of a class with a label. Replace NAMESPACE with the name of yours." }
             @for class in cluster.classes.by_name.keys().take(1) {
@@ -90,7 +94,13 @@ fn row(view: &View<'_>, notice: &Notice<'_>) -> Markup {
                 (icon(state.word()))
                 strong { (sentence(advice.meaning)) }
                 span.soft {
-                    @if reason.is_some() { (first_few(namespaces, ", ")) } @else { (message) }
+                    (first_few(namespaces, ", "))
+                    @match namespaces[..] {
+                        [_] if !message.is_empty() => ": ",
+                        [first, ..] if !message.is_empty() => { ". In " (first) ": " },
+                        _ => {},
+                    }
+                    (without_remedy(message, reason.unwrap_or_default()))
                 }
                 span.class { (class) }
             }
@@ -115,7 +125,7 @@ fn class_row(view: &View<'_>, name: &str, class: &Class) -> Markup {
                     @if class.status.rollout.is_some() { span.waiting { (number(behind)) " to be rolled out" } }
                 }
                 (bar(counts))
-                span.total { (number(counts.total())) }
+                span.total { @if view.cluster.bindings.is_complete { (number(counts.total())) } @else { "unknown" } }
             }
         }
     }

@@ -16,6 +16,8 @@ fn shape(state: &str) -> &'static str {
         "ready" => r#"<path d="M4.5 8.5l2.4 2.4 4.6-5"/>"#,
         "failing" => r#"<path d="M8 4.2v4.4M8 11.2v.3"/>"#,
         "leaving" => r#"<path d="M4.5 8h7M8.7 5.2L11.5 8l-2.8 2.8"/>"#,
+        "out-of-scope" | "differs" => r#"<path d="M5 8h6"/>"#,
+        "unknown" => r#"<path d="M6 6.2a2 2 0 1 1 2 2v.6M8 11.4v.2"/>"#,
         _ => r#"<path d="M8 4.6V8l2.2 1.6"/>"#,
     }
 }
@@ -90,14 +92,18 @@ pub(super) fn command(text: &str) -> Markup {
 
 /// A row for a namespace, with what is wrong there.
 pub(super) fn row(view: &View<'_>, namespace: &Namespace) -> Markup {
-    let name = &namespace.summary.namespace;
     let is_ready = namespace.state == State::Ready;
+    row_with(view, namespace, if is_ready { "" } else { without_remedy(&namespace.message, &namespace.summary.reason) })
+}
+
+pub(super) fn row_with(view: &View<'_>, namespace: &Namespace, text: &str) -> Markup {
+    let name = &namespace.summary.namespace;
     html! {
         li #{ "namespace-" (name) } {
             a.row data-row href=(view.namespace(name)) {
                 (icon(namespace.state.word()))
                 strong { (name) }
-                span.soft { @if !is_ready { (without_remedy(&namespace.message, &namespace.summary.reason)) } }
+                span.soft { (text) }
                 @if let Some(removal) = namespace.removal { (time(view, removal)) }
             }
         }

@@ -147,6 +147,8 @@ async fn missing_roles_and_recorded_objects_count(cp: &ControlPlane, admin: &Pat
         ensure!(plan.stdout()?.contains("the controller may not bind") == is_blocked, "{}", plan.stdout()?);
     }
 
+    the_plan_asks_the_same(cp, admin, file).await?;
+
     let binding = json!({
         "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClassBinding", "metadata": { "name": "pay" },
         "spec": { "namespaceName": "pay", "className": "pruned", "instance": "default" },
@@ -181,4 +183,32 @@ async fn c49_without_a_cluster_the_charts_roles_are_checked() -> Result<()> {
     let (code, said) = check(&nowhere, &["-f", &class, "--roles", &all]).await?;
     ensure!(code == 0, "{code}: {said}");
     Ok(())
+}
+
+async fn the_plan_asks_the_same(cp: &ControlPlane, admin: &Path, file: &str) -> Result<()> {
+    let class = "{ apiVersion: nsclass.io/v1alpha1, kind: NamespaceClass, metadata: { name: budget }, spec: { resources: [\
+        { apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: { name: one }, spec: { minAvailable: 1 } }, \
+        { apiVersion: v1, kind: Secret, metadata: { name: copy, annotations: { nsclass.io/from: pay/source } } }] } }";
+    let plan = |user: &Path| {
+        Program::named("nsclass").args(["plan", "--check", "--fail-on=blocked", "-f", file]).env("KUBECONFIG", user)
+    };
+    fs::write(file, format!("---\n{class}"))?;
+    let remedy = format!("nsclass rbac-check -f {file} | kubectl apply -f -");
+    says(&plan(admin).exits_with(3).await?, &["the controller cannot", "poddisruptionbudgets.policy", &remedy])?;
+
+    let rbac = "apiVersion: rbac.authorization.k8s.io/v1\nmetadata: { name: planner }\nkind: ClusterRole";
+    cp.apply_yaml(&format!(
+        "{rbac}\nrules: [{{ apiGroups: ['*'], resources: ['*'], verbs: [list] }}]\n---\n\
+         {rbac}Binding\nroleRef: {{ kind: ClusterRole, name: planner }}\nsubjects: [{{ kind: User, name: planner }}]"
+    ))
+    .await?;
+    let planner = cp.kubeconfig("planner", &Identity::user("planner", &[]))?;
+    eventually("a user who may not ask gets a note", async || {
+        says(&plan(&planner).exits_with(0).await?, &["the controller's rights are not checked"])
+    })
+    .await?;
+
+    let (_, roles) = check(admin, &["-f", file]).await?;
+    fs::write(file, format!("---\n{class}\n{roles}"))?;
+    plan(admin).exits_with(0).await.map(drop)
 }

@@ -218,8 +218,9 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     },
     Scenario {
         alert: "NsclassNamespacesFailing",
-        about: "namespaces are in progress, opting out and suspended",
+        about: "namespaces are in progress, opting out, out of scope and suspended",
         wrong: &[
+            Is("nsclass_bindings", "pod=\"controller-a\",reason=\"OutOfScope\"", "3x1500"),
             Is("nsclass_bindings", "pod=\"controller-a\",reason=\"Applying\"", "9x1500"),
             Is("nsclass_bindings", "pod=\"controller-a\",reason=\"OptingOut\"", "3x1500"),
             Is("nsclass_bindings", "pod=\"controller-a\",reason=\"Suspended\"", "3x1500"),

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use nsclass_controller::certs::CertsError;
-use nsclass_shared::reason::Reason;
 use nsclass_webhook::failure::Failure;
 
 use crate::guide::anchors;
@@ -54,11 +53,13 @@ fn only_errors_of_the_operator_raise_an_alert() -> Result<()> {
 }
 
 #[test]
-fn the_reasons_that_alerts_exclude_exist() -> Result<()> {
-    for word in matched("NsclassNamespacesFailing", "reason!~")? {
-        let is_one = Reason::ALL.iter().any(|reason| reason.as_str() == word);
-        ensure!(is_one || word == "unknown", "{word} is not a reason");
-    }
+fn only_intended_and_passing_states_of_a_namespace_raise_no_alert() -> Result<()> {
+    let excluded = Vec::from_iter(matched("NsclassNamespacesFailing", "reason!~")?).join(" ");
+    ensure!(
+        excluded
+            == "Applying BindingRecorded LicenceRequired NamespaceTerminating OptingOut OutOfScope Suspended unknown",
+        "{excluded}"
+    );
     Ok(())
 }
 

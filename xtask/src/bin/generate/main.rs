@@ -10,6 +10,7 @@ mod defaults;
 mod guide;
 mod lock;
 mod markdown;
+mod monitoring;
 mod reference;
 mod schemas;
 mod tree;
@@ -43,6 +44,7 @@ const GENERATORS: &[Generator] = &[
     Generator { dir: "deploy/chart/files/policies/optional", files: chart::optional_policies },
     Generator { dir: "deploy/chart/files/rights", files: || Ok(chart::rights()) },
     Generator { dir: "deploy/chart/files", files: chart::webhook_configuration },
+    Generator { dir: "deploy/chart", files: monitoring::files },
     // Rendered from the files above, so it comes last.
     Generator { dir: "deploy", files: chart::manifests },
     Generator { dir: "docs", files: guide::pages },

@@ -1,0 +1,129 @@
+//! An explanation as text for a terminal.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use nsclass_shared::class::inputs::InputValue;
+use nsclass_shared::plan::failure_message;
+
+use super::entitlements::{Entry, Row, Table};
+use super::explanation::Explanation;
+use super::verdicts::{Explained, Verdict};
+use crate::escape::one_line;
+use crate::output::{Output, Style};
+
+pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
+    let Explanation { name, class, revision, ready, removal, failures, notes, .. } = explanation;
+    out.line(out.paint(Style::Strong, &format!("Namespace {name}")))?;
+    if let Some(class) = class {
+        out.line(format!("Class: {class}"))?;
+    }
+    if let Some((revision, is_earlier)) = revision {
+        let until =
+            "an earlier one, until the rollout of the class reaches this namespace (see nsclass rollout status)";
+        out.line(format!("Revision: {revision}, {}", if *is_earlier { until } else { "the latest one" }))?;
+    }
+    // If the failures are all that the binding says, they have their own lines below, each with its remedy.
+    let message =
+        ready.as_ref().map(|ready| &*ready.message).filter(|it| failure_message(failures).as_deref() != Some(it));
+    if let Some(ready) = ready {
+        let style = if ready.status == "True" { Style::Good } else { Style::Bad };
+        let message = message.map(|message| format!(": {}", one_line(message))).unwrap_or_default();
+        out.line(format!("Ready: {} ({}){message}", out.paint(style, &ready.status), ready.reason))?;
+    }
+    if let Some(halt) = &explanation.halt {
+        out.line(format!("{} {}", out.paint(Style::Bad, "!!"), one_line(halt)))?;
+    }
+    if let Some(at) = removal {
+        out.line(format!("The objects are removed at {at:.0}, except those with onDelete: Orphan"))?;
+    }
+    if !explanation.inputs.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Inputs")))?;
+    }
+    for InputValue { name, class, description, value, source, bad, .. } in &explanation.inputs {
+        let mark = if bad.is_none() { out.paint(Style::Good, "ok") } else { out.paint(Style::Bad, "!!") };
+        let value = value.as_ref().map(|value| format!(": {value:?}")).unwrap_or_default();
+        let from = (explanation.class_name.as_ref() != Some(class)).then(|| format!(", for NamespaceClass {class}"));
+        out.line(format!("  {mark} {name}{value} ({source}){}", from.unwrap_or_default()))?;
+        if !description.is_empty() {
+            out.line(format!("       {}", one_line(description.trim())))?;
+        }
+    }
+    if explanation.has_class() {
+        table(&explanation.access, out)?;
+        table(&explanation.quotas, out)?;
+    }
+    objects(explanation, message.unwrap_or_default(), out)?;
+    if !explanation.exceptions.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Exceptions")))?;
+    }
+    for exception in &explanation.exceptions {
+        out.line(format!("  {}: {}", one_line(&exception.object), exception.state.meaning()))?;
+    }
+    if !explanation.claims.lines.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Claims")))?;
+    }
+    let claimed = explanation.claims.namespaces.iter().map(|it| format!("{}: {}", it.name, it.state));
+    for line in explanation.claims.lines.iter().cloned().chain(claimed) {
+        out.line(format!("  {}", one_line(&line)))?;
+    }
+    let events = explanation.other_events();
+    if !events.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Last events")))?;
+    }
+    for event in events {
+        let (reason, message) =
+            (event.reason.as_deref().unwrap_or_default(), event.message.as_deref().unwrap_or_default());
+        out.line(format!("  {reason}: {}", one_line(message)))?;
+    }
+    for note in notes {
+        out.line(format!("\n{}: {}", out.paint(Style::Warning, "Note"), one_line(note)))?;
+    }
+    Ok(())
+}
+
+fn table<T: Row>(table: &Table<T>, out: &mut Output) -> Result<()> {
+    out.line(format!("\n{}", out.paint(Style::Strong, T::TITLE)))?;
+    for Entry { object, row } in &table.entries {
+        let (name, value) = row.cells();
+        out.line(format!("  {}", one_line(&format!("{name}: {value} ({object})"))))?;
+    }
+    if let Some(remark) = table.remark() {
+        out.line(format!("  {}", one_line(&remark)))?;
+    }
+    Ok(())
+}
+
+/// The objects, and the causes and remedies that are not in `said` already.
+fn objects(explanation: &Explanation, said: &str, out: &mut Output) -> Result<()> {
+    out.line(format!("\n{}", out.paint(Style::Strong, "Objects")))?;
+    for Explained { identity, verdict, faults, remarks, others, .. } in &explanation.objects {
+        let mark = match verdict {
+            Verdict::Ok => out.paint(Style::Good, "ok"),
+            Verdict::Failing => out.paint(Style::Bad, "!!"),
+            Verdict::Differs => out.paint(Style::Warning, "--"),
+            Verdict::Unknown => out.paint(Style::Warning, "??"),
+        };
+        out.line(format!("  {mark} {}{}", identity.readable(), identity.place(&explanation.name)))?;
+        for state in faults.iter().chain(remarks).chain(others) {
+            out.line(format!("       {}", one_line(state)))?;
+        }
+    }
+    let mut lines = Vec::new();
+    let mut remedies = BTreeSet::new();
+    for failure in &explanation.failures {
+        let phrase = failure.phrase();
+        let remedy = failure.reason.remedy();
+        let needs_remedy = !said.contains(remedy) && remedies.insert(remedy);
+        if !said.contains(&phrase) {
+            lines.push(format!("  {}", one_line(&phrase)));
+        } else if needs_remedy {
+            lines.push(format!("  {}, as above", failure.reason));
+        }
+        lines.extend(needs_remedy.then(|| format!("    Remedy: {remedy}")));
+    }
+    if !lines.is_empty() {
+        out.line(format!("\n{}\n{}", out.paint(Style::Strong, "Causes"), lines.join("\n")))?;
+    }
+    Ok(())
+}
