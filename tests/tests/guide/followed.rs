@@ -16,9 +16,18 @@ use tokio::process::Command;
 use super::{ROOT, pages};
 
 /// Commands that build the image or need a node for it or for pods. They are skipped.
-const FOR_NODES: [&str; 4] = ["docker ", "kind ", "cargo ", "velero "];
+const FOR_NODES: [&str; 3] = ["docker ", "cargo ", "velero "];
 /// Kinds of configuration files and of other products, which cannot be applied.
 const UNSERVED_KINDS: [&str; 3] = ["AdmissionConfiguration", "Config", "ExternalSecret"];
+/// Stand-ins for the programs that need a container engine; they note their calls. Helm is real, but runs no hook and waits for no pod.
+const LOCAL_STAND_INS: &str = r#"
+mkdir bin
+write() { printf '#!/usr/bin/env bash\n%s\n' "$2" >bin/$1; chmod +x bin/$1; }
+write docker 'echo "$*" >>calls'
+write kind 'if [ $1 = get ]; then echo dev; else echo "$*" >>calls; fi'
+write minikube 'if [ $1 = status ]; then [ $3 = minikube ]; else echo "$*" >>calls; fi'
+write helm "$(type -P helm)"' "${@/--wait/--no-hooks}"'
+"#;
 
 #[tokio::test]
 async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -> Result<()> {
@@ -49,9 +58,36 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
 }
 
 #[tokio::test]
-async fn the_commands_for_an_install_without_a_registry_work() -> Result<()> {
+async fn deploy_local_installs_a_new_image_each_time_and_only_in_kind_or_minikube() -> Result<()> {
     let cp = ControlPlane::start(Options::default()).await?;
-    Reader::at(&cp).await?.follow("install.md", "## In kind or minikube").await
+    let reader = Reader::at(&cp).await?;
+    program::path("deploy-local".to_owned()).await?;
+    reader.run(LOCAL_STAND_INS).await?;
+    let deploy = async |context: &str| {
+        let choose = format!("kubectl config rename-context $(kubectl config current-context) {context} >&2");
+        reader
+            .run(&format!("{choose}\n: >calls\nPATH=$PWD/bin:$PATH deploy-local 2>&1 || echo refused\ncat calls"))
+            .await
+    };
+    for context in ["production", "kind-other"] {
+        let said = deploy(context).await?;
+        ensure!(said.contains("is not a running cluster") && said.ends_with("refused\n"), "{said}");
+    }
+    let mut images = Vec::new();
+    for (context, load) in [("kind-dev", "load docker-image --name dev"), ("minikube", "image load --profile minikube")]
+    {
+        let said = deploy(context).await?;
+        ensure!(!said.contains("refused\n"), "{said}");
+        let image =
+            reader.run("kubectl get deploy/nsclass-webhook -n nsclass-system -o jsonpath='{.spec..image}'").await?;
+        ensure!(
+            said.contains(&format!("-t {image} ")) && said.ends_with(&format!("{load} {image}\n")),
+            "{image}: {said}"
+        );
+        images.push(image);
+    }
+    ensure!(images[0] != images[1], "{images:?}");
+    Ok(())
 }
 
 #[tokio::test]

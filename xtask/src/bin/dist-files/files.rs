@@ -16,7 +16,7 @@ use crate::version::VERSION;
 
 const CHECKSUMS: &str = "SHA256SUMS";
 
-pub(crate) fn write(dist: &Path, profile: &str, with_writeback: bool) -> Result<()> {
+pub(crate) fn write(dist: &Path, profile: &str, tool_target: &str, with_writeback: bool) -> Result<()> {
     Helm::find()?.package(dist)?;
     let (images, scratch) = (Images::new()?.with_profile(profile), ScratchDir::new("nsclass-dist-")?);
     images.operator(VERSION, scratch.path())?;
@@ -25,8 +25,7 @@ pub(crate) fn write(dist: &Path, profile: &str, with_writeback: bool) -> Result<
         images.writeback(Base::Debian, &writeback_tag(), scratch.path())?;
         images.save_oci(&writeback_tag(), &image(dist, &writeback_tag(), ARCH))?;
     }
-    // Not the program of the image: its static glibc can crash when it loads the plug-ins that a laptop has for looking up names.
-    tool::build(&format!("{ARCH}-unknown-linux-musl"), profile, dist)?;
+    tool::build(tool_target, profile, dist)?;
     write_checksums(dist)?;
 
     println!("{} contains:", dist.display());
@@ -43,6 +42,11 @@ pub(crate) fn writeback_tag() -> String {
 /// The target of Rust for the image of an architecture.
 pub(crate) fn linux(arch: &str) -> String {
     format!("{arch}-unknown-linux-gnu")
+}
+
+/// The target for the released tool. The static glibc of the image can crash when it loads the plug-ins that a laptop has for looking up names.
+pub(crate) fn musl() -> String {
+    format!("{ARCH}-unknown-linux-musl")
 }
 
 /// The archive of an image.

@@ -52,7 +52,7 @@ enum Step {
 fn main() -> Result<()> {
     let args = Args::parse();
     match args.step {
-        None => files::write(&empty_dist()?, "dist", args.writeback),
+        None => files::write(&empty_dist()?, "dist", &files::musl(), args.writeback),
         Some(Step::CheckTag { tag }) => version::check(&tag),
         Some(Step::Tool { target }) => tool::build(&target, "dist", &empty_dist()?),
         Some(Step::Publish(publish)) => {

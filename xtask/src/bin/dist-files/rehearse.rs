@@ -16,14 +16,14 @@ use serde_json::{Value, json};
 
 use crate::files;
 use crate::publish::Publish;
-use crate::shell::{buildah, output, sha256};
+use crate::shell::{ROOT, buildah, output, sha256};
 use crate::version::VERSION;
 
 pub(crate) fn run(profile: &str) -> Result<()> {
     let (runtime, scratch) = (tokio::runtime::Runtime::new()?, ScratchDir::new("nsclass-rehearsal-")?);
     let (dir, dist) = (scratch.path(), scratch.path().join("dist"));
     fs::create_dir(&dist)?;
-    files::write(&dist, profile, false)?;
+    files::write(&dist, profile, &tool_target()?, false)?;
     let (_registry, address) = runtime.block_on(Registry::start(dir))?;
     let (repository, cosign) = (format!("{address}/owner/nsclass"), assets::find_conda(&assets::COSIGN)?);
     for key in ["ours", "other"] {
@@ -50,6 +50,19 @@ pub(crate) fn run(profile: &str) -> Result<()> {
     let image = runtime.block_on(install(&repository))?;
     verify_image(&image, &repository, dir)?;
     verify_files(&dist, dir)
+}
+
+/// The target of a release if Rust has it here, or else that of this machine.
+fn tool_target() -> Result<String> {
+    let rustc =
+        |words: &[&str]| output(Command::new("rustc").args(words).current_dir(ROOT)).map(|line| line.trim().to_owned());
+    let musl = files::musl();
+    if Path::new(&rustc(&["--print=target-libdir", "--target", &musl])?).is_dir() {
+        return Ok(musl);
+    }
+    let own = rustc(&["--print=host-tuple"])?;
+    println!("Rust lacks the target {musl}, so the rehearsal builds the tool for {own}. A real release needs musl.");
+    Ok(own)
 }
 
 /// A program that can reach only loopback, because its proxy does not exist.
