@@ -17,7 +17,7 @@ use crate::output::{print_warning, progress};
 pub(crate) use documents::{Document, parse};
 
 /// The largest file, in MiB.
-const MOST_MEBIBYTES: u64 = 128;
+const MAX_MEBIBYTES: u64 = 128;
 const FILES_BETWEEN_PROGRESS: usize = 200;
 
 /// Whether `-f` reads the directories within a directory.
@@ -36,9 +36,9 @@ pub(crate) fn text(path: &Path) -> Result<String> {
             None if path == Path::new("-") => Box::new(io::stdin()),
             None => Box::new(File::open(path)?),
         };
-        let (mut source, mut bytes) = (source.take((MOST_MEBIBYTES << 20) + 1), Vec::new());
+        let (mut source, mut bytes) = (source.take((MAX_MEBIBYTES << 20) + 1), Vec::new());
         source.read_to_end(&mut bytes)?;
-        ensure!(source.limit() > 0, "it has more than {MOST_MEBIBYTES} MiB; split it");
+        ensure!(source.limit() > 0, "it has more than {MAX_MEBIBYTES} MiB; split it");
         decode(bytes).context("it is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8")
     };
     read().with_context(|| format!("{} cannot be read", shown(path)))

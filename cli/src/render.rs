@@ -159,7 +159,7 @@ struct CheckedClass {
 }
 
 impl<'a> Run<'a> {
-    /// Prints what is wrong with a class in every namespace. Nothing if it is not to be rendered.
+    /// Prints what is wrong with a class in every namespace. `None` if it is not to be rendered.
     fn check(&mut self, name: &str, document: &Document) -> Option<CheckedClass> {
         let checked = self.only_class.is_none_or(|only| only == name).then(|| self.validate(name, document)).flatten();
         let is_said = |error: &str| {

@@ -43,7 +43,7 @@ pub const SEPARATOR: &str = "--";
 pub struct Home {
     /// Its name.
     pub name: String,
-    /// Nothing if it is proved to be gone.
+    /// `None` if it is proved to be gone.
     pub namespace: Option<WatchedNamespace>,
     /// The namespaces that belong to it, also those that are being deleted.
     pub members: BTreeMap<String, WatchedNamespace>,

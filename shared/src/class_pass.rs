@@ -57,7 +57,7 @@ pub struct Leader {
     pub selecting: BTreeMap<String, Selecting>,
     /// Why the last class label could not be set.
     pub label_refused: Option<String>,
-    /// What the last revision stores about its rollout, if the pass [needs it](ClassPass::needs_checkpoint).
+    /// What the latest revision stores about its rollout, if the pass [needs it](ClassPass::needs_checkpoint).
     pub checkpoint: Option<Checkpoint>,
     /// What is wrong with the [awaited](ClassPass::awaited) objects.
     pub unhealthy: Vec<Unhealthy>,
@@ -89,7 +89,7 @@ pub struct KeptRevisions {
     pub is_new: bool,
     /// Those that namespaces have or get.
     pub used: BTreeSet<Revision>,
-    /// What the last revision stores about its rollout.
+    /// What the latest revision stores about its rollout.
     pub checkpoint: Option<Checkpoint>,
     /// Whether a stored checkpoint is out of date. It stays after a rollout that ended only because no namespace was left.
     pub is_rolled_out: bool,
@@ -100,7 +100,7 @@ pub struct ClassPass<'a> {
     caches: Caches<'a>,
     class: &'a DynamicObject,
     name: String,
-    last: ParsedClass,
+    latest: ParsedClass,
     usage: Usage,
     /// The status that the class has.
     stored: Option<FullClassStatus>,
@@ -115,17 +115,17 @@ impl<'a> ClassPass<'a> {
         class: &'a DynamicObject,
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
-        let last = caches.catalog.composed(class, &caches.settings.guarded);
-        let (usage, stored) = (Usage::of(caches, class, &last, bindings), FullClassStatus::of(class));
-        Self { caches, class, name: class.name_any(), last, usage, stored, unhealthy: Vec::new() }
+        let latest = caches.catalog.composed(class, &caches.settings.guarded);
+        let (usage, stored) = (Usage::of(caches, class, &latest, bindings), FullClassStatus::of(class));
+        Self { caches, class, name: class.name_any(), latest, usage, stored, unhealthy: Vec::new() }
     }
 
     /// The class with those that it includes. [`Self::outcome`] needs the kinds of its items.
     pub fn last(&self) -> &ParsedClass {
-        &self.last
+        &self.latest
     }
 
-    /// The specs that the last revision consists of.
+    /// The specs that the latest revision consists of.
     pub fn specs(&self) -> BTreeMap<String, serde_json::Value> {
         self.caches.catalog.specs(&self.name)
     }
@@ -140,13 +140,13 @@ impl<'a> ClassPass<'a> {
 
     /// Whether the class has rollouts and no state of them, because it is new or restored.
     pub fn needs_checkpoint(&self) -> bool {
-        self.last.rollout.is_some() && self.stored.as_ref().is_none_or(|status| status.revision.is_none())
+        self.latest.rollout.is_some() && self.stored.as_ref().is_none_or(|status| status.revision.is_none())
     }
 
     /// The objects to read before [`Self::outcome`]. There are some only during the step of the canaries.
     pub fn awaited(&self, kinds: &dyn Kinds, leader: &Leader) -> &[Awaited] {
         let is_due = self.class_in_canary_step(&self.stored_rollout(leader).state).is_some()
-            && !self.is_frozen(&self.last.accepted(self.caches.settings, kinds));
+            && !self.is_frozen(&self.latest.accepted(self.caches.settings, kinds));
         if is_due { &self.usage.awaited } else { &[] }
     }
 
@@ -158,7 +158,7 @@ impl<'a> ClassPass<'a> {
 
     /// Whether the health of the canaries counts after this outcome, or can end a halt. No event tells the class if that changes.
     pub fn awaits_health(&self, outcome: &ClassOutcome) -> bool {
-        self.last.waiting_for_health().is_some()
+        self.latest.waiting_for_health().is_some()
             && outcome.full_status.as_ref().or(self.stored.as_ref()).is_some_and(|status| {
                 status.halted_by.is_some() || self.class_in_canary_step(&RolloutState::of(status)).is_some()
             })
@@ -166,32 +166,35 @@ impl<'a> ClassPass<'a> {
 
     /// Judges the class, takes the next step of its rollout, and sums up its namespaces.
     pub fn outcome(&self, kinds: &dyn Kinds, leader: &Leader, now: Timestamp) -> ClassOutcome {
-        let Self { caches, class, name, last, usage, stored: before, .. } = self;
-        let accepted = last.accepted(caches.settings, kinds);
+        let Self { caches, class, name, latest, usage, stored: before, .. } = self;
+        let accepted = latest.accepted(caches.settings, kinds);
         let is_accepted = accepted.status == Some(true);
         let is_frozen = self.is_frozen(&accepted);
         let stored = before.as_ref().map(Standing::of).unwrap_or_default();
-        let is_new = stored.state.revision != Some(last.revision);
+        let is_new = stored.state.revision != Some(latest.revision);
         let mut used = self.used(&stored.state);
 
         let standing = if is_frozen { stored } else { self.stored_rollout(leader) };
         let unhealthy = if is_frozen { None } else { self.unhealthy(&standing.state, leader) };
         let facts = Facts {
             class: name,
-            revision: last.revision,
+            revision: latest.revision,
             namespaces: &usage.namespaces,
             unhealthy: unhealthy.as_deref(),
             now,
         };
-        let (standing, wait) =
-            if is_frozen { standing.frozen(last.revision) } else { standing.advance(last.rollout.as_ref(), &facts) };
+        let (standing, wait) = if is_frozen {
+            standing.frozen(latest.revision)
+        } else {
+            standing.advance(latest.rollout.as_ref(), &facts)
+        };
         let messages = Messages { pass: self, standing: &standing, facts: &facts };
         let remark = messages.remark(&wait);
 
         used.extend(self.used(&standing.state));
         let progress = standing.state.progress.as_ref();
         let revisions = KeptRevisions {
-            last: (!is_frozen).then_some(last.revision),
+            last: (!is_frozen).then_some(latest.revision),
             is_new,
             used,
             checkpoint: progress.map(|progress| Checkpoint {
@@ -199,7 +202,7 @@ impl<'a> ClassPass<'a> {
                 step: progress.step,
                 halted_by: standing.halted_by.clone(),
             }),
-            is_rolled_out: progress.is_none() && usage.namespaces.iter().any(|it| it.revision == Some(last.revision)),
+            is_rolled_out: progress.is_none() && usage.namespaces.iter().any(|it| it.revision == Some(latest.revision)),
         };
         let holds_until = if let Wait::Holding(until) = wait { Some(until) } else { None };
         let state = ClassNow {
@@ -238,16 +241,16 @@ impl<'a> ClassPass<'a> {
 
     fn is_frozen(&self, accepted: &Assessment) -> bool {
         accepted.status != Some(true)
-            || (self.last.rollout.is_some() && self.caches.catalog.suspended_part(&self.name).is_some())
+            || (self.latest.rollout.is_some() && self.caches.catalog.suspended_part(&self.name).is_some())
     }
 
     /// The rollout as the status has it, or else the checkpoint.
     fn stored_rollout(&self, leader: &Leader) -> Standing {
-        let Self { name, last, usage, stored, .. } = self;
+        let Self { name, latest, usage, stored, .. } = self;
         let standing = stored.as_ref().map(Standing::of).unwrap_or_default();
-        match (&leader.checkpoint, &last.rollout, standing.state.revision) {
+        match (&leader.checkpoint, &latest.rollout, standing.state.revision) {
             (Some(checkpoint), Some(rollout), None) => Standing {
-                state: RolloutState::restored(checkpoint, name, rollout, last.revision, &usage.namespaces),
+                state: RolloutState::restored(checkpoint, name, rollout, latest.revision, &usage.namespaces),
                 halted_by: checkpoint.halted_by.clone(),
                 ..Standing::default()
             },
@@ -258,7 +261,7 @@ impl<'a> ClassPass<'a> {
     /// What is wrong in the canaries, as long as their health counts.
     fn unhealthy(&self, state: &RolloutState, leader: &Leader) -> Option<Vec<Unhealthy>> {
         let class = self.class_in_canary_step(state)?;
-        let behind = self.canaries().filter_map(|canary| canaries::unless_applied(canary, class, self.last.revision));
+        let behind = self.canaries().filter_map(|canary| canaries::unless_applied(canary, class, self.latest.revision));
         let mut all: Vec<_> = behind.chain(leader.unhealthy.iter().chain(&self.unhealthy).cloned()).collect();
         all.sort_by(|a, b| (a.timeout, &a.cause).cmp(&(b.timeout, &b.cause)));
         Some(all)
@@ -268,11 +271,15 @@ impl<'a> ClassPass<'a> {
         self.usage.namespaces.iter().filter(|namespace| namespace.is_canary)
     }
 
-    /// The class, if it waits for the health of its canaries, and only they get its last revision.
+    /// The class, if it waits for the health of its canaries, and only they get its latest revision.
     fn class_in_canary_step(&self, state: &RolloutState) -> Option<&CompiledClass<'static>> {
-        let class = self.last.waiting_for_health()?;
-        let progress =
-            state.progress_of(&self.name, self.last.rollout.as_ref()?, self.last.revision, &self.usage.namespaces)?;
+        let class = self.latest.waiting_for_health()?;
+        let progress = state.progress_of(
+            &self.name,
+            self.latest.rollout.as_ref()?,
+            self.latest.revision,
+            &self.usage.namespaces,
+        )?;
         (progress.step == 0).then_some(class)
     }
 

@@ -17,7 +17,7 @@ vocabulary! {
         Applying,
         /// The class does not exist or is being deleted.
         ClassNotFound,
-        /// The class is invalid as a whole, so namespaces keep what they have. A new one gets only the guardrails and `namespaceMetadata` of the last accepted revision.
+        /// The class is invalid as a whole, so namespaces keep what they have. A new one gets only the guardrails and `namespaceMetadata` of the latest accepted revision.
         ClassInvalid,
         /// The class label or the class was removed; the objects are deleted after optOutDelay.
         OptingOut,

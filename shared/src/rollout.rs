@@ -26,7 +26,7 @@ pub struct RolloutState {
     pub progress: Option<RolloutProgress>,
 }
 
-/// What the last revision of a class stores about its rollout. Backups have it, although they lack the status of the class.
+/// What the latest revision of a class stores about its rollout. Backups have it, although they lack the status of the class.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -105,7 +105,7 @@ impl RolloutState {
         (next.state, wait)
     }
 
-    /// How far this revision has come before the next step. Nothing if all namespaces get it.
+    /// How far this revision has come before the next step. `None` if all namespaces get it.
     pub(crate) fn progress_of(
         &self,
         class: &str,
@@ -124,7 +124,7 @@ impl RolloutState {
         }
     }
 
-    /// The state of a class without status, whose last revision has this checkpoint. What the bindings say comes first.
+    /// The state of a class without status, whose latest revision has this checkpoint. What the bindings say comes first.
     pub(crate) fn restored(
         checkpoint: &Checkpoint,
         class: &str,

@@ -46,7 +46,7 @@ pub use version::{History, Lookups, Target, Version};
 pub struct Subject<'a> {
     /// Its name.
     pub name: &'a str,
-    /// Nothing if it is proved to be gone.
+    /// `None` if it is proved to be gone.
     pub namespace: Option<&'a WatchedNamespace>,
     /// Whether it is in the scope, by the same version of its labels.
     pub scope: Verdict,
@@ -61,7 +61,7 @@ pub struct Wanted<'a> {
     catalog: &'a dyn Catalog,
     settings: &'a Settings,
     subject: Subject<'a>,
-    /// Nothing if the namespace is not managed.
+    /// `None` if the namespace is not managed.
     target: Option<Target<'a>>,
     requested: Option<(&'a str, Version)>,
     /// The class of the existing objects, if the namespace no longer requests it.

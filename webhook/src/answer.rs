@@ -8,7 +8,7 @@ use crate::review::{API_VERSION, KIND};
 /// The longest message of a denial, in bytes. The API server does not shorten messages of this length.
 pub const LONGEST_MESSAGE: usize = 16 * 1024;
 /// The most warnings in one response. The API server truncates all of them together to 4,096 characters.
-const MOST_WARNINGS: usize = 30;
+const MAX_WARNINGS: usize = 30;
 
 /// The result of a validator.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,7 +54,7 @@ impl Answer {
     /// Denies the request if there are errors, and lists all of them.
     pub fn of_findings(findings: Vec<Finding>) -> Self {
         let (errors, warnings): (Vec<_>, Vec<_>) = findings.into_iter().partition(Finding::is_error);
-        let warnings: Vec<String> = warnings.iter().take(MOST_WARNINGS).map(Finding::brief).collect();
+        let warnings: Vec<String> = warnings.iter().take(MAX_WARNINGS).map(Finding::brief).collect();
         if errors.is_empty() {
             return Self::Allowed { warnings };
         }

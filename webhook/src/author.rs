@@ -66,7 +66,7 @@ impl Authors {
         Ok(missing(author.username.as_deref().unwrap_or_default(), &lacking))
     }
 
-    /// A warning if the controller lacks one of these permissions (admission.md A27). Nothing if the answers are late, or
+    /// A warning if the controller lacks one of these permissions (admission.md A27). `None` if the answers are late, or
     /// if this account is not the controller's, which always has the verb `manage`.
     pub(crate) async fn warn_of_controller(
         &self,

@@ -27,7 +27,7 @@ const MAX_KEY_BYTES: usize = 256 * 1024;
 /// The longest warning, in characters. The usual 120 are too few for two keys and a class.
 const LONGEST_WARNING: usize = 256;
 /// With the line that counts the others, they fit into the 4,096 characters that the API server passes on.
-const MOST_WARNINGS: usize = 15;
+const MAX_WARNINGS: usize = 15;
 
 /// A namespace before and after a request.
 pub(crate) struct NamespaceWrite<'a> {
@@ -37,7 +37,7 @@ pub(crate) struct NamespaceWrite<'a> {
 }
 
 impl<'a> NamespaceWrite<'a> {
-    /// Nothing if the request writes no namespace, or one that cannot be read.
+    /// `None` if the request writes no namespace, or one that cannot be read.
     pub(crate) fn of(request: &'a Request<'_>) -> Option<Self> {
         let old = match request.operation {
             _ if !request.sub_resource.is_empty() => return None,
@@ -123,11 +123,11 @@ impl NamespaceWarnings {
 
 fn warnings(namespace: &str, mistakes: &[Mistake]) -> Vec<String> {
     let advice = format!("see nsclass explain {namespace}");
-    let shown = mistakes.iter().take(MOST_WARNINGS).map(|mistake| match mistake {
+    let shown = mistakes.iter().take(MAX_WARNINGS).map(|mistake| match mistake {
         Mistake::BadValue(problem) => format!("{problem}; {advice}"),
         Mistake::Slip(slip) => slip.to_string(),
     });
-    let more = mistakes.len().saturating_sub(MOST_WARNINGS);
+    let more = mistakes.len().saturating_sub(MAX_WARNINGS);
     let all = shown.chain((more > 0).then(|| format!("and {more} more; {advice}")));
     all.map(|warning| warning.chars().take(LONGEST_WARNING).collect()).collect()
 }

@@ -18,7 +18,7 @@ use crate::{http::App, metrics::Metrics, tls::Tls};
 use connection::{End, Served};
 
 /// The most open connections. API servers need at most a few dozen. Each one takes about 30 kB.
-const MOST_CONNECTIONS: usize = 1_024;
+const MAX_CONNECTIONS: usize = 1_024;
 /// How long to wait for requests on new connections after we stop accepting.
 const QUIET: Duration = Duration::from_secs(1);
 /// How long to wait for connections to end after we stop accepting.
@@ -38,7 +38,7 @@ pub async fn serve(listener: TcpListener, tls: Tls, app: Arc<App>, closing: Canc
         graceful: GracefulShutdown::new(),
         closing: closing.clone(),
         open: JoinSet::new(),
-        places: Places::new(MOST_CONNECTIONS),
+        places: Places::new(MAX_CONNECTIONS),
     };
     loop {
         tokio::select! {

@@ -22,7 +22,7 @@ use tokio_rustls::{TlsAcceptor, server::TlsStream};
 #[derive(Clone)]
 pub struct Tls {
     acceptor: TlsAcceptor,
-    /// Set by the first handshake with a client certificate. Nothing if client certificates are not required.
+    /// Set by the first handshake with a client certificate. `None` if client certificates are not required.
     verified: Option<Latch>,
     /// The client port of the self check. It has no client certificate, and its failed handshake must not be counted.
     own: Arc<AtomicU16>,

@@ -139,7 +139,7 @@ impl App {
         self.page_now(page)
     }
 
-    /// A page about what is known of the cluster. Nothing if what it is about does not exist.
+    /// A page about what is known of the cluster. `None` if what it is about does not exist.
     fn page_now(&self, page: impl FnOnce(&View<'_>) -> Option<Page>) -> Response {
         let cluster = self.cluster.borrow();
         let view = View { root: &self.root, context: &self.context, cluster: &cluster, now: Timestamp::now() };

@@ -39,7 +39,7 @@ pub(crate) async fn members(client: &Client, selector: &str) -> Result<Vec<Watch
     pages::all(async |page| api.list_metadata(&page.labels(selector)).await).await
 }
 
-/// Nothing if the namespace is not a home.
+/// `None` if the namespace is not a home.
 pub(super) async fn read(client: &Client, namespace: Option<&WatchedNamespace>) -> Result<Option<Home>> {
     let Some(name) = namespace.filter(|it| is_home(it)).map(ResourceExt::name_any) else { return Ok(None) };
     let api = Api::<NamespaceClaim>::namespaced(client.clone(), &name);

@@ -29,7 +29,7 @@ use crate::preview::keys::variables;
 /// Why a namespace has its objects, and what is wrong with them.
 pub(crate) struct Explanation {
     pub(crate) name: String,
-    /// The class, and who chose it. Nothing if the user cannot see the namespace.
+    /// The class, and who chose it. `None` if the user cannot see the namespace.
     pub(crate) class: Option<String>,
     /// Only the name of the class.
     pub(crate) class_name: Option<String>,

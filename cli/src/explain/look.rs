@@ -19,7 +19,7 @@ use crate::preview::classes::class_of;
 use crate::preview::reader::Reader;
 
 /// How many events are shown.
-const MOST_EVENTS: usize = 5;
+const MAX_EVENTS: usize = 5;
 
 /// What the user may see.
 pub(crate) struct Seen {
@@ -71,7 +71,7 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
     };
     // For tenants, the last event in their namespace takes the place of the binding.
     let events = if binding.is_some() {
-        events(reader, name, "default", MOST_EVENTS).await
+        events(reader, name, "default", MAX_EVENTS).await
     } else {
         events(reader, name, name, 1).await
     };

@@ -16,7 +16,7 @@ use serde_json::{Deserializer, Value, json};
 use crate::output::print_warning;
 
 /// How much larger than its text a file can become through aliases, in values and bytes.
-const MOST_GROWTH: usize = 16 << 20;
+const MAX_GROWTH: usize = 16 << 20;
 
 /// An object of a file.
 #[derive(Clone, Debug)]
@@ -48,7 +48,7 @@ pub(crate) fn parse(file: &str, text: &str) -> Result<Vec<Document>> {
         for value in object.map_or_else(|| source.values(), |object| Ok(vec![object]))? {
             total += size(&value);
             ensure!(
-                total <= 16 * text.len() + MOST_GROWTH,
+                total <= 16 * text.len() + MAX_GROWTH,
                 "{}: the aliases of this file expand too far; use fewer",
                 source.at(1)
             );

@@ -110,7 +110,7 @@ impl Server {
         itself.or(identity.namespace.as_ref()).is_some_and(|name| self.new_namespaces.contains(name))
     }
 
-    /// Nothing for copies, because the data of their sources is not read.
+    /// `None` for copies, because the data of their sources is not read.
     async fn apply(
         &self,
         object: &ObjectRef,

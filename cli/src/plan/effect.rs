@@ -62,7 +62,7 @@ pub(crate) struct EarlierRevision {
     pub(crate) revision: Revision,
     /// What that revision does.
     pub(crate) changes: Vec<Change>,
-    /// What the last revision does after it.
+    /// What the latest revision does after it.
     pub(crate) then: Vec<Change>,
     /// What cannot be applied only on this way.
     pub(crate) problems: Vec<String>,

@@ -13,21 +13,21 @@ use crate::escape;
 use crate::output::{Output, Style};
 
 /// The most groups that a plan shows, the most entries of a list, and the most lines of a difference. GitHub takes 65,536 characters in a comment.
-const MOST_GROUPS: usize = 10;
-const MOST_ENTRIES: usize = 20;
-const MOST_DIFF_LINES: usize = 60;
-const MOST_MARKDOWN_BYTES: usize = 60_000;
+const MAX_GROUPS: usize = 10;
+const MAX_ENTRIES: usize = 20;
+const MAX_DIFF_LINES: usize = 60;
+const MAX_MARKDOWN_BYTES: usize = 60_000;
 
 /// The report for people. In Markdown, differences are in code blocks. Unless it has `all`, a large one is shortened.
 pub(super) fn readable(report: &Report, markdown: bool, all: bool, out: &Output) -> String {
     if all {
         return with_groups(report, markdown, usize::MAX, out);
     }
-    let mut texts = (0..=MOST_GROUPS).rev().map(|most| with_groups(report, markdown, most, out));
-    texts.find(|text| !markdown || text.len() <= MOST_MARKDOWN_BYTES).unwrap_or_else(|| {
+    let mut texts = (0..=MAX_GROUPS).rev().map(|most| with_groups(report, markdown, most, out));
+    texts.find(|text| !markdown || text.len() <= MAX_MARKDOWN_BYTES).unwrap_or_else(|| {
         // Without groups there is no code block, so the text can end after any line.
         let text = with_groups(report, markdown, 0, out);
-        let end = text.as_bytes()[..MOST_MARKDOWN_BYTES].iter().rposition(|byte| *byte == b'\n').unwrap_or_default();
+        let end = text.as_bytes()[..MAX_MARKDOWN_BYTES].iter().rposition(|byte| *byte == b'\n').unwrap_or_default();
         format!("{}\n\nThe rest does not fit into a comment. To see it, add --all.", &text[..end])
     })
 }
@@ -36,7 +36,7 @@ pub(super) fn readable(report: &Report, markdown: bool, all: bool, out: &Output)
 fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> String {
     let heading = if markdown { "### " } else { "" };
     let text = if markdown { escape::markdown } else { escape::one_line };
-    let (most_entries, most_lines) = if most == usize::MAX { (most, most) } else { (MOST_ENTRIES, MOST_DIFF_LINES) };
+    let (most_entries, most_lines) = if most == usize::MAX { (most, most) } else { (MAX_ENTRIES, MAX_DIFF_LINES) };
     let list = || ChangeList { markdown, text, out, most_lines, shown: HashSet::new() };
     let section = |title: &str, entries: Vec<String>| {
         let (item, more) = (if markdown { "- " } else { "  " }, entries.len().saturating_sub(most_entries));
@@ -49,7 +49,7 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
     let mut by_size: Vec<&Group> = report.groups.iter().collect();
     by_size.sort_by_key(|group| Reverse(group.namespaces.len()));
     let hidden = by_size.split_off(most.min(by_size.len()));
-    if report.groups.len() > most.min(MOST_GROUPS) {
+    if report.groups.len() > most.min(MAX_GROUPS) {
         lines.push(section("Summary", summary::by_object(report, text)));
     }
     if !report.access.is_empty() {

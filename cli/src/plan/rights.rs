@@ -30,7 +30,7 @@ pub(super) struct Controller {
 }
 
 impl Controller {
-    /// Nothing if the user may not ask for its rights, or if its account has another name than in the chart.
+    /// `None` if the user may not ask for its rights, or if its account has another name than in the chart.
     pub(super) async fn find(client: &Client, config: &Config, in_files: &[Value]) -> Option<Self> {
         let name = format!("{}-controller", config.certificates.service.strip_suffix("-webhook")?);
         let account = [config.operator_namespace.clone(), name];

@@ -42,7 +42,7 @@ pub(crate) struct Environment {
     pub(crate) kinds: Box<dyn Kinds + Send + Sync>,
     /// The objects that classes copy, without their data.
     pub(crate) sources: Sources,
-    /// For a class that is missing here, all namespaces are assumed to have its last revision.
+    /// For a class that is missing here, all namespaces are assumed to have its latest revision.
     pub(crate) revisions: Revisions,
     pub(crate) roles: KnownRoles,
     pub(crate) now: Timestamp,
@@ -104,7 +104,7 @@ impl<'a> Classes<'a> {
         next
     }
 
-    /// The classes right after a change, when its rollouts have reached no namespace. Nothing if no class has rollouts.
+    /// The classes right after a change, when its rollouts have reached no namespace. `None` if no class has rollouts.
     pub(crate) fn just_changed_to(&self, objects: &BTreeMap<String, DynamicObject>) -> Option<Self> {
         objects.values().find(|class| class.data["spec"]["rollout"].is_object())?;
         let composed = |class: Arc<_>| self.catalog.composed(&class, &self.environment.settings.guarded);

@@ -155,7 +155,7 @@ impl Reader {
                 Ok(list) => drop(all.insert(class, list.into_iter().filter_map(specs).collect())),
                 Err(error) => {
                     let why = sentence(&error);
-                    self.notes.push(format!("all namespaces of NamespaceClass {class} are assumed to have its last revision, because the earlier ones cannot be read: {why}"));
+                    self.notes.push(format!("all namespaces of NamespaceClass {class} are assumed to have its latest revision, because the earlier ones cannot be read: {why}"));
                 }
             }
         }

@@ -25,7 +25,7 @@ use super::keys::ValueCheck;
 use super::roles::KnownRoles;
 
 /// The most passes of one simulation. Leaving a class takes two: one that waits, and one that removes.
-const MOST_PASSES: u8 = 4;
+const MAX_PASSES: u8 = 4;
 
 /// What happens to an object.
 #[derive(Clone, Debug, PartialEq)]
@@ -104,7 +104,7 @@ impl<'a> Simulation<'a> {
 
     /// Runs to the end. `ask` can answer a step with what the API server says about it.
     pub(crate) async fn run_asking(&mut self, existing: &ExistingObjects, ask: impl AsyncFn(&Step) -> Option<Outcome>) {
-        for _ in 0..MOST_PASSES {
+        for _ in 0..MAX_PASSES {
             let situation = self.situation.clone();
             let pass = reconcile(&mut Assumed { simulation: self, existing, ask: &ask }, &situation).await;
             let report = pass.report();

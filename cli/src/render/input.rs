@@ -39,7 +39,7 @@ impl Input {
         Ok(Self { classes, namespaces: namespaces.collect::<Result<_>>()? })
     }
 
-    /// The class for a single namespace, which needs no label then: the only one that no other class includes. Nothing if the namespace
+    /// The class for a single namespace, which needs no label then: the only one that no other class includes. `None` if the namespace
     /// requests one of the others.
     pub(super) fn only_class(&self) -> Option<&str> {
         let outer: Vec<_> = self.classes.keys().filter(|name| !is_included(name, self.classes.values())).collect();

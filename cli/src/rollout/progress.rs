@@ -30,7 +30,7 @@ pub(super) fn of(status: &ClassStatus, generation: Option<i64>, revision: Option
     }
     let is_underway = condition(conditions::RECONCILING).map_or(step.is_some(), |it| it.status == "True");
     match ready.status.as_str() {
-        "True" if step.is_none() => (Progress::Complete, "all namespaces have the last revision"),
+        "True" if step.is_none() => (Progress::Complete, "all namespaces have the latest revision"),
         "False" if !is_underway => (Progress::Failed, &ready.message),
         _ => (Progress::Underway, &step.unwrap_or(ready).message),
     }

@@ -23,7 +23,7 @@ use crate::pages::{self, ignore_not_found};
 const GITOPS: [(&str, &str); 3] =
     [("argocd-controller", "Argo CD"), ("kustomize-controller", "Flux"), ("helm-controller", "Flux")];
 
-/// The classes that were read, by name. Nothing for those that do not exist.
+/// The classes that were read, by name. `None` for those that do not exist.
 type Live = BTreeMap<String, Option<DynamicObject>>;
 
 pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out: &mut Output) -> Result<ExitCode> {

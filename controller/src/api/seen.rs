@@ -20,11 +20,11 @@ use serde_json::{Value, json, value::RawValue};
 
 /// The maximum size of `fieldsV1` that is parsed: of our own entry, and of all others together. Ordinary objects have a
 /// tenth of it. Parsed, it can use a hundred times its size in memory, so only one entry is parsed at a time.
-const MOST_FIELDS: usize = 32 << 10;
+const MAX_FIELDS: usize = 32 << 10;
 /// The maximum length of a value that is kept. An object identity has up to 640 characters.
-const MOST_TEXT: usize = 1 << 10;
+const MAX_TEXT: usize = 1 << 10;
 /// The maximum number of names in a list, for messages.
-const MOST_NAMES: usize = 10;
+const MAX_NAMES: usize = 10;
 /// The labels and annotations that show who owns an object, how it was applied, and whether it must stay.
 const KEPT: [&str; 11] = [
     names::ADOPT_FOR_ANNOTATION,
@@ -106,7 +106,7 @@ impl Metadata {
 
     fn kept(&self, field: &str) -> BTreeMap<String, String> {
         let mut kept: BTreeMap<String, String> = self.read(field);
-        kept.retain(|key, value| KEPT.contains(&key.as_str()) && value.len() <= MOST_TEXT);
+        kept.retain(|key, value| KEPT.contains(&key.as_str()) && value.len() <= MAX_TEXT);
         kept
     }
 
@@ -114,7 +114,7 @@ impl Metadata {
         let entries: Vec<Entry> = self.read("managedFields");
         let mut managers: Vec<String> = Vec::new();
         for entry in &entries {
-            if managers.len() < MOST_NAMES && !entry.manager.is_empty() && !managers.contains(&entry.manager) {
+            if managers.len() < MAX_NAMES && !entry.manager.is_empty() && !managers.contains(&entry.manager) {
                 managers.push(entry.manager.clone());
             }
         }
@@ -125,9 +125,9 @@ impl Metadata {
             labels: self.kept("labels"),
             annotations: self.kept("annotations"),
             deleting_since: self.read::<Option<Time>>("deletionTimestamp").map(|time| time.0),
-            finalizers: self.read::<Vec<String>>("finalizers").into_iter().take(MOST_NAMES).collect(),
+            finalizers: self.read::<Vec<String>>("finalizers").into_iter().take(MAX_NAMES).collect(),
             managers,
-            owners: owners.filter(|owner| owner.len() <= MOST_TEXT).take(MOST_NAMES).collect(),
+            owners: owners.filter(|owner| owner.len() <= MAX_TEXT).take(MAX_NAMES).collect(),
             fields,
             own,
             others,
@@ -143,7 +143,7 @@ fn fields(entries: &[Entry]) -> (Option<String>, Tree, Vec<Held>) {
         entry.manager == names::FIELD_MANAGER && entry.operation == "Apply" && entry.subresource.is_empty()
     };
     let own = entries.iter().find(is_ours).and_then(|entry| entry.fields_v1.as_ref());
-    let (mut others, mut unread, mut room) = (Vec::new(), Vec::new(), MOST_FIELDS);
+    let (mut others, mut unread, mut room) = (Vec::new(), Vec::new(), MAX_FIELDS);
     for entry in entries.iter().filter(|entry| !is_ours(entry)) {
         let Some(text) = &entry.fields_v1 else { continue };
         match value(text, &mut room) {
@@ -153,7 +153,7 @@ fn fields(entries: &[Entry]) -> (Option<String>, Tree, Vec<Held>) {
     }
     let Some(own) = own else { return (None, Tree::default(), others) };
     let as_text = || short_hash(&json!([own.get(), unread]));
-    match value(own, &mut { MOST_FIELDS }).map(Tree::from) {
+    match value(own, &mut { MAX_FIELDS }).map(Tree::from) {
         Some(fields) if unread.is_empty() => (Some(fields.hash()), fields, others),
         Some(fields) => (Some(as_text()), fields, others),
         // Without our fields it is unknown which fields only others own.

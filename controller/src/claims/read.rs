@@ -21,7 +21,7 @@ use crate::state::context::Context;
 /// A namespace without finalizers is gone by then.
 const SLOW: SignedDuration = SignedDuration::from_secs(5);
 
-/// Nothing if this instance has nothing to do for it.
+/// `None` if this instance has nothing to do for it.
 pub(super) async fn home(context: &Context, name: &str) -> Result<Option<Home>> {
     let instance = context.bindings.read(name, |binding| binding.spec.instance.clone()).filter(|it| !it.is_empty());
     if context.scoped().verdict(name) == Verdict::OutOfScope

@@ -19,7 +19,7 @@ use super::{
 use crate::state::{context::Context, drift::PossibleDrift};
 
 /// How often a step is retried if the API server is busy, before the reconcile continues without it.
-const MOST_PUSHBACKS: u32 = 3;
+const MAX_PUSHBACKS: u32 = 3;
 /// The longest Retry-After that a worker waits for. If it is longer, the namespace goes back into the queue.
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
 
@@ -46,7 +46,7 @@ impl Cluster for RealCluster<'_> {
         let mut outcome = execute_by(self.worker, self.context, self.name, step).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.
-        for _ in 0..MOST_PUSHBACKS {
+        for _ in 0..MAX_PUSHBACKS {
             let Outcome::Busy { after, .. } = &outcome else { break };
             self.retry_after = self.retry_after.max(*after);
             if *after > LONGEST_WAIT {

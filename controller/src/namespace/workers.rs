@@ -128,7 +128,7 @@ impl Worker {
             && failure.object.as_ref().is_some_and(|it| self.held_back.contains(it))
     }
 
-    /// The same for the request that sets the class label. Nothing if it was not sent.
+    /// The same for the request that sets the class label. `None` if it was not sent.
     pub(super) async fn label<T>(&mut self, request: impl Future<Output = T>) -> Option<T> {
         self.ask(of_namespace("label"), request).await
     }
@@ -178,7 +178,7 @@ fn of_namespace(word: &'static str) -> RequestKey {
     (String::new(), "Namespace".to_owned(), word)
 }
 
-/// Nothing for the steps without which no namespace gets anywhere.
+/// `None` for the steps without which no namespace gets anywhere.
 fn key_of(step: &Step) -> Option<RequestKey> {
     match step {
         Step::HoldNamespace { .. } | Step::FreeNamespace { .. } | Step::MarkProtected { .. } => {

@@ -113,7 +113,7 @@ impl Revisions {
         Ok(())
     }
 
-    /// Records `specs` as the last revision of a class. Deletes old revisions, except those that are `used`.
+    /// Records `specs` as the latest revision of a class. Deletes old revisions, except those that are `used`.
     ///
     /// # Errors
     /// A request failed.

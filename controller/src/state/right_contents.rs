@@ -10,7 +10,7 @@ use std::{
 use nsclass_shared::mutex::lock;
 
 /// The maximum number of entries, which use about 3 MB. There is one for each different content.
-const MOST_REMEMBERED: usize = 200_000;
+const MAX_REMEMBERED: usize = 200_000;
 
 /// Hashes of contents together with their manifests. The hash key is random, so that nobody can create a different
 /// content with the same hash.
@@ -34,7 +34,7 @@ impl RightContents {
     /// Records that the content matches its manifest.
     pub fn add(&self, hash: u64) {
         let mut hashes = lock(&self.hashes);
-        if hashes.len() >= MOST_REMEMBERED {
+        if hashes.len() >= MAX_REMEMBERED {
             hashes.clear();
         }
         hashes.insert(hash);

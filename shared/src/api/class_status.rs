@@ -55,7 +55,7 @@ pub struct ClassStatus {
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub halted_by: Option<Vec<String>>,
     /// `Accepted` tells whether the operator found no mistake; an item with one is not applied. `Ready` tells whether
-    /// every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if
+    /// every namespace of the class has its latest revision: it is `Unknown` while an edit is on its way, and `False` if
     /// something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or
     /// its rollout is halted.
     /// `CanariesHealthy` exists only while the rollout waits for an item with `nsclass.io/wait-for`.

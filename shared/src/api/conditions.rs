@@ -10,7 +10,7 @@ pub const STALLED: &str = "Stalled";
 pub const ACCEPTED: &str = "Accepted";
 /// Of a class with a selector: whether its namespaces could be labelled.
 pub const NAMESPACES_SELECTED: &str = "NamespacesSelected";
-/// Of a class with rollouts: whether all namespaces have its last revision.
+/// Of a class with rollouts: whether all namespaces have its latest revision.
 pub const ROLLED_OUT: &str = "RolledOut";
 /// Of a class, and only while it is false: the rollout waits for a condition of an object in a canary.
 pub const CANARIES_HEALTHY: &str = "CanariesHealthy";

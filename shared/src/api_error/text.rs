@@ -3,9 +3,9 @@
 use kube::core::Status;
 
 /// Most characters of one message. A binding contains three of them, and the controller keeps all bindings in memory.
-const MOST_CHARACTERS: usize = 300;
+const MAX_CHARACTERS: usize = 300;
 
-/// One line of at most [`MOST_CHARACTERS`] without control characters. It is used after a colon, so `Request entity`
+/// One line of at most [`MAX_CHARACTERS`] without control characters. It is used after a colon, so `Request entity`
 /// becomes `request entity`, but names of kinds do not change.
 pub(super) fn bounded(text: &str) -> String {
     let line = text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty());
@@ -15,7 +15,7 @@ pub(super) fn bounded(text: &str) -> String {
         first.chars().skip(1).all(|c| c.is_lowercase() || c == ':')
     };
     for (characters, c) in line.collect::<Vec<_>>().join(" ").chars().enumerate() {
-        if characters == MOST_CHARACTERS - 1 {
+        if characters == MAX_CHARACTERS - 1 {
             out.push('…');
             break;
         }
@@ -63,7 +63,7 @@ mod tests {
     fn a_message_is_one_line_of_limited_length() {
         assert_eq!(bounded("  two\n\tlines\u{7} of\r\ntext.\n"), "two lines of text");
         let long = bounded(&"é".repeat(1000));
-        assert_eq!((long.chars().count(), long.chars().last()), (MOST_CHARACTERS, Some('…')));
+        assert_eq!((long.chars().count(), long.chars().last()), (MAX_CHARACTERS, Some('…')));
     }
 
     #[test]

@@ -48,7 +48,7 @@ fn amount(resource: &str, quantity: &Value) -> Option<(String, i128)> {
     Some((name, nanos(quantity).filter(|amount| *amount >= 0 && is_qualified_name(resource))?))
 }
 
-/// The most that a namespace can have of each resource: with the last revision of its class, with the one that it has, or with
+/// The most that a namespace can have of each resource: with the latest revision of its class, with the one that it has, or with
 /// the one that a rollout gives it.
 pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) -> Amounts {
     let (Rules { catalog, settings, .. }, Some(name)) = (rules, class_of(namespace)) else { return Amounts::new() };

@@ -26,7 +26,7 @@ pub fn home_of(name: &str) -> Option<&str> {
 pub struct Life<'a> {
     /// Its ttl.
     pub ttl: Ttl,
-    /// Nothing if the time is missing or cannot be read. Then the ttl starts again.
+    /// `None` if the time is missing or cannot be read. Then the ttl starts again.
     pub expires: Option<Timestamp>,
     /// The renewal that set this time.
     pub renewal: &'a str,
@@ -45,7 +45,7 @@ fn is_claimed(namespace: &WatchedNamespace) -> bool {
 }
 
 impl<'a> Life<'a> {
-    /// Nothing if the namespace is permanent: it has no valid ttl, is kept, or its name is not one of its home.
+    /// `None` if the namespace is permanent: it has no valid ttl, is kept, or its name is not one of its home.
     pub fn of(namespace: &'a WatchedNamespace) -> Option<Self> {
         let get = |key| annotation(namespace, key).unwrap_or_default();
         let life = Self {

@@ -18,7 +18,7 @@ use crate::wanted::class_of;
 /// How long an expired claim stays.
 const KEPT: SignedDuration = SignedDuration::from_hours(7 * 24);
 
-/// Nothing if the claim asks for a new namespace.
+/// `None` if the claim asks for a new namespace.
 pub(super) fn of_served(
     home: &Home,
     claim: &NamespaceClaim,

@@ -17,7 +17,7 @@ use crate::wanted::class_of;
 /// The limits of a home and their use.
 #[derive(Clone, Debug)]
 pub struct Usage {
-    /// How many namespaces of each class it may have. Nothing if the label is not a number.
+    /// How many namespaces of each class it may have. `None` if the label is not a number.
     pub limits: BTreeMap<String, Option<u32>>,
     /// Its budget, which is empty if it has none, or why it cannot be read.
     pub budget: Result<Amounts, String>,

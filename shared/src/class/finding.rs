@@ -120,7 +120,7 @@ impl fmt::Display for Finding {
 }
 
 /// The most findings of one item.
-pub(crate) const MOST_OF_ITEM: usize = 50;
+pub(crate) const MAX_OF_ITEM: usize = 50;
 
 /// Shortens a path. A key can be as long as a whole item, and each finding below it would repeat it.
 fn readable(path: String) -> String {
@@ -139,9 +139,9 @@ pub(crate) fn most_of(findings: Vec<Finding>) -> Vec<Finding> {
 
 /// [`most_of`], with the number of further errors that were counted but not kept.
 pub(crate) fn most_of_many(mut findings: Vec<Finding>, uncounted: usize) -> Vec<Finding> {
-    if findings.len() > MOST_OF_ITEM {
-        let more = findings.len() - MOST_OF_ITEM + uncounted;
-        findings.truncate(MOST_OF_ITEM);
+    if findings.len() > MAX_OF_ITEM {
+        let more = findings.len() - MAX_OF_ITEM + uncounted;
+        findings.truncate(MAX_OF_ITEM);
         findings.extend(findings[0].item.as_ref().map(|item| {
             let message = format!("{more} more errors");
             item.error(findings[0].reason, &FieldPath::default(), message, "fix the ones above first")

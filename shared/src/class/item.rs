@@ -36,7 +36,7 @@ use crate::text::{excerpt, is_plain_name};
 pub struct CompiledItem<'t> {
     item: ItemRef,
     gvk: Gvk,
-    /// Nothing if the name is missing or cannot be read.
+    /// `None` if the name is missing or cannot be read.
     name: Option<Name<'t>>,
     manifest: Json<'t>,
     leaves: Vec<Leaf>,
@@ -274,7 +274,7 @@ impl<'t> CompiledItem<'t> {
 }
 
 impl<'t> Name<'t> {
-    /// Nothing if the name is an invalid template.
+    /// `None` if the name is an invalid template.
     fn of(text: &Cow<'t, str>, is_template: bool, declared: &Declarations) -> Option<Self> {
         if !is_template || !leaves::has_open(text) {
             return Some(Self::Constant(text.clone()));
@@ -284,7 +284,7 @@ impl<'t> Name<'t> {
         Some(template.constant().map_or_else(made, |constant| Self::Constant(Cow::Owned(constant))))
     }
 
-    /// An example of the rendered name, to check its form: `x` replaces each variable. Nothing if the result is not
+    /// An example of the rendered name, to check its form: `x` replaces each variable. `None` if the result is not
     /// text.
     fn example(&self) -> Option<Cow<'_, str>> {
         match self {
@@ -296,7 +296,7 @@ impl<'t> Name<'t> {
 
 /// The result of parsing one item.
 pub(super) struct Outcome<'t> {
-    /// Nothing if the kind cannot be read, or if the item is nested too deeply.
+    /// `None` if the kind cannot be read, or if the item is nested too deeply.
     pub(super) item: Option<CompiledItem<'t>>,
     pub(super) findings: Vec<Finding>,
     /// The size as written, or 0 if it was not counted.

@@ -1,7 +1,7 @@
 //! Finds the templates in the string values of a manifest. Keys are never templates.
 
 use super::Leaf;
-use crate::class::finding::{Finding, ItemRef, MOST_OF_ITEM, Reason};
+use crate::class::finding::{Finding, ItemRef, MAX_OF_ITEM, Reason};
 use crate::class::path::{FieldPath, Step};
 use crate::class::template::{Declarations, OPEN, Template};
 use crate::json::Json;
@@ -58,7 +58,7 @@ impl At<'_> {
 }
 
 impl<'v> Walk<'_, 'v> {
-    /// Nothing if there is no room left.
+    /// `None` if there is no room left.
     fn value(&mut self, value: &'v Json<'_>) -> Option<()> {
         match value {
             Json::Text(text) if has_open(text) => {
@@ -116,7 +116,7 @@ impl<'v> Walk<'_, 'v> {
             }
             Ok(template) => self.found.leaves.push(Leaf { path, template }),
             Err(mistakes) => {
-                let said = mistakes.len().min((MOST_OF_ITEM + 1).saturating_sub(self.found.findings.len()));
+                let said = mistakes.len().min((MAX_OF_ITEM + 1).saturating_sub(self.found.findings.len()));
                 self.found.uncounted += mistakes.len() - said;
                 let finding = |mistake: crate::class::template::TemplateError| {
                     self.item.error(Reason::RenderFailed, &path, mistake.to_string(), mistake.remedy(text))

@@ -132,7 +132,7 @@ pub(crate) fn split_input(text: &str) -> Option<Vec<String>> {
     if is_yaml { None } else { split(text.trim()) }
 }
 
-/// The elements of a JSON array, or of a text with commas or lines. Nothing if the JSON cannot be used.
+/// The elements of a JSON array, or of a text with commas or lines. `None` if the JSON cannot be used.
 pub(crate) fn split(text: &str) -> Option<Vec<String>> {
     let element = |value| match value {
         Value::String(text) => Some(text),

@@ -67,7 +67,7 @@ pub struct RenderedObject {
     pub scope: Scope,
     /// `metadata.name`.
     pub name: String,
-    /// The identity of the object. Nothing while it is unknown whether the kind is namespaced.
+    /// The identity of the object. `None` while it is unknown whether the kind is namespaced.
     pub identity: Option<ObjectIdentity>,
     /// How the object is managed.
     pub settings: ItemSettings,

@@ -145,7 +145,7 @@ impl Template {
         self.expressions().filter(|it| !it.functions.is_empty()).flat_map(Expression::variables)
     }
 
-    /// The form of the result: `x` replaces each expression. Nothing if the result is not text.
+    /// The form of the result: `x` replaces each expression. `None` if the result is not text.
     pub(super) fn example(&self) -> Option<String> {
         (!self.is_typed()).then(|| self.segments.iter().map(|it| it.constant().unwrap_or("x")).collect())
     }

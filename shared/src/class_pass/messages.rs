@@ -59,7 +59,7 @@ impl Messages<'_> {
         if let Some(condition) = self.canaries_healthy() {
             return Some(condition.message + &and_more(self.unhealthy_canaries().count() - 1));
         }
-        let class = self.pass.last.waiting_for_health()?;
+        let class = self.pass.latest.waiting_for_health()?;
         let usage = &self.pass.usage;
         if self.pass.canaries().next().is_none() {
             Some("no namespace is a canary, so nsclass.io/wait-for has no effect".to_owned())
@@ -142,8 +142,8 @@ impl Messages<'_> {
 
     fn why_not_ready(&self, summary: &NamespaceSummary, not_ready: &NotReady) -> String {
         let NamespaceSummary { namespace: name, reason, .. } = summary;
-        let ClassPass { caches, last, .. } = self.pass;
-        let items = || last.compiled.iter().flat_map(|class| class.items());
+        let ClassPass { caches, latest, .. } = self.pass;
+        let items = || latest.compiled.iter().flat_map(|class| class.items());
         if summary.says(&[Reason::RenderFailed])
             && let Some(namespace) = caches.scope.namespace(name)
         {

@@ -27,7 +27,7 @@ pub struct ClassNow<'a> {
     pub removals: Option<Waits>,
     /// What its `namespaceSelector` does, if it has one.
     pub selection: Option<Selection>,
-    /// Which namespaces get its last revision, and why not all.
+    /// Which namespaces get its latest revision, and why not all.
     pub rollout: (RolloutState, Wait),
     /// The name of our instance.
     pub instance: &'a str,
@@ -142,13 +142,13 @@ fn rolled_out(
         step => format!("the namespaces of step {step}"),
     };
     let (status, reason, message) = match wait {
-        Wait::Over => (true, Remark::RolledOut, format!("all namespaces get the last revision of the class{remark}")),
+        Wait::Over => (true, Remark::RolledOut, format!("all namespaces get the latest revision of the class{remark}")),
         _ if is_suspended => (
             false,
             Remark::RollingOut,
             format!("the rollout has reached {reached}, and waits while the class is suspended"),
         ),
-        Wait::Applying => (false, Remark::RollingOut, format!("{reached} are getting the last revision{remark}")),
+        Wait::Applying => (false, Remark::RollingOut, format!("{reached} are getting the latest revision{remark}")),
         Wait::Holding(until) => {
             let until = until.strftime("%Y-%m-%dT%H:%M:%SZ");
             (

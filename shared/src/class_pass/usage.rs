@@ -25,7 +25,7 @@ pub(super) struct Usage {
     pub(super) namespaces: Vec<NamespaceSummary>,
     /// Namespaces in our scope that another instance manages, with the name of that instance.
     pub(super) elsewhere: Vec<(String, String)>,
-    /// The objects with `nsclass.io/wait-for` in those of our canaries that are ready with the last revision.
+    /// The objects with `nsclass.io/wait-for` in those of our canaries that are ready with the latest revision.
     pub(super) awaited: Vec<Awaited>,
     /// The items of those objects, also in the canaries of other instances.
     pub(super) awaited_items: BTreeSet<ItemRef>,
@@ -64,7 +64,7 @@ impl Usage {
     pub(super) fn of(
         caches: Caches<'_>,
         object: &DynamicObject,
-        last: &ParsedClass,
+        latest: &ParsedClass,
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
         let Caches { catalog, scope, settings } = caches;
@@ -85,7 +85,7 @@ impl Usage {
                 usage.requested_elsewhere = true;
             }
         }
-        let (own, waiting) = (catalog.parsed(object).compiled.ok(), last.waiting_for_health());
+        let (own, waiting) = (catalog.parsed(object).compiled.ok(), latest.waiting_for_health());
         let canary = own.as_ref().and_then(|class| class.canary());
         let is_canary = |name: &str| {
             canary.is_some_and(|canary| scope.namespace(name).is_some_and(|it| canary.matches(it.labels())))
@@ -101,7 +101,7 @@ impl Usage {
                     summary.ready = None;
                 }
                 if let Some(class) = waiting
-                    && summary.is_ready_with(last.revision)
+                    && summary.is_ready_with(latest.revision)
                     && is_canary(name)
                 {
                     let awaited = Awaited::of(class, binding, &settings.guarded);
@@ -110,7 +110,7 @@ impl Usage {
                         usage.awaited.extend(awaited);
                     }
                 }
-                if last.rollout.is_some() && summary.ready == Some(false) && !summary.is_on_hold() {
+                if latest.rollout.is_some() && summary.ready == Some(false) && !summary.is_on_hold() {
                     usage.not_ready.extend(NotReady::of(binding).map(|failure| (name.clone(), failure)));
                 }
                 asking.insert(name.clone(), summary);

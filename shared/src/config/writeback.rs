@@ -10,7 +10,7 @@ use super::{ConfigError, in_range};
 const MEGABYTES: u64 = 1024;
 
 /// The most recipients of a Secret.
-const MOST_RECIPIENTS: u64 = 16;
+const MAX_RECIPIENTS: u64 = 16;
 
 /// Write-back: live objects are written back to Git. Changes require a restart.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
@@ -96,7 +96,7 @@ impl WritebackConfig {
 }
 
 fn check_recipients(recipients: &[String]) -> Result<(), ConfigError> {
-    in_range("writeback.encryptTo", recipients.len() as u64, 0..=MOST_RECIPIENTS, "at most 16 recipients")?;
+    in_range("writeback.encryptTo", recipients.len() as u64, 0..=MAX_RECIPIENTS, "at most 16 recipients")?;
     let is_recipient = |text: &str| {
         text.strip_prefix("age1").is_some_and(|key| {
             key.len() >= 50 && key.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit())

@@ -52,7 +52,7 @@ pub struct Trimmer {
     key: Vec<u8>,
     /// The open maps and lists, from the outside to the inside.
     open: Vec<Place>,
-    /// The role of the value after the last key, if it is a map or list. Nothing if no value has started, so that a
+    /// The role of the value after the last key, if it is a map or list. `None` if no value has started, so that a
     /// string in a map is a key.
     value: Option<Place>,
     /// Set while output is suppressed: the number of open maps and lists when that began.

@@ -24,7 +24,7 @@ pub struct Record {
 /// A write of the Lease. It must fail if the Lease has changed since it was observed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
-    /// The expected resourceVersion. Nothing if there was no Lease, so that the write can only create one.
+    /// The expected resourceVersion. `None` if there was no Lease, so that the write can only create one.
     pub over: Option<String>,
     /// The new holder, or nothing to release the Lease.
     pub holder: Option<String>,

@@ -186,7 +186,7 @@ impl InventoryEntry {
     }
 }
 
-/// The message of `Ready` or of an event, without what `known` and their remedies say. Nothing if that is all of it.
+/// The message of `Ready` or of an event, without what `known` and their remedies say. `None` if that is all of it.
 #[deprecated(since = "0.4.0", note = "use `failure_message`")]
 pub fn without_failures(message: &str, known: &[Failure]) -> Option<String> {
     let (causes, remedy) = message.split_at(message.rfind(". Remedy: ").unwrap_or(message.len()));

@@ -11,9 +11,9 @@ vocabulary! {
         Invalid,
         /// Some items are invalid and are not applied.
         NotAccepted,
-        /// The last revision of the class is on its way to some namespaces.
+        /// The latest revision of the class is on its way to some namespaces.
         Applying,
-        /// Every namespace with this class is ready and has its last revision.
+        /// Every namespace with this class is ready and has its latest revision.
         NamespacesReady,
         /// Some namespaces with this class are not ready.
         NamespacesFailing,
@@ -23,11 +23,11 @@ vocabulary! {
         RemovalsPaced,
         /// No namespace waits for its objects to be removed.
         NothingRemoved,
-        /// All namespaces get the last revision of the class.
+        /// All namespaces get the latest revision of the class.
         RolledOut,
-        /// Some namespaces do not have the last revision of the class yet.
+        /// Some namespaces do not have the latest revision of the class yet.
         RollingOut,
-        /// Somebody paused the rollout of the last revision.
+        /// Somebody paused the rollout of the latest revision.
         RolloutPaused,
         /// The rollout is halted: too many namespaces fail with the latest revision, so no others get it.
         RolloutHalted,

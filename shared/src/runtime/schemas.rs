@@ -17,12 +17,12 @@ const LONGEST: Duration = Duration::from_secs(10);
 /// The largest document that is read, in bytes. The largest built-in one has less than two megabytes.
 const LARGEST: usize = 6 * 1024 * 1024;
 /// No further custom group is read when those that were read have this many fields.
-const MOST_CUSTOM_FIELDS: usize = 100_000;
+const MAX_CUSTOM_FIELDS: usize = 100_000;
 
 /// Reads schemas, and keeps them so that only changed documents are requested again.
 pub struct SchemaReader {
     client: Client,
-    /// By their address, which has a hash of the content. Nothing for a document that cannot be used.
+    /// By their address, which has a hash of the content. `None` for a document that cannot be used.
     documents: BTreeMap<String, Option<Arc<Document>>>,
 }
 
@@ -56,7 +56,7 @@ impl SchemaReader {
             let core = path.strip_prefix("api/").map(|version| ("", version));
             let Some((group, version)) = core.or_else(|| path.strip_prefix("apis/")?.split_once('/')) else { continue };
             let is_custom = !is_built_in(group);
-            if !wanted(group) || (is_custom && custom_fields >= MOST_CUSTOM_FIELDS) {
+            if !wanted(group) || (is_custom && custom_fields >= MAX_CUSTOM_FIELDS) {
                 continue;
             }
             let document = match self.documents.get(&address) {
@@ -86,7 +86,7 @@ impl SchemaReader {
         Ok(spawn_blocking(move || Document::parse(&group, &version, &text)).await?.ok().map(Arc::new))
     }
 
-    /// Nothing if the response is too large.
+    /// `None` if the response is too large.
     async fn get(&self, path: &str) -> Result<Option<Bytes>> {
         let request = Request::get(path).header(ACCEPT, "application/json").body(Body::empty())?;
         let read = async {

@@ -5,7 +5,7 @@ pub fn nearest<'w>(word: &str, others: impl IntoIterator<Item = &'w str>) -> Opt
     others.into_iter().filter_map(|other| Some((distance(word, other)?, other))).min().map(|(_, other)| other)
 }
 
-/// How many letters of `word` are wrong if `right` was meant, in any letter case. Nothing if they are too different.
+/// How many letters of `word` are wrong if `right` was meant, in any letter case. `None` if they are too different.
 pub(crate) fn distance(word: &str, right: &str) -> Option<usize> {
     let most = right.len().div_ceil(3);
     let distance = || strsim::osa_distance(&word.to_ascii_lowercase(), &right.to_ascii_lowercase());

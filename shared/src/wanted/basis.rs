@@ -29,7 +29,7 @@ const ANNOTATIONS: [&str; 4] = [SUSPEND_ANNOTATION, EXCEPT_ANNOTATION, ALLOW_REM
 /// A namespace, its binding, and the classes that these name.
 #[derive(Clone, Debug)]
 pub struct Basis {
-    /// Nothing if it is gone.
+    /// `None` if it is gone.
     pub namespace: Option<WatchedNamespace>,
     /// Its binding.
     pub binding: Option<Arc<NamespaceClassBinding>>,
@@ -51,7 +51,7 @@ impl Basis {
         Self::new(namespace, binding).completed(catalog)
     }
 
-    /// Only a class, and from a cache those that it includes.
+    /// A snapshot of one class and its cached includes.
     pub fn of_class(catalog: &dyn Catalog, class: Arc<DynamicObject>) -> Self {
         Self { classes: [(class.name_any(), Some(class))].into(), ..Self::new(None, None) }.completed(catalog)
     }
@@ -84,7 +84,7 @@ impl Basis {
         self.classes.insert(name, class);
     }
 
-    /// Whether a plan from this basis is also one from `live`. `binding` is the last one that the plan has written.
+    /// Whether the cached inputs still match those in `live`, from the API server. `binding` is the last one that the plan has written.
     pub fn holds(&self, live: &Self, binding: Option<&NamespaceClassBinding>) -> bool {
         let version = |binding: &NamespaceClassBinding| (binding.uid(), binding.resource_version());
         let [used, read] = [self, live].map(|it| it.namespace.as_ref().map(|it| of_namespace(it, binding)));

@@ -19,7 +19,7 @@ pub(super) struct OwnRevision {
     is_lost: bool,
 }
 
-/// The class of a binding in the revision that was last applied, or else as it is now. Nothing if neither can be read.
+/// The class of a binding in the revision that was last applied, or else as it is now. `None` if neither can be read.
 ///
 /// # Errors
 /// That of `history`.

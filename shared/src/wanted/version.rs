@@ -179,7 +179,7 @@ impl Version {
             Self::Unusable(state) => return lookups.unless_withdrawn(state),
             Self::Whole(facts, class) => (facts, class, None),
             Self::Guardrails(facts, class, why) => {
-                let only = "only the guardrails and namespaceMetadata of its last accepted revision are applied";
+                let only = "only the guardrails and namespaceMetadata of its latest accepted revision are applied";
                 (facts, class, Some(format!("NamespaceClass {} cannot be used, so {only}: {why}", class.name())))
             }
         };

@@ -35,7 +35,7 @@ pub(crate) struct Journal {
 
 #[derive(Clone)]
 struct Line {
-    /// The namespace or class that changed. Nothing for an event.
+    /// The namespace or class that changed. `None` for an event.
     subject: Option<&'static str>,
     text: String,
 }

@@ -357,7 +357,7 @@ impl Model {
     }
 }
 
-/// A class and the one that it includes. Nothing if one of them is missing.
+/// A class and the one that it includes. `None` if one of them is missing.
 pub fn parts<'c>(classes: &'c Classes, class: &str) -> Option<Vec<(&'static str, &'c Spec)>> {
     let own = classes.get_key_value(class)?;
     let included = if own.1.includes && class != "base" { Some(classes.get_key_value("base")?) } else { None };
@@ -382,11 +382,11 @@ pub fn has_unknown_kind(classes: &Classes, labels: &Value) -> bool {
 pub struct Definition<'c> {
     pub class: &'static str,
     pub spec: &'c Spec,
-    /// Nothing if the item gives this namespace no such thing.
+    /// `None` if the item gives this namespace no such thing.
     pub content: Option<String>,
 }
 
-/// What its class says about a namespace with these labels. Nothing if it has no class, or the class or its include is missing.
+/// What its class says about a namespace with these labels. `None` if it has no class, or the class or its include is missing.
 pub fn defines<'c>(classes: &'c Classes, namespace: &str, labels: &Value) -> Option<BTreeMap<Item, Definition<'c>>> {
     let mut first = BTreeMap::new();
     for (class, spec) in parts(classes, labels[CLASS].as_str()?)? {

@@ -90,7 +90,7 @@ impl Stage {
         cp.once("stage", async || Self::start(cp).await).await
     }
 
-    /// A browser with this page. Nothing if the machine has none.
+    /// A browser with this page. `None` if the machine has none.
     pub(super) async fn browser(&self, path: &str) -> Result<Option<Browser>> {
         if lacks(nsclass_testkit::browser::programs()) {
             return Ok(None);
@@ -145,7 +145,7 @@ impl Stage {
         Api::<Namespace>::all(self.cp.admin()).patch("search", &PatchParams::default(), &Patch::Merge(except)).await?;
         self.namespace("old-shop", &json!({})).await?;
         self.class("batch", &batch("40")).await?;
-        self.dashboard.says("/classes/batch", &["of 5 namespaces have the last revision"]).await?;
+        self.dashboard.says("/classes/batch", &["of 5 namespaces have the latest revision"]).await?;
         self.dashboard.says("/namespaces?state=leaving", &["old-shop"]).await?;
         self.dashboard.says("/namespaces?state=failing", &["ledger", "newsletter", "prototype"]).await
     }

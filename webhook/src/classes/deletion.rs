@@ -40,7 +40,7 @@ struct Namespaces {
     total: usize,
 }
 
-/// How many namespaces use the class, as last counted by the controller. Nothing if the class is already being deleted.
+/// How many namespaces use the class, as last counted by the controller. `None` if the class is already being deleted.
 pub(super) fn namespaces(class: &RawValue) -> Result<Option<usize>, Failure> {
     let class: Stored =
         serde_json::from_str(class.get()).map_err(|error| Failure::Malformed(format!("request.oldObject: {error}")))?;

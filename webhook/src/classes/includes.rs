@@ -26,7 +26,7 @@ pub(super) struct Outline {
     pub(super) waits_for_health: bool,
     /// The permissions to suspend it.
     pub(super) to_suspend: Vec<Right>,
-    /// Nothing if the class cannot be read.
+    /// `None` if the class cannot be read.
     pub(super) keys: Option<Arc<ClassKeys>>,
 }
 

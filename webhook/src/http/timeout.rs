@@ -6,7 +6,7 @@ use std::time::Duration;
 const WAY_BACK: u32 = 20;
 
 /// The timeout in the query, without the reserved part. The API server sends whole seconds, at most 30, such as `10s`.
-/// Nothing if it is missing or something else.
+/// `None` if it is missing or something else.
 pub(super) fn asked(query: Option<&str>) -> Option<Duration> {
     let value = query?.split('&').find_map(|pair| pair.strip_prefix("timeout="))?;
     let asked = Duration::from_secs(value.strip_suffix('s')?.parse().ok()?);

@@ -40,7 +40,7 @@ use tokio_util::sync::CancellationToken;
 /// A path that no real validator uses.
 pub(crate) const MAPS: &str = "/admit/configmaps";
 
-/// For a test that holds both ends of a thousand connections. Only one runs at a time. Nothing if the machine does not allow that many.
+/// For a test that holds both ends of a thousand connections. Only one runs at a time. `None` if the machine does not allow that many.
 pub(crate) async fn room_for_a_crowd() -> Option<MutexGuard<'static, ()>> {
     static ROOM: Mutex<()> = Mutex::const_new(());
     if nsclass_needs::lacks(nsclass_needs::open_files(3000)) { None } else { Some(ROOM.lock().await) }

@@ -20,15 +20,15 @@ use super::{
 };
 
 /// How many live values are remembered for one object.
-const MOST_VALUES: usize = 128;
+const MAX_VALUES: usize = 128;
 /// How many words of one value are remembered besides it.
-const MOST_WORDS: usize = 6;
+const MAX_WORDS: usize = 6;
 /// Shorter values, such as `true` or `8080`, come back by chance.
 const SHORTEST_VALUE: usize = 6;
 /// In a longer text, a remembered value is only found if it is a whole word.
 const LONGEST_SEARCHED: usize = 16 << 10;
 /// How many ways to spell one place are followed.
-const MOST_SPELLINGS: usize = 8;
+const MAX_SPELLINGS: usize = 8;
 
 /// What was hidden in one document. It outlives the document and its object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,7 +100,7 @@ fn remember<'v>(all: &mut Vec<(usize, u64)>, key: &Key, values: &'v [String]) {
         let mut words: Vec<&str> =
             value.split(|letter: char| letter.is_whitespace() || ":@/?&=;,\"'".contains(letter)).collect();
         words.sort_by_key(|word| Reverse(word.len()));
-        words.into_iter().take(MOST_WORDS).chain([value.as_str()])
+        words.into_iter().take(MAX_WORDS).chain([value.as_str()])
     };
     for value in values.iter().flat_map(words).filter(|value| value.len() >= SHORTEST_VALUE) {
         let known = (value.len(), key.text(0, value));
@@ -108,7 +108,7 @@ fn remember<'v>(all: &mut Vec<(usize, u64)>, key: &Key, values: &'v [String]) {
             all.push(known);
         }
     }
-    all.drain(..all.len().saturating_sub(MOST_VALUES));
+    all.drain(..all.len().saturating_sub(MAX_VALUES));
 }
 
 /// The place of a field of the live object.
@@ -360,7 +360,7 @@ impl Hidden {
         for item in value.as_array().into_iter().flatten() {
             let name = item["name"].as_str().filter(|_| !is_hidden(&item["name"]));
             let mut inner = [&name.map(below).unwrap_or_default(), places].concat();
-            inner.truncate(MOST_SPELLINGS);
+            inner.truncate(MAX_SPELLINGS);
             self.walk(key, &inner, (within, is_unseen), path, item, all);
         }
     }

@@ -11,7 +11,7 @@ use super::{
 /// The hash of the path of the whole object.
 pub(super) const ROOT: u64 = 0;
 /// How many earlier values of one document are remembered.
-const MOST_EARLIER: usize = 128;
+const MAX_EARLIER: usize = 128;
 /// The size of a stored field, in bytes.
 const FIELD_BYTES: usize = 26;
 
@@ -92,7 +92,7 @@ impl Record {
             self.earlier.retain(|known| *known != value);
             self.earlier.push(value);
         }
-        self.earlier.drain(..self.earlier.len().saturating_sub(MOST_EARLIER));
+        self.earlier.drain(..self.earlier.len().saturating_sub(MAX_EARLIER));
     }
 
     pub(super) fn root(&self) -> Field {

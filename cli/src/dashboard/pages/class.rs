@@ -73,7 +73,7 @@ fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
                 h2 { "Rollout" }
                 p {
                     (number(there.len())) " of " (count(there.len() + behind.len(), "namespace"))
-                    " have the last revision."
+                    " have the latest revision."
                 }
                 (steps(class))
                 progress.halted[said.reason == Remark::RolloutHalted.as_str()] max=(there.len() + behind.len()) value=(there.len()) {}

@@ -17,7 +17,7 @@ const MAX_DEPTH: u16 = 48;
 /// The names that expressions can use.
 pub(super) type Names = BTreeMap<String, Term>;
 
-/// Nothing if a class cannot give the result. `generator.Apply` gives the list of its arguments.
+/// `None` if a class cannot give the result. `generator.Apply` gives the list of its arguments.
 pub(super) fn read(text: &str, names: &Names) -> Option<Term> {
     let parsed = Parser::new().enable_optional_syntax(true).max_recursion_depth(MAX_DEPTH).parse(text).ok()?;
     evaluate(&parsed, names, MAX_DEPTH)?.bounded()

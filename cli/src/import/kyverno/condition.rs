@@ -97,7 +97,7 @@ impl Condition {
     }
 }
 
-/// Nothing if the requirements are known to contradict each other.
+/// `None` if the requirements are known to contradict each other.
 fn simplified(mut all: BTreeSet<Requirement>) -> Option<BTreeSet<Requirement>> {
     for one in all.clone() {
         let same_key = || all.iter().filter(|other| other.key == one.key);

@@ -15,7 +15,7 @@ use super::{fields, namespaces};
 /// A generate rule.
 pub(super) struct Rule<'p> {
     pub(super) policy: &'p Value,
-    /// Its index in `spec.rules`. Nothing for a `GeneratingPolicy`.
+    /// Its index in `spec.rules`. `None` for a `GeneratingPolicy`.
     index: Option<usize>,
 }
 

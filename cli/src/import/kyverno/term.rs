@@ -107,7 +107,7 @@ impl Term {
         Self::of(value, &|text| Ok(Self::Text(text.to_owned()))).ok()
     }
 
-    /// Nothing if it is too large for a class. Terms that are built from each other can double with every step.
+    /// `None` if it is too large for a class. Terms that are built from each other can double with every step.
     pub(super) fn bounded(self) -> Option<Self> {
         (format!("{self:?}").len() <= MAX_CLASS_BYTES).then_some(self)
     }

@@ -77,7 +77,7 @@ pub(super) struct Item<'p> {
 }
 
 impl<'p> Item<'p> {
-    /// The item for the objects with the commonest shape. Nothing if there are none. `selected` counts all namespaces.
+    /// The item for the objects with the commonest shape. `None` if there are none. `selected` counts all namespaces.
     pub(super) fn of(
         kind: &GroupKind,
         name: &str,

@@ -51,7 +51,7 @@ pub(super) struct Platform {
 pub(super) struct Place {
     pub(super) name: String,
     pub(super) namespace: WatchedNamespace,
-    /// Each as the API server stores it. Nothing if the files do not say what it is.
+    /// Each as the API server stores it. `None` if the files do not say what it is.
     pub(super) objects: BTreeMap<ObjectIdentity, Option<Value>>,
     /// The metadata of each, as it was read.
     pub(super) metadata: BTreeMap<ObjectIdentity, Value>,

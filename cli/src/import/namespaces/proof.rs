@@ -109,7 +109,7 @@ impl<'p> Import<'p> {
         metadata
     }
 
-    /// The objects that should be taken over and are not rendered as they were read. Nothing if the namespace cannot get the
+    /// The objects that should be taken over and are not rendered as they were read. `None` if the namespace cannot get the
     /// class: it has none of its objects, or would get another one.
     fn differing(&self, place: &Place, class: &str, classes: &Classes<'_>) -> Option<Vec<&'p ObjectIdentity>> {
         let (mut namespace, patch) = (place.namespace.clone(), self.metadata(place, class));

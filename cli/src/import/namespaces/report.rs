@@ -21,7 +21,7 @@ use crate::escape::{one_line, shell};
 use crate::output::{Output, Style};
 
 /// The most lines of a section, and the most characters of one of its lines.
-const MOST_LINES: usize = 7;
+const MAX_LINES: usize = 7;
 const WIDTH: usize = 118;
 
 #[derive(Serialize)]
@@ -77,7 +77,7 @@ struct Varying {
 
 #[derive(Serialize)]
 struct Outlier {
-    /// What they have, after `has` or `have`.
+    /// The difference, such as `no ResourceQuota`.
     have: String,
     namespaces: Vec<String>,
 }
@@ -169,7 +169,7 @@ impl Report {
     pub(super) fn text(&self, has_patches: bool, out: &Output) -> String {
         let mut lines = vec![self.headline()];
         let mut section = |title: &str, entries: Vec<String>| {
-            let shown = if entries.len() > MOST_LINES { MOST_LINES - 1 } else { MOST_LINES };
+            let shown = if entries.len() > MAX_LINES { MAX_LINES - 1 } else { MAX_LINES };
             lines.extend((!entries.is_empty()).then(|| out.paint_error(Style::Strong, title)));
             lines.extend(entries.iter().take(shown).map(|entry| format!("  {}", short(entry))));
             lines.extend((entries.len() > shown).then(|| format!("  and {} more", entries.len() - shown)));

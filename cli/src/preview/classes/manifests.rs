@@ -27,7 +27,7 @@ const ANY_UID: &str = "zz8zz";
 
 /// The most [general manifests](Classes::general_manifests) that are kept. If every namespace has other values, they would
 /// fill the memory.
-const MOST_GENERAL: usize = 100;
+const MAX_GENERAL: usize = 100;
 
 /// Manifests with placeholders, by namespace or placeholder, class, revision and values.
 pub(super) type GeneralManifests =
@@ -153,7 +153,7 @@ impl Classes<'_> {
             .map(|desired| (desired.identity, General::new(desired.manifest)));
         let manifests = Arc::new(objects.chain([own]).collect::<Vec<_>>());
         let mut general = lock(&self.general);
-        if general.len() >= MOST_GENERAL {
+        if general.len() >= MAX_GENERAL {
             general.clear();
         }
         general.insert(key, manifests.clone());

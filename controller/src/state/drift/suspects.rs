@@ -16,7 +16,7 @@ use super::{PossibleDrift, Wake, conflict::Conflict, object_state::ObjectState};
 
 /// The maximum number of states that are kept of one object during a reconcile. The reconcile itself causes a few, and
 /// a single state that is not ours is enough to detect drift.
-const MOST_DEFERRED: usize = 16;
+const MAX_DEFERRED: usize = 16;
 
 /// The suspects by namespace. Namespaces without drift are missing.
 #[derive(Debug, Default)]
@@ -127,7 +127,7 @@ impl Suspects {
             return Some(state);
         };
         let (states, state) = (deferred.entry(object.clone()).or_default(), state.in_any_revision());
-        if states.len() < MOST_DEFERRED && !states.contains(&state) {
+        if states.len() < MAX_DEFERRED && !states.contains(&state) {
             states.push(state);
         }
         None

@@ -25,7 +25,7 @@ use crate::validity::is_dns_subdomain;
 /// The result for one object.
 #[derive(Default)]
 pub(super) struct Made {
-    /// Nothing if there are errors.
+    /// `None` if there are errors.
     pub(super) object: Option<RenderedObject>,
     pub(super) errors: Vec<Finding>,
     /// Why subjects or rules are left out.

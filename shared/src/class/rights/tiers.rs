@@ -44,7 +44,7 @@ pub(super) fn rights(item: &CompiledItem<'_>, verbs: &[Verb]) -> Vec<Right> {
     in_tier.chain([right(TIERS, tier.clone(), Verb::Get)]).collect()
 }
 
-/// The tier of a policy. Nothing if it can be any: a variable names it, or the name of the policy begins with another one, which
+/// The tier of a policy. `None` if it can be any: a variable names it, or the name of the policy begins with another one, which
 /// older versions of Calico go by.
 fn tier(item: &CompiledItem<'_>) -> Option<String> {
     let path = ["spec", "tier"];

@@ -27,7 +27,7 @@ pub(super) enum Function {
 }
 
 impl Function {
-    /// Nothing if the result would not fit into an object.
+    /// `None` if the result would not fit into an object.
     pub(super) fn apply(&self, text: &str) -> Option<String> {
         let result: String = match self {
             // As in Go, one character always gives one character.

@@ -7,7 +7,7 @@ use crate::rollout::Wait;
 use crate::text::first_few;
 
 pub(super) struct Health {
-    /// Whether every namespace has the last revision.
+    /// Whether every namespace has the latest revision.
     pub(super) ready: Assessment,
     /// Whether that revision is still on its way to some namespaces.
     pub(super) reconciling: Assessment,
@@ -25,7 +25,7 @@ pub(super) fn of(
     let total = namespaces.len();
     let underway = (*wait != Wait::Over || namespaces.iter().any(|it| it.awaits(state.revision))).then(|| {
         let done = namespaces.iter().filter(|it| it.ready == Some(true) && it.revision == state.revision).count();
-        format!("{done} of {total} namespaces are ready with the last revision")
+        format!("{done} of {total} namespaces are ready with the latest revision")
     });
     let stalled = if class.accepted.status == Some(true) {
         matches!(wait, Wait::Halted(_)).then(|| (Remark::RolloutHalted, rolled_out.message.clone()))

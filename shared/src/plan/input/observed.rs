@@ -218,7 +218,7 @@ pub struct Rendering {
     pub account: Option<Desired>,
     /// The objects whose `onDelete` is that of an included class, with the name of that class.
     pub included: BTreeMap<ObjectIdentity, String>,
-    /// Why these are only the guardrails of the last accepted revision, if they are. Nothing is removed then.
+    /// Why these are only the guardrails of the latest accepted revision, if they are. Nothing is removed then.
     pub partial: Option<String>,
     /// Kind and name of the grants from which guarded keys have taken something. They go, unless they can be updated.
     pub revoked: BTreeSet<(GroupKind, String)>,

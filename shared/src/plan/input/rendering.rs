@@ -22,14 +22,14 @@ use crate::{
 };
 
 /// The most bytes of the message about the elements that are left out of one object.
-const MOST_LEFT_OUT: usize = 1000;
+const MAX_LEFT_OUT: usize = 1000;
 
 /// A class as rendered for a namespace. Items that the policy denies are handled like items that cannot be rendered
 /// (class.md C23).
 pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rendering {
     let Rendered { values, revoked, unnamed_grants, objects, withheld, left_out, .. } = rendered;
     let left_out = left_out.into_iter().map(|grant| {
-        let message = format!("left out of the object: {}", summary(&grant.findings, MOST_LEFT_OUT));
+        let message = format!("left out of the object: {}", summary(&grant.findings, MAX_LEFT_OUT));
         waits(grant.gvk.group_kind(), grant.name, Reason::RenderFailed, message)
     });
     let mut all = Rendering { values, revoked, unnamed_grants, left_out: left_out.collect(), ..Rendering::default() };

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::plan::fields;
-use crate::plan::{Desired, Held, LiveObject, live::object::MOST_PATHS};
+use crate::plan::{Desired, Held, LiveObject, live::object::MAX_PATHS};
 
 /// Describes who changed what. `difference` has the fields that are not as desired. The same change always gives the
 /// same text, so that repeated changes do not cause repeated writes of the condition.
@@ -17,7 +17,7 @@ pub(crate) fn phrase(desired: &Desired, live: &LiveObject, difference: Option<&V
         return Held::phrase(&added, "added");
     }
     match difference {
-        Some(fields) => format!("an unknown client changed {}", fields::paths(fields, MOST_PATHS)),
+        Some(fields) => format!("an unknown client changed {}", fields::paths(fields, MAX_PATHS)),
         None => "fields of the class were removed".into(),
     }
 }

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The most paths of one manager in a message. Further ones are only counted.
-pub(crate) const MOST_PATHS: usize = 2;
+pub(crate) const MAX_PATHS: usize = 2;
 
 /// The metadata of a live object.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,7 +56,7 @@ pub struct Held {
 impl Held {
     /// `"manager" VERB .spec.x, .spec.y`, for each manager.
     pub fn phrase(held: &[Self], verb: &str) -> String {
-        let one = |held: &Self| format!("{:?} {verb} {}", held.manager, fields::paths(&held.fields.read(), MOST_PATHS));
+        let one = |held: &Self| format!("{:?} {verb} {}", held.manager, fields::paths(&held.fields.read(), MAX_PATHS));
         held.iter().map(one).collect::<Vec<_>>().join("; ")
     }
 }

@@ -16,7 +16,7 @@ use crate::plan::{
 use crate::reason::Reason;
 
 /// The most unrecorded objects that one pass reads. A message names fewer.
-const MOST_UNRECORDED: usize = 10;
+const MAX_UNRECORDED: usize = 10;
 
 /// Reads the hosts of fields, and the objects that may have our marks without a record. At rest there are none of these.
 pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Stop> {
@@ -141,7 +141,7 @@ fn unrecorded(situation: &Situation, intent: &Intent) -> Vec<ObjectRef> {
             || rendering.has(object)
             || rendering.waiting.iter().any(|item| item.is_named(object))
     };
-    situation.unrecorded.iter().filter(|object| !is_known(&object.identity)).take(MOST_UNRECORDED).cloned().collect()
+    situation.unrecorded.iter().filter(|object| !is_known(&object.identity)).take(MAX_UNRECORDED).cloned().collect()
 }
 
 /// Why the class, or items of it, cannot be applied.

@@ -13,7 +13,7 @@ use crate::plan::{Cluster, Fate, LiveObject, Outcome, Ownership, Refusal, Step};
 use crate::reason::Reason;
 
 /// How often an object may change between our read and our write. After that, the next pass tries again.
-const MOST_CONFLICTS: u8 = 3;
+const MAX_CONFLICTS: u8 = 3;
 
 /// Releases the exceptions. Then it removes grants first, and guardrails last.
 pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
@@ -78,7 +78,7 @@ async fn remove_live(
 ) -> Result<Result<(), Refusal>, Stop> {
     let releases = record.lifecycle.is_exception || record.lifecycle.fate() == Fate::Release;
     let (mut just_deleted, mut is_emptied, mut conflicts) = (None, false, 0);
-    while conflicts <= MOST_CONFLICTS {
+    while conflicts <= MAX_CONFLICTS {
         let live = match pass.send(Step::Read(record.reference())).await? {
             Outcome::Read(Some(live)) => live,
             Outcome::Read(None) => return Ok(Ok(())),

@@ -11,7 +11,7 @@ use crate::plan::live::host;
 use crate::plan::{Desired, Intent, Situation, Waiting};
 
 /// The most exceptions without effect that a binding records, and the most characters of each.
-const MOST_UNUSED: usize = 50;
+const MAX_UNUSED: usize = 50;
 const LONGEST_UNUSED: usize = 320;
 
 impl Records {
@@ -50,7 +50,7 @@ impl Records {
         let (active, unused): (Vec<&str>, Vec<&str>) =
             entries.iter().map(String::as_str).partition(|entry| is_active(entry));
         let ended = released(status).filter(|entry| *is_claimed || !entries.contains(*entry));
-        let unused = unused.into_iter().take(MOST_UNUSED).map(|entry| Exception {
+        let unused = unused.into_iter().take(MAX_UNUSED).map(|entry| Exception {
             object: entry.chars().take(LONGEST_UNUSED).collect(),
             state: if *is_claimed { Ignored } else { NoMatch },
         });

@@ -13,7 +13,7 @@ use crate::reason::Reason;
 use crate::text::{excerpt, few, shell_word};
 
 /// The most objects in the message, and the most subjects of each.
-const MOST_NAMED: usize = 10;
+const MAX_NAMED: usize = 10;
 
 /// Subjects that have a role.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ impl Progress {
         let readable = |lost: &LostElement| {
             format!("{:.200} in {}", lost.value.to_string(), lost.list.join(".").replace(".[]", "[]"))
         };
-        let elements = few(elements.iter().map(readable), MOST_NAMED, ", ");
+        let elements = few(elements.iter().map(readable), MAX_NAMED, ", ");
         let sentences =
             format!("{}{} still has {elements}. Cause: {}.", object.readable(), object.place(""), why.message);
         self.remaining_access.push(Remaining { reason: why.reason, sentences });
@@ -56,7 +56,7 @@ impl Progress {
     pub(crate) fn note_remaining_access(&mut self, object: &ObjectIdentity, holders: Option<Holders>, why: &Refusal) {
         let what = match holders {
             Some(Holders { subjects, .. }) if subjects.is_empty() => return,
-            Some(Holders { subjects, role }) => format!("still gives {role} to {}", few(subjects, MOST_NAMED, ", ")),
+            Some(Holders { subjects, role }) => format!("still gives {role} to {}", few(subjects, MAX_NAMED, ", ")),
             None => "may still give access that its class does not".to_owned(),
         };
         let place = object.namespace.as_ref().map(|namespace| format!(" -n {namespace}")).unwrap_or_default();
@@ -79,7 +79,7 @@ impl Progress {
 pub(super) fn note(status: &mut BindingStatus, observed: &Observed, progress: &Progress) {
     let Progress { remaining_access: all, intent, .. } = progress;
     if let Some(first) = all.first() {
-        let message = few(all.iter().map(|it| &it.sentences), MOST_NAMED, "\n");
+        let message = few(all.iter().map(|it| &it.sentences), MAX_NAMED, "\n");
         set(status, ACCESS_REMAINS, Some(true), first.reason.as_str(), message, observed.now);
     } else if observed.allows_writes(intent) || matches!(intent, Intent::Terminate(_) | Intent::Renew(_)) {
         clear(status);

@@ -17,11 +17,11 @@ use kube::{Client, client::Body};
 use tower::BoxError;
 
 /// The most objects on a page, as with kubectl.
-const MOST_OBJECTS: usize = 500;
+const MAX_OBJECTS: usize = 500;
 /// The size of a page that we aim at.
 const WANTED_BYTES: usize = 512 * 1024;
 /// A longer page is not read to its end, unless it has the smallest size.
-const MOST_BYTES: usize = 4 * WANTED_BYTES;
+const MAX_BYTES: usize = 4 * WANTED_BYTES;
 /// How often one page is requested again.
 const RETRIES: u32 = 10;
 /// The API server forgets the position in a list after five minutes.
@@ -60,7 +60,7 @@ impl Pages {
                 continue;
             }
             let (response, body) = response.into_parts();
-            let most = if limit > self.smallest { MOST_BYTES } else { usize::MAX };
+            let most = if limit > self.smallest { MAX_BYTES } else { usize::MAX };
             match Limited::new(body, most).collect().await {
                 Ok(body) => {
                     let bytes = body.to_bytes();
@@ -76,7 +76,7 @@ impl Pages {
 
 /// How many objects to request after a page of this size. Pages grow in steps, because large objects may follow.
 fn next_limit(limit: usize, bytes: usize) -> usize {
-    (limit * WANTED_BYTES / bytes.max(1)).min(5 * limit).min(MOST_OBJECTS)
+    (limit * WANTED_BYTES / bytes.max(1)).min(5 * limit).min(MAX_OBJECTS)
 }
 
 fn with_limit(request: &Parts, limit: usize) -> Result<Request<Body>, BoxError> {

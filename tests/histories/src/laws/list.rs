@@ -53,7 +53,7 @@ laws! {
     HaltReachesNoMore: "a halted rollout reaches no further namespace (C72)",
     Accepted: "a class is accepted if what it includes exists (C61)",
     StoppedClassTakesNoStep: "a suspended or broken class takes no step (C39)",
-    LastRevision: "the status names the last revision (C71)",
+    LastRevision: "the status names the latest revision (C71)",
     HaltStays: "a rollout stays halted when its namespaces disappear (C72)",
     FailureHalts: "there is no further step while namespaces fail (C72)",
     HistoryDoesNotMatter: "a namespace at rest equals a new one with the same keys (C05)",

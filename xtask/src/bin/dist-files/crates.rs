@@ -20,7 +20,7 @@ pub(crate) struct Crate {
     name: String,
     version: String,
     license: Option<String>,
-    /// Nothing for our own.
+    /// `None` for our own.
     source: Option<String>,
     manifest_path: PathBuf,
 }

@@ -19,7 +19,7 @@ use crate::plan::{Cluster, Desired, Inspected, LiveObject, Outcome, Ownership, P
 use crate::reason::Reason;
 
 /// If another client keeps creating and deleting the object, the next pass continues.
-const MOST_ATTEMPTS: u8 = 6;
+const MAX_ATTEMPTS: u8 = 6;
 
 /// How an object is in the end, unless it has failed.
 #[derive(Debug)]
@@ -134,7 +134,7 @@ pub(super) async fn apply(
         findings: Findings::default(),
     };
     let mut attempt = first;
-    for _ in 0..MOST_ATTEMPTS {
+    for _ in 0..MAX_ATTEMPTS {
         match object.attempt(attempt).await {
             Ok(applied) => return Ok((Ok(applied), object.findings)),
             Err(Break::Fail(refusal)) => return Ok((Err(refusal), object.findings)),
