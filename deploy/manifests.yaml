@@ -802,7 +802,8 @@ spec:
                 description: 'The Secret in this namespace with the credentials of
                   the repository. For HTTPS: `token`, or `username` and `password`;
                   add `ca.crt` for a private CA. For SSH: `identity` (a private key
-                  without a passphrase) and `known_hosts`.'
+                  without a passphrase) and `known_hosts`. With `signing.key`, a private
+                  SSH key without a passphrase, every commit is signed.'
                 properties:
                   name:
                     description: The name of the object.
@@ -2106,7 +2107,7 @@ spec:
               conditions:
                 description: '`Accepted` tells whether the operator found no mistake;
                   an item with one is not applied. `Ready` tells whether every namespace
-                  of the class has its last revision: it is `Unknown` while an edit
+                  of the class has its latest revision: it is `Unknown` while an edit
                   is on its way, and `False` if something fails. `Reconciling` is
                   true while an edit is on its way, and `Stalled` if the class is
                   not accepted or its rollout is halted. `CanariesHealthy` exists
@@ -2355,8 +2356,18 @@ spec:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
+                  replaced:
+                    default: []
+                    description: The unfinished edits that this revision has replaced.
+                      Failures that began with them still count.
+                    items:
+                      maxLength: 8
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   startedAt:
-                    description: When the current rollout began.
+                    description: When the current rollout began, or the first of those
+                      that it has replaced.
                     format: date-time
                     type: string
                 type: object

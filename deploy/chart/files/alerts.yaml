@@ -148,7 +148,7 @@ groups:
   - alert: NsclassNamespacesFailing
     expr: |
       max by (namespace, app_kubernetes_io_instance, reason) (
-        nsclass_bindings{reason!~"BindingRecorded|Applying|OptingOut|NamespaceTerminating|Suspended|LicenceRequired|unknown"}
+        nsclass_bindings{reason!~"BindingRecorded|Applying|OptingOut|NamespaceTerminating|OutOfScope|Suspended|LicenceRequired|unknown"}
       ) > 0
     for: 15m
     labels:

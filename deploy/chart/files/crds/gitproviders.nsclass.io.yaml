@@ -147,7 +147,7 @@ spec:
                   minLength: 1
                   pattern: ^[^\x00-\x1f\x7f]+$
               secretRef:
-                description: "The Secret in this namespace with the credentials of the repository. For HTTPS: `token`, or `username` and `password`; add `ca.crt` for a private CA. For SSH: `identity` (a private key without a passphrase) and `known_hosts`."
+                description: "The Secret in this namespace with the credentials of the repository. For HTTPS: `token`, or `username` and `password`; add `ca.crt` for a private CA. For SSH: `identity` (a private key without a passphrase) and `known_hosts`. With `signing.key`, a private SSH key without a passphrase, every commit is signed."
                 type: object
                 required:
                 - name

@@ -435,7 +435,7 @@ spec:
               observedGeneration: -1
             properties:
               conditions:
-                description: "`Accepted` tells whether the operator found no mistake; an item with one is not applied. `Ready` tells whether every namespace of the class has its last revision: it is `Unknown` while an edit is on its way, and `False` if something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or its rollout is halted. `CanariesHealthy` exists only while the rollout waits for an item with `nsclass.io/wait-for`. `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for their objects to be removed, and how to stop the removal or speed it up."
+                description: "`Accepted` tells whether the operator found no mistake; an item with one is not applied. `Ready` tells whether every namespace of the class has its latest revision: it is `Unknown` while an edit is on its way, and `False` if something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or its rollout is halted. `CanariesHealthy` exists only while the rollout waits for an item with `nsclass.io/wait-for`. `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for their objects to be removed, and how to stop the removal or speed it up."
                 type: array
                 maxItems: 16
                 x-kubernetes-list-map-keys:
@@ -677,7 +677,17 @@ spec:
                     x-kubernetes-list-type: atomic
                     items:
                       type: string
+                  replaced:
+                    description: >-
+                      The unfinished edits that this revision has replaced. Failures that began with
+                      them still count.
+                    type: array
+                    default: []
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                      maxLength: 8
                   startedAt:
-                    description: When the current rollout began.
+                    description: When the current rollout began, or the first of those that it has replaced.
                     type: string
                     format: date-time
