@@ -55,6 +55,12 @@ impl CompiledClass<'_> {
 }
 
 impl Lists {
+    pub(crate) fn with_losses_of(mut self, other: Self) -> Self {
+        self.lost.retain(|element| !other.lost.contains(element));
+        self.lost.extend(other.lost);
+        self
+    }
+
     fn of(item: &CompiledItem<'_>, today: &Variables<'_>, recorded: &Variables<'_>) -> Self {
         let mut lists = Self { lost: Vec::new(), wanted: item.manifest().to_value() };
         // From the end, so that the paths of the others stay right.

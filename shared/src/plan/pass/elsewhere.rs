@@ -11,8 +11,8 @@ use crate::plan::record::rules::Obstacles;
 use crate::plan::{Cluster, Failure, Fate, Intent, Refusal};
 use crate::reason::Reason;
 
-/// Keeps the objects whose successors could not be created: one with the same name in another target, or one of the same kind in the
-/// same target. If a quota refuses the latter, only the deletion makes room for it.
+/// Keeps the objects whose successors could not be created: one with the same name in another target, or one of the same kind in
+/// any target. If a quota refuses the latter, only the deletion makes room for it.
 pub(super) fn keep_if_successor_failed<C>(pass: &mut Pass<'_, C>) {
     let refused =
         pass.progress.report.failures.iter().filter_map(|failure| Some((failure.object.as_ref()?, failure.reason)));
@@ -22,8 +22,9 @@ pub(super) fn keep_if_successor_failed<C>(pass: &mut Pass<'_, C>) {
     let is_new = |object: &ObjectIdentity| pass.records.object(object).is_none_or(|record| !record.state.was_created());
     let waits = |old: &&ObjectRecord| {
         failed.iter().any(|(new, reason)| {
-            let is_beside = new.namespace == old.identity.namespace && new.group_kind() == old.identity.group_kind();
-            let may_be_renamed = old.extras.is_elsewhere && old.state.was_created() && is_beside && is_new(new);
+            let is_alike =
+                new.elsewhere(&pass.situation.observed.name).is_some() && new.group_kind() == old.identity.group_kind();
+            let may_be_renamed = old.extras.is_elsewhere && old.state.was_created() && is_alike && is_new(new);
             new.is_namesake_of(&old.identity) || (may_be_renamed && *reason != Reason::QuotaExceeded)
         })
     };
@@ -64,7 +65,7 @@ pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Re
         let remaining: Vec<_> =
             record.extras.lost.iter().filter(|element| element.remains(&live, wanted)).cloned().collect();
         if !remaining.is_empty() {
-            report(pass, identity, &remaining);
+            report(pass, &record, &remaining);
         }
         if let Some(record) = pass.records.object_mut(identity) {
             record.extras.lost = remaining;
@@ -73,7 +74,8 @@ pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Re
     Ok(())
 }
 
-fn report<C>(pass: &mut Pass<'_, C>, object: &ObjectIdentity, remaining: &[LostElement]) {
+fn report<C>(pass: &mut Pass<'_, C>, record: &ObjectRecord, remaining: &[LostElement]) {
+    let object = &record.identity;
     let of_object = pass.progress.report.failures.iter().find(|failure| failure.object.as_ref() == Some(object));
     let of_item =
         pass.situation.access(pass.intent()).and_then(|class| class.waiting.iter().find(|item| item.may_give(object)));
@@ -82,6 +84,10 @@ fn report<C>(pass: &mut Pass<'_, C>, object: &ObjectIdentity, remaining: &[LostE
             Refusal { reason: *reason, message: message.clone() }
         }
         (None, Some(item), _) => Refusal { reason: item.reason, message: item.message.clone() },
+        (None, None, _) if record.lifecycle.is_stale => Refusal {
+            reason: Reason::ApplyFailed,
+            message: format!("it is kept, because {}", record.lifecycle.decision.reason()),
+        },
         (None, None, _) => {
             let message = "another client has changed a list, so the class cannot remove an element from it".to_owned();
             pass.fail(Some(object), Reason::ApplyConflict, message.clone());
