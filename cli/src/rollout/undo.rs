@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, bail};
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
-use nsclass_shared::api::{ClassStatus, Revision};
+use nsclass_shared::api::{ClassStatus, FullClassStatus, Revision};
 use nsclass_shared::names::SUSPEND_ANNOTATION;
 use nsclass_shared::rollout::promote_command;
 use nsclass_shared::wanted::{Catalog, spec_of_revision};
@@ -80,6 +80,12 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
         if !after.included_in(&name).is_disjoint(&changed) && goes_in_steps(&class, after.revision(&name)) {
             if class.data["spec"]["rollout"]["paused"] == true {
                 out.line(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {name}"))?;
+            }
+            let record = FullClassStatus::of(&class).and_then(|status| status.rollout_record).unwrap_or_default();
+            if !record.earlier_revisions.contains(&after.revision(&name)) {
+                let doubt =
+                    "this may be an edit that was taken back, as after a second undo; see nsclass rollout history";
+                out.line(format!("{}: {doubt} {name}", out.paint(Style::Warning, "Note")))?;
             }
             let when = if is_to_commit { " once the commit is applied" } else { "" };
             out.line(format!("The undo reaches the namespaces of {name} in steps. To skip these{when}, run:"))?;
