@@ -66,9 +66,11 @@ async fn bad09_nothing_is_applied_if_old_and_new_objects_exceed_the_inventory() 
     let mark = world.mark().await?;
     world.join("pay", "d").await?;
     says(&world.not_ready("pay", "InventoryTooLarge").await?, &["301", "300", "two steps"])?;
+    // Until the switch, the old class is retried. That reads both refused objects, and applies its own.
     let asked = for_objects(&world.asked(mark, "pay").await?);
-    // A retry can come just before the switch.
-    ensure!(asked.len() == asked.named("c-bad").len(), "{asked}");
+    let unexpected =
+        asked.filter(|it| !matches!((&*it.verb, &*it.name), ("get", "b-bad") | ("get" | "patch", "c-bad")));
+    ensure!(unexpected.is_empty(), "{unexpected}");
     let policies: Api<NetworkPolicy> = Api::namespaced(world.client(), &world.name("pay"));
     ensure!(policies.list(&ListParams::default()).await?.items.len() == 298, "objects are missing");
     Ok(())
