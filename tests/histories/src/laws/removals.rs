@@ -25,7 +25,17 @@ impl Reconcile<'_> {
         // While no class can be applied, only the inventory shows that a removal waits.
         let waits = self.before.says("RemovalsWaiting", "True") || !self.before.waiting.is_empty();
         let is_later = move |grant| waits && !self.before.waiting.contains_key(&grant);
-        self.lost().filter(move |thing| !(GRANTS.contains(thing) && (self.got_other_keys || is_later(*thing))))
+        let goes_at_once = move |grant| self.got_other_keys || is_later(grant) || self.waits_for_failed_successor();
+        self.lost().filter(move |thing| !(GRANTS.contains(thing) && goes_at_once(*thing)))
+    }
+
+    /// Whether an ordinary object has begun to wait, and the new one of its kind could not be applied. That keeps no grant (C47).
+    fn waits_for_failed_successor(&self) -> bool {
+        let Self { before, after, .. } = self;
+        let is_ordinary = |thing: &Item| !GRANTS.contains(thing) && !GUARDRAILS.contains(thing);
+        let mut wanted = self.given(after, &after.labels).into_keys().filter(is_ordinary);
+        let replaces = |new: Item| after.waiting.keys().any(|old| old.kind() == new.kind());
+        before.waiting.is_empty() && wanted.any(|new| !after.managed.contains_key(&new) && replaces(new))
     }
 
     /// The same, with each lost grant that its revision still gives with today's keys. A changed key lifts only the pace for these.

@@ -483,3 +483,14 @@ fn c47_a_guardrail_that_an_interrupted_pass_has_created_counts_for_the_pace() {
     play(&mut world, [Event::Rewind(0), Event::Write("base", spec(&[Map]))]);
     assert_eq!(having(&world, Policy), ["n3", "n4"]);
 }
+
+#[test]
+fn c47_a_grant_does_not_wait_because_a_new_object_is_refused() {
+    let two = Spec { mistake: Some((Map, Mistake::Field)), ..spec(&[Map]) };
+    let mut world = World::new([spec(&[Data]), spec(&[Early, Crew]), two]);
+    let exchange = Event::Label(vec!["n0", "n1", "n2"], CLASS, Some("two"));
+    // These two use up turns, so that only one is left.
+    let leave = Event::Label(vec!["n3", "n4"], CLASS, Some("base"));
+    play(&mut world, [leave, exchange]);
+    assert_eq!((having(&world, Early), having(&world, Crew)), (vec!["n1", "n2"], vec![]));
+}
