@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::api::{BindingStatus, Host, InventoryEntry, MAX_INVENTORY, NamespaceClassBinding, OnDelete};
 use crate::class::rank::Rank;
 use crate::names::{ON_DELETE_ANNOTATION, OWNER_UID_ANNOTATION};
-use crate::plan::{LiveObject, ObjectRef, Observed, Ownership};
+use crate::plan::{LiveObject, NamespaceState, ObjectRef, Observed, Ownership};
 
 /// Objects with our labels for the namespace, of all kinds in use.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +75,11 @@ pub(crate) fn rebuild(observed: &Observed) -> Option<Rebuild> {
         }
     }
     let before = inventory.len();
-    for (object, live) in found {
+    // What the binding of an earlier namespace records is deleted, but a backup may have restored these objects for the new one.
+    // Only grants are added then, so that the new namespace inherits no access (class.md C42).
+    let is_earlier = matches!(&observed.namespace, NamespaceState::Present(facts) if facts.uid != uid);
+    let is_grant = |object: &ObjectRef| Rank::of(&object.identity.group, &object.identity.kind) == Rank::Grant;
+    for (object, live) in found.iter().filter(|(object, _)| !is_earlier || is_grant(object)) {
         let is_ours = live.ownership(&object.identity, &observed.name, uid) == Ownership::Ours;
         // With the UID of another namespace, it came from a backup. It is recorded only if the class has it (class.md C52).
         let is_restored = !uid.is_empty()
@@ -84,8 +88,8 @@ pub(crate) fn rebuild(observed: &Observed) -> Option<Rebuild> {
         if is_ours && !is_restored && !inventory.iter().any(|known| known.is(&object.identity)) {
             let reserved = InventoryEntry::reserved(&object.identity, &object.version).for_namespace(&observed.name);
             // Its item may be gone, so only the object still says that it must stay.
-            let stays = live.annotations.get(ON_DELETE_ANNOTATION).is_some_and(|rule| rule == "Orphan")
-                && Rank::of(&reserved.group, &reserved.kind) != Rank::Grant;
+            let stays =
+                live.annotations.get(ON_DELETE_ANNOTATION).is_some_and(|rule| rule == "Orphan") && !is_grant(object);
             let on_delete = stays.then_some(OnDelete::Orphan);
             inventory.push(InventoryEntry { uid: live.uid.clone(), on_delete, ..reserved });
         }
@@ -112,7 +116,7 @@ pub(crate) fn rebuild(observed: &Observed) -> Option<Rebuild> {
 fn uid<'a>(observed: &'a Observed, binding: &'a NamespaceClassBinding) -> &'a str {
     let recorded = binding.status.as_ref().map_or("", |status| &status.observed_namespace_uid);
     match &observed.namespace {
-        crate::plan::NamespaceState::Present(facts) if recorded.is_empty() => &facts.uid,
+        NamespaceState::Present(facts) if recorded.is_empty() => &facts.uid,
         _ => recorded,
     }
 }

@@ -494,3 +494,12 @@ fn c47_a_grant_does_not_wait_because_a_new_object_is_refused() {
     play(&mut world, [leave, exchange]);
     assert_eq!((having(&world, Early), having(&world, Crew)), (vec!["n1", "n2"], vec![]));
 }
+
+#[test]
+fn c45_a_restored_object_elsewhere_is_not_deleted_with_the_earlier_namespace() {
+    let including = Spec { includes: true, ..spec(&[Grant]) };
+    let mut world = World::new([spec(&[Item::Cilium, Project]), including, spec(&[Data])]);
+    let restore = Event::Recreate { namespace: "n1", from_backup: true, with_binding: false };
+    play(&mut world, [Event::Delete("base"), Event::Unseen(restore.into(), 15)]);
+    assert!(world.view("n1").things.contains_key(&Project));
+}
