@@ -25,7 +25,7 @@ impl Reconcile<'_> {
         // While no class can be applied, only the inventory shows that a removal waits.
         let waits = self.before.says("RemovalsWaiting", "True") || !self.before.waiting.is_empty();
         let is_later = move |grant| waits && !self.before.waiting.contains_key(&grant);
-        let goes_at_once = move |grant| self.got_other_keys || is_later(grant) || self.waits_for_failed_successor();
+        let goes_at_once = move |grant| self.got_other_keys || is_later(grant);
         self.lost().filter(move |thing| !(GRANTS.contains(thing) && goes_at_once(*thing)))
     }
 
@@ -50,7 +50,8 @@ pub(super) fn check(reconcile: &Reconcile<'_>, past: &mut Past) {
     let is_ours = |thing| before.managed.contains_key(&thing);
     reconcile.law(Law::DeletesOnlyItsOwn, before.things != before.managed, reconcile.lost().all(is_ours));
     let waits = after.says("RemovalsWaiting", "True");
-    reconcile.law(Law::WaitingLosesNothing, waits, reconcile.removed().next().is_none());
+    let may_go = |thing| GRANTS.contains(&thing) && reconcile.waits_for_failed_successor() && !is_large(reconcile);
+    reconcile.law(Law::WaitingLosesNothing, waits, reconcile.removed().all(may_go));
     let taken = reconcile.taken();
     let keeps_all = taken.is_empty();
 
