@@ -142,16 +142,12 @@ pub fn intent(observed: &Observed) -> Intent {
     if namespace.terminating {
         return if binding.is_some() || namespace.held { Intent::Terminate(namespace) } else { Intent::Nothing };
     }
-    let is_another = status.is_some_and(|s| {
-        // The namespace was deleted and recreated with the same name.
-        !s.observed_namespace_uid.is_empty() && s.observed_namespace_uid != namespace.uid
-    });
     match observed.scope {
         Verdict::InScope => {}
         // When the scope becomes known, the namespace is reconciled again.
         Verdict::Unknown => return Intent::Nothing,
         Verdict::OutOfScope if binding.is_none() => return Intent::Nothing,
-        Verdict::OutOfScope if is_another => return Intent::Collect,
+        Verdict::OutOfScope if observed.is_recreated() => return Intent::Collect,
         Verdict::OutOfScope if is_free => return Intent::Nothing,
         Verdict::OutOfScope => return Intent::OutOfScope(namespace),
     }
@@ -162,7 +158,7 @@ pub fn intent(observed: &Observed) -> Intent {
     if is_free {
         return Intent::Adopt(namespace);
     }
-    if is_another {
+    if observed.is_recreated() {
         return Intent::Renew(namespace);
     }
     // Suspension comes after the deletion of outside objects (above), because it would otherwise block the

@@ -7,7 +7,7 @@ use crate::api::{BindingStatus, FieldId};
 use crate::class::inputs::BadValue;
 use crate::class::render::elsewhere::Lists;
 use crate::identity::ObjectIdentity;
-use crate::plan::{Exceptions, Intent, ObjectRef, Observed, Rendering};
+use crate::plan::{Exceptions, Intent, NamespaceState, ObjectRef, Observed, Rendering};
 
 /// The observed state of a namespace, and what follows for its recorded objects from the rest of the cluster.
 #[derive(Clone, Debug)]
@@ -92,6 +92,12 @@ impl Observed {
     /// The status of the binding.
     pub fn status(&self) -> Option<&BindingStatus> {
         self.binding.as_ref()?.status.as_ref()
+    }
+
+    /// Whether the binding is that of an earlier namespace with the same name (class.md C44).
+    pub(crate) fn is_recreated(&self) -> bool {
+        let recorded = self.status().map_or("", |status| &status.observed_namespace_uid);
+        !recorded.is_empty() && matches!(&self.namespace, NamespaceState::Present(facts) if facts.uid != recorded)
     }
 
     /// The class whose objects the namespace has.

@@ -333,3 +333,30 @@ async fn c42_a_grant_of_an_included_orphaning_class_goes_with_its_namespace_and_
     ensure!(said.matches("namespace c42-grant-pay").count() == 1 && !grant.get().await?.is_null(), "{said}");
     Ok(())
 }
+
+#[tokio::test]
+async fn c42_c45_the_damaged_binding_of_an_earlier_namespace_takes_only_its_grants_along() -> Result<()> {
+    let cp = Turn::take("elsewhere").await?;
+    let (world, operator) = open(&cp, "c45-earlier").await?;
+    let class = world.class("std", items(&[in_hub(&world, crew("view")), project(&world, "data")])).await?;
+    world.class("other", items(&[map("other")])).await?;
+    world.namespace("hub").create().await?;
+    world.namespace("pay").of_class("std").annotation(TEAMS, "a").create().await?;
+    follows(&world, "pay", &class).await?;
+    let data = Object(&world, "hub", MAP, "data");
+    let before = data.get().await?;
+
+    operator.kill_for_good(&cp).await?;
+    let (name, params) = (world.name("pay"), PatchParams::default());
+    world.namespaces().patch(&name, &params, &Patch::Merge(json!({ "metadata": { "finalizers": null } }))).await?;
+    world.delete_namespace("pay").await?;
+    world.gone("pay").await?;
+    world.namespace("pay").of_class("other").create().await?;
+    world.bindings().patch(&name, &params, &Patch::Merge(json!({ "status": { "inventory": [] } }))).await?;
+
+    let (_, _operator) = open(&cp, "c45-earlier").await?;
+    records(&world, "pay", &["pay/other"]).await?;
+    Object(&world, "hub", GRANT, "crew").goes().await?;
+    ensure!(!before.is_null() && data.get().await? == before, "the ConfigMap was changed or deleted");
+    Ok(())
+}
