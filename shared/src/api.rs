@@ -36,6 +36,7 @@ pub use class::{Adoption, Drift, Immutable, OnDelete};
 pub use class_status::{CanaryRecord, ClassStatus, FullClassStatus, Promotion, RolloutRecord};
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use compatibility::{ClassSpec, NamespaceClass};
+pub(crate) use condition::LONGEST_MESSAGE;
 pub use condition::{Assessment, get_condition, set_condition};
 pub use counts::NamespaceCounts;
 pub use crd::{crds, namespace_class_binding_crd, namespace_class_crd, writeback_crds};

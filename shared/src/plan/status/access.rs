@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::set;
 use crate::api::conditions::ACCESS_REMAINS;
-use crate::api::{BindingStatus, LostElement};
+use crate::api::{BindingStatus, LONGEST_MESSAGE, LostElement};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::role_binding::role_of;
@@ -37,7 +37,9 @@ impl Holders {
 #[derive(Clone, Debug)]
 pub(super) struct Remaining {
     reason: Reason,
-    sentences: String,
+    fact: String,
+    /// The cause, and the remedy if there is one.
+    details: String,
 }
 
 impl Progress {
@@ -47,9 +49,8 @@ impl Progress {
             format!("{:.200} in {}", lost.value.to_string(), lost.list.join(".").replace(".[]", "[]"))
         };
         let elements = few(elements.iter().map(readable), MAX_NAMED, ", ");
-        let sentences =
-            format!("{}{} still has {elements}. Cause: {}.", object.readable(), object.place(""), why.message);
-        self.remaining_access.push(Remaining { reason: why.reason, sentences });
+        let fact = format!("{}{} still has {elements}.", object.readable(), object.place(""));
+        self.remaining_access.push(Remaining { reason: why.reason, fact, details: format!("Cause: {}.", why.message) });
     }
 
     /// Reports that an object gives more than it should. Without `holders`, it is not known to whom.
@@ -70,8 +71,8 @@ impl Progress {
         } else {
             String::new()
         };
-        let sentences = format!("{} {what}. Cause: {}.{remedy}", object.readable(), why.message);
-        self.remaining_access.push(Remaining { reason: why.reason, sentences });
+        let (fact, details) = (format!("{} {what}.", object.readable()), format!("Cause: {}.{remedy}", why.message));
+        self.remaining_access.push(Remaining { reason: why.reason, fact, details });
     }
 }
 
@@ -79,11 +80,22 @@ impl Progress {
 pub(super) fn note(status: &mut BindingStatus, observed: &Observed, progress: &Progress) {
     let Progress { remaining_access: all, intent, .. } = progress;
     if let Some(first) = all.first() {
-        let message = few(all.iter().map(|it| &it.sentences), MAX_NAMED, "\n");
-        set(status, ACCESS_REMAINS, Some(true), first.reason.as_str(), message, observed.now);
+        set(status, ACCESS_REMAINS, Some(true), first.reason.as_str(), message(all), observed.now);
     } else if observed.allows_writes(intent) || matches!(intent, Intent::Terminate(_) | Intent::Renew(_)) {
         clear(status);
     }
+}
+
+/// One line for each object. Where room is short, the later ones lose their details, so that these hide no object.
+fn message(all: &[Remaining]) -> String {
+    let with_details = |count: usize| {
+        let line = |(index, Remaining { fact, details, .. }): (usize, &Remaining)| {
+            if index < count { format!("{fact} {details}") } else { fact.clone() }
+        };
+        few(all.iter().enumerate().map(line), MAX_NAMED, "\n")
+    };
+    let mut longest_first = (2..=MAX_NAMED).rev().map(with_details);
+    longest_first.find(|message| message.len() <= LONGEST_MESSAGE).unwrap_or_else(|| with_details(1))
 }
 
 pub(super) fn clear(status: &mut BindingStatus) {

@@ -503,3 +503,16 @@ fn c45_a_restored_object_elsewhere_is_not_deleted_with_the_earlier_namespace() {
     play(&mut world, [Event::Delete("base"), Event::Unseen(restore.into(), 15)]);
     assert!(world.view("n1").things.contains_key(&Project));
 }
+
+#[test]
+fn c50_long_remedies_hide_no_remaining_access() {
+    let mut world = world(spec(&[Grant, Level, UserA, Crew]));
+    let typo = Event::Write("one", Spec { mistake: Some((Crew, Mistake::Role)), ..spec(&[Crew]) });
+    play(
+        &mut world,
+        [Event::Backup, typo, Event::Recreate { namespace: "n3", from_backup: true, with_binding: false }],
+    );
+    for words in ["it may be restored data", "kubectl delete", "\"ops\""] {
+        assert!(world.view("n3").mentions("AccessRemains", words), "{words}");
+    }
+}
