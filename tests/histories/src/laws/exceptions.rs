@@ -22,7 +22,11 @@ pub(super) fn check(reconcile: &Reconcile<'_>) {
                 && !world.operator.sources().keys().any(|it| it.namespace == definition.spec.source()));
         if before.released.contains(&thing.exception()) && definition.content.is_some() && !is_blocked {
             let is_back = after.managed.get(&thing) == definition.content.as_ref();
-            reconcile.law(Law::ExceptionTakenBack, true, is_back);
+            // A role binding is not created again for a role that does not exist, and the binding says so (C50).
+            let keeps_role = definition.spec.mistake_in(thing) == Some(Mistake::Role)
+                && after.things.contains_key(&thing)
+                && after.says("AccessRemains", "True");
+            reconcile.law(Law::ExceptionTakenBack, !keeps_role, is_back);
         }
     }
 }

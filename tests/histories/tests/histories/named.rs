@@ -516,3 +516,14 @@ fn c50_long_remedies_hide_no_remaining_access() {
         assert!(world.view("n3").mentions("AccessRemains", words), "{words}");
     }
 }
+
+#[test]
+fn c50_c77_a_former_exception_keeps_its_role_until_that_of_its_class_exists() {
+    let mut world = world(spec(&[Crew]));
+    let typo = Event::Write("one", Spec { mistake: Some((Crew, Mistake::Role)), ..spec(&[Crew]) });
+    play(&mut world, [Event::Except(vec!["n1"], vec![Crew]), typo, Event::Except(vec!["n1"], vec![])]);
+    play(&mut world, [Event::Label(vec!["n1"], USERS, Some("A"))]);
+    assert_eq!(world.view("n1").things[&Crew], "one-0-admin:a,ops");
+    play(&mut world, [Event::Write("one", Spec { value: 1, ..spec(&[Crew]) })]);
+    assert_eq!(world.view("n1").managed[&Crew], "one-1-view:a,ops");
+}
