@@ -36,18 +36,33 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     if guardrail_failed {
         pass.meet(Obstacles { guardrail_failed, ..pass.obstacles.clone() });
         pass.records.set_removal_begun(true);
-        note_kept_policies(pass);
     }
+    note_kept_policies(pass);
 }
 
-/// An old network policy that a bad value keeps can allow traffic that the valid keys no longer do (class.md C121).
+/// An old network policy that a failure keeps follows no key. So it can allow traffic that the keys no longer do (class.md C50, C121).
 fn note_kept_policies<C>(pass: &mut Pass<'_, C>) {
-    let Some(bad) = pass.situation.bad_values.first() else { return };
-    let why = Refusal { reason: Reason::RenderFailed, message: bad.to_string() };
-    for object in pass.records.objects.iter().filter(|object| object.lifecycle.decision.is_held_back()) {
-        if object.state.was_created() && Rank::is_network_policy(&object.identity.group_kind()) {
-            pass.progress.note_remaining_access(&object.identity, None, &why);
+    let situation = pass.situation;
+    let waiting = pass.intent().rendering().map_or(&[][..], |rendering| &rendering.waiting);
+    // The next pass knows only the new keys.
+    let was_reported = situation.observed.status().is_some_and(|status| status.remaining_access().is_some());
+    let why = match (situation.bad_values.first(), waiting.first(), pass.progress.report.failures.first()) {
+        (Some(bad), ..) => Refusal { reason: Reason::RenderFailed, message: bad.to_string() },
+        (_, Some(Waiting { reason, message, .. }), _) | (.., Some(Failure { reason, message, .. }))
+            if situation.has_changed_keys || was_reported =>
+        {
+            Refusal { reason: *reason, message: message.clone() }
         }
+        _ => return,
+    };
+    let is_unserved = |object| waiting.iter().any(|item| item.reason == Reason::KindNotFound && item.is_named(object));
+    let kept = pass.records.objects.iter().filter(|object| {
+        object.state.was_created()
+            && Rank::is_network_policy(&object.identity.group_kind())
+            && (object.lifecycle.decision.is_held_back() || is_unserved(&object.identity))
+    });
+    for object in kept.collect::<Vec<_>>() {
+        pass.progress.note_remaining_access(&object.identity, None, &why);
     }
 }
 

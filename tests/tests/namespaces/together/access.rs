@@ -223,3 +223,39 @@ async fn c50_a_network_policy_that_cannot_follow_its_lists_is_reported() -> Resu
     annotate(&world, "pay", key, "192.0.2.2/32").await?;
     remains(&world, &[]).await
 }
+
+#[tokio::test]
+async fn c50_a_network_policy_that_a_typo_keeps_is_reported_once_a_key_changes() -> Result<()> {
+    let world = open("c50-kept").await?;
+    let peer = json!({ "nsclass.io/for-each": TEAMS, "podSelector": { "matchLabels": { "team": "{{ .Item }}" } } });
+    let policy = item(POLICY, "in", json!({ "spec": { "podSelector": {}, "ingress": [{ "from": [peer] }] } }));
+    let right = items(&[crew("view"), policy]);
+    for (field, typo, reason, teams) in [
+        ("kind", json!("NetworkPolcy"), "KindNotFound", "a"),
+        ("apiVersion", json!("networking.k8s.io/v2"), "KindNotFound", "b"),
+        (
+            "metadata",
+            json!({ "name": "new", "labels": { "a": "{{ .Namespace.Labels.var.nsclass.io/none }}" } }),
+            "RenderFailed",
+            "c",
+        ),
+    ] {
+        follows(&world, "pay", &world.class("std", right.clone()).await?).await?;
+        let mut wrong = right.clone();
+        wrong["resources"][1][field] = typo;
+        world.class("std", wrong.clone()).await?;
+        world.not_ready("pay", reason).await?;
+        remains(&world, &[]).await?;
+        annotate(&world, "pay", TEAMS, teams).await?;
+        remains(&world, &["NetworkPolicy in may still give access"]).await?;
+
+        // Two more passes, so that the first has surely written its result.
+        for pass in ["one", "two"] {
+            wrong["resources"][0]["metadata"]["labels"] = json!({ "pass": pass });
+            world.class("std", wrong.clone()).await?;
+            Object(&world, "pay", GRANT, "crew").has("/metadata/labels/pass", json!(pass)).await?;
+        }
+        remains(&world, &["NetworkPolicy in may still give access"]).await?;
+    }
+    Ok(())
+}
