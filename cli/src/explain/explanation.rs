@@ -13,7 +13,6 @@ use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
 use nsclass_shared::plan::Failure;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::WatchedNamespace;
-use nsclass_shared::text::first_few;
 use serde_json::{Value, json};
 
 use super::causes;
@@ -25,6 +24,7 @@ use crate::preview::classes::{Classes, class_of};
 use crate::preview::existing::ExistingObjects;
 use crate::preview::grant::Grant;
 use crate::preview::keys::variables;
+use crate::preview::simulation::Simulation;
 
 /// Why a namespace has its objects, and what is wrong with them.
 pub(crate) struct Explanation {
@@ -144,6 +144,7 @@ impl Seen {
             .filter(is_known)
             .map(|it| classes.simulation(it, binding.as_ref()).run(&ExistingObjects::new()));
         let is_known = simulation.is_some();
+        let exact = simulation.as_ref().map(Simulation::exact_objects).unwrap_or_default();
         let next = simulation.as_ref().and_then(|simulation| simulation.binding()).or(binding.as_ref());
         let exceptions = next.and_then(|it| it.status.as_ref()).map(|it| it.exceptions.clone()).unwrap_or_default();
         let (changes, failures, waiting, decisions) =
@@ -165,8 +166,8 @@ impl Seen {
         let remaining = binding.as_ref().and_then(|it| it.status.as_ref()?.remaining_access());
         notes.extend(remaining.into_iter().flat_map(str::lines).map(str::to_owned));
         notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, binding.as_deref(), classes)));
-        // While the operator writes nothing, an object can differ from its manifest without any admission.
-        let held = [Reason::Suspended, Reason::LicenceRequired, Reason::OutOfScope];
+        // While the operator applies no class, an object can differ from its manifest without any admission.
+        let held = [Reason::Suspended, Reason::LicenceRequired, Reason::OutOfScope, Reason::ClassNotFound];
         let is_held = binding.as_ref().is_some_and(|it| NamespaceSummary::of(it).says(&held));
         let status = binding.as_ref().and_then(|binding| binding.status.as_ref());
         let evidence = Evidence {
@@ -190,9 +191,7 @@ impl Seen {
                 && let Some(origin) = classes.origin(version, namespace, identity)
             {
                 notes.extend(found.changed_by_admission(&origin.manifest));
-                let paths = found.differences(&origin.manifest);
-                difference =
-                    (!paths.is_empty()).then(|| format!("it differs from its class in {}", first_few(paths, ", ")));
+                difference = found.difference(&origin.manifest, exact.contains(identity));
             }
             objects.push(evidence.existing(found, from(identity, found.class()), difference));
         }

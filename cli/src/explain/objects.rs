@@ -31,6 +31,8 @@ use crate::preview::simulation::Change;
 
 /// How many requests are sent at the same time.
 const AT_ONCE: usize = 16;
+/// The most added fields that are named for one manager.
+const MAX_PATHS: usize = 3;
 
 /// An object of a class, as recorded and as it is.
 pub(super) struct Found {
@@ -178,11 +180,20 @@ impl Found {
     }
 
     /// The paths, and never the values, in which it differs from its manifest.
-    pub(super) fn differences(&self, manifest: &Value) -> Vec<String> {
+    fn differences(&self, manifest: &Value) -> Vec<String> {
         let mut changed = self.content().map(|content| altered(manifest, content)).unwrap_or_default();
         // The API server does not store the first, and the second keeps the entries of others.
         changed.retain(|path| ![".stringData", ".imagePullSecrets"].iter().any(|field| path.starts_with(field)));
         changed
+    }
+
+    /// The same as a remark. In an object that must be exact, the fields that others have added count too (class.md C34).
+    pub(super) fn difference(&self, manifest: &Value, is_exact: bool) -> Option<String> {
+        let mut all = self.differences(manifest);
+        if all.is_empty() && is_exact {
+            all.extend(self.live.iter().flat_map(LiveObject::beside).map(|held| paths(&held.fields.read(), MAX_PATHS)));
+        }
+        (!all.is_empty()).then(|| format!("it differs from its class in {}", first_few(all, ", ")))
     }
 
     /// What is not as it should be. `changes` is what the operator would do now.

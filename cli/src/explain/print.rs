@@ -20,8 +20,8 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
     }
     if let Some((revision, is_earlier)) = revision {
         let until =
-            "an earlier one, until the rollout of the class reaches this namespace (see nsclass rollout status)";
-        out.line(format!("Revision: {revision}, {}", if *is_earlier { until } else { "the latest one" }))?;
+            ", an earlier one, until the rollout of the class reaches this namespace (see nsclass rollout status)";
+        out.line(format!("Revision: {revision}{}", if *is_earlier { until } else { "" }))?;
     }
     // If the failures are all that the binding says, they have their own lines below, each with its remedy.
     let message =

@@ -45,7 +45,7 @@ pub(super) struct Evidence<'a> {
     pub(super) status: Option<&'a BindingStatus>,
     /// Whether the user can read enough to tell what the operator would do.
     pub(super) is_known: bool,
-    /// Whether the operator writes nothing in the namespace.
+    /// Whether the operator applies no class in the namespace.
     pub(super) is_held: bool,
     pub(super) changes: &'a BTreeMap<ObjectIdentity, Change>,
     pub(super) decisions: &'a BTreeMap<ObjectIdentity, Decision>,

@@ -14,8 +14,8 @@ use nsclass_shared::names::{
     OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
 };
 use nsclass_shared::plan::{
-    Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition, Requeue,
-    Situation, Step, Trial, Waiting, cluster_role_of, reconcile, with_fields,
+    ClassState, Cluster, Confirmation, Decision, Desired, Failure, LiveObject, ObjectRef, Outcome, Precondition,
+    Requeue, Situation, Step, Trial, Waiting, cluster_role_of, reconcile, with_fields,
 };
 use nsclass_shared::scope::WatchedNamespace;
 use serde_json::{Value, json};
@@ -127,6 +127,14 @@ impl<'a> Simulation<'a> {
     /// The binding at the end.
     pub(crate) fn binding(&self) -> Option<&Arc<NamespaceClassBinding>> {
         self.binding.as_ref()
+    }
+
+    /// The objects to which others must add no fields (class.md C34).
+    pub(crate) fn exact_objects(&self) -> BTreeSet<ObjectIdentity> {
+        let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else {
+            return BTreeSet::new();
+        };
+        class.desired.iter().filter(|object| object.exact).map(|object| object.identity.clone()).collect()
     }
 
     /// The namespace at the end.

@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
@@ -98,6 +99,33 @@ async fn c81_it_shows_access_and_quotas_and_calls_only_what_follows_its_class_ok
         says(&explained(world.cp, &[&name], 1).await?, &marks)?;
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn c81_a_guardrail_with_an_added_rule_is_not_ok_and_nor_is_an_object_without_a_class() -> Result<()> {
+    let world = Stage::open("c81-added").await?;
+    let deny = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "deny" },
+        "spec": { "podSelector": {}, "policyTypes": ["Ingress"] },
+    });
+    world
+        .class("std", json!({ "drift": "Ignore", "resources": [deny, config_map("about", &json!({ "a": "1" }))] }))
+        .await?;
+    world.namespace("pay").of_class("std").create().await?;
+    world.ready("pay", "std").await?;
+    let (name, params) = (world.name("pay"), PatchParams::default());
+    says(&explained(world.cp, &[&name], 0).await?, &["ok NetworkPolicy deny"])?;
+
+    let policies = Api::<NetworkPolicy>::namespaced(world.cp.admin(), &name);
+    policies.patch("deny", &params, &Patch::Merge(json!({ "spec": { "ingress": [{}] } }))).await?;
+    let maps = Api::<ConfigMap>::namespaced(world.cp.admin(), &name);
+    maps.patch("about", &params, &Patch::Merge(json!({ "data": { "b": "2" } }))).await?;
+    let marks = ["-- NetworkPolicy deny", "differs from its class in .spec.ingress", "ok ConfigMap about"];
+    says(&explained(world.cp, &[&name], 0).await?, &marks)?;
+
+    world.join("pay", "sdt").await?;
+    world.not_ready("pay", "ClassNotFound").await?;
+    says(&explained(world.cp, &[&name], 1).await?, &["-- ConfigMap about"])
 }
 
 #[tokio::test]
