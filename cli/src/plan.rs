@@ -259,7 +259,8 @@ async fn check_rights(command: &Plan, report: &mut Report, server: &Server, edit
         edit.namespaces.values().filter_map(class_of).chain(edit.labelled.iter().map(|(_, class)| class.as_str()));
     let names: BTreeSet<String> = requested.flat_map(with_included).chain(in_files.clone()).collect();
     let spec = |name: String| next.catalog.get(&name).map(|class| (name, class.data["spec"].clone()));
-    let missing = match controller.missing(&server.client, names.into_iter().filter_map(spec).collect()).await {
+    let specs = names.into_iter().filter_map(spec).collect();
+    let missing = match controller.missing(&server.client, specs, &mut report.notes).await {
         Ok(missing) => missing,
         Err(error) => return report.notes.push(unchecked(&format!("a request failed ({error:#})"))),
     };

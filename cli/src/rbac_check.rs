@@ -163,13 +163,15 @@ pub(crate) async fn classes_without_rights(client: &Client, account: &[String; 2
     Ok(names)
 }
 
-/// What the check finds in these specs, as a class and a sentence each. The rights of `added` count too.
+/// What the check finds in these specs, as a class and a sentence each. The rights of `added` count too. An unknown kind is
+/// only a note, because its CRD can come with the same change.
 pub(crate) async fn missing_rights(
     client: &Client,
     instance: &str,
     specs: BTreeMap<String, serde_json::Value>,
     holder: &Holder,
     added: &Holder,
+    notes: &mut Vec<String>,
 ) -> Result<Vec<(String, String)>> {
     let resources = Resources::of_cluster(client);
     let mut verdicts = Vec::new();
@@ -182,6 +184,12 @@ pub(crate) async fn missing_rights(
         for requirement in &mut verdict.requirements {
             requirement.is_granted |= added.has(&requirement.right).await?;
         }
+        notes.extend(verdict.unknown.iter().map(|kind| {
+            format!(
+                "NamespaceClass {}: the kind {kind} is unknown, so the rights for it are not checked",
+                verdict.class
+            )
+        }));
         missing.extend(role::missing(&verdict).into_iter().map(|sentence| (verdict.class.clone(), sentence)));
     }
     Ok(missing)

@@ -177,7 +177,9 @@ impl Comparison<'_> {
             }
         });
         let as_it_was = || self.now.rendered(&old, before, stored);
-        let access = access::changes(&differing, as_it_was, stored, self.existing, &then.failures);
+        let applied = stored.into_iter().flat_map(|binding| self.now.applied(before, binding));
+        let in_effect = || as_it_was().into_iter().chain(applied).collect();
+        let access = access::changes(&differing, in_effect, stored, self.existing, &then.failures);
         let edited = if had == has { &differing[..] } else { &[] };
         let rendered = LazyCell::new(|| [as_it_was(), self.next.rendered(&new, before, stored)]);
         let emptied = access::emptied(edited, || (*rendered).clone());

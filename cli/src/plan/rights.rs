@@ -50,8 +50,13 @@ impl Controller {
     }
 
     /// What `nsclass rbac-check` finds in these classes.
-    pub(super) async fn missing(&self, client: &Client, specs: BTreeMap<String, Value>) -> Result<Vec<BlockedItem>> {
-        let missing = missing_rights(client, &self.instance, specs, &self.account, &self.added).await?;
+    pub(super) async fn missing(
+        &self,
+        client: &Client,
+        specs: BTreeMap<String, Value>,
+        notes: &mut Vec<String>,
+    ) -> Result<Vec<BlockedItem>> {
+        let missing = missing_rights(client, &self.instance, specs, &self.account, &self.added, notes).await?;
         Ok(missing
             .into_iter()
             .map(|(class, message)| BlockedItem { class, path: "spec".to_owned(), message })

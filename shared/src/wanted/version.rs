@@ -267,7 +267,7 @@ impl<'a> Target<'a> {
     }
 
     /// Whether the inventory has this object with the hash of this manifest.
-    pub(super) fn has_applied(self, object: &Desired) -> bool {
+    pub fn has_applied(self, object: &Desired) -> bool {
         let mut inventory =
             self.binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
         inventory.any(|entry| entry.is(&object.identity) && entry.rendered_hash() == Some(&object.hash))

@@ -178,5 +178,15 @@ async fn c86_a_plan_says_who_gains_and_loses_a_role_when_the_manifest_of_a_names
         ensure!(report["access"].as_array().into_iter().flatten().cloned().eq(access), "{report}");
         ensure!(code == i32::from(!expected.is_empty()) && report["skipped"] == json!({ "ConfigMap": 1 }), "{report}");
     }
+
+    // A key that has changed during a suspension takes effect when that ends.
+    let held = Patch::Apply(manifest(&name, json!({ key: "web,all", "nsclass.io/suspend": "true" })));
+    world.namespaces().patch(&name, &PatchParams::apply("kustomize-controller"), &held).await?;
+    world.not_ready("pay", "Suspended").await?;
+    std::fs::write(&file, manifest(&name, json!({ key: "web,all" })).to_string())?;
+    let plan = ["plan", "-f", file.to_str().context("a path")?, "-o", "json"];
+    let report: Value = serde_json::from_str(&nsclass(world.cp, &Identity::Admin, &plan).await?.1)?;
+    let access = report["access"].as_array().into_iter().flatten().map(|it| json!([it["change"], it["subject"]]));
+    ensure!(access.eq([json!(["Gains", "Group all"]), json!(["Loses", "Group api"])]), "{report}");
     Ok(())
 }

@@ -175,6 +175,21 @@ impl Classes<'_> {
         all.map(|object| (object.identity.clone(), object.manifest.clone())).collect()
     }
 
+    /// The objects that are known to be applied. Keys and class can have changed since, for example while the namespace was suspended.
+    pub(crate) fn applied(
+        &self,
+        namespace: &WatchedNamespace,
+        binding: &NamespaceClassBinding,
+    ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
+        let (settings, lookups) = (&self.environment.settings, self.environment.lookups(namespace));
+        let Ok(Some(class)) = last_applied(&self.catalog, &self.history(), settings, binding) else {
+            return BTreeMap::new();
+        };
+        let target = Target::of(namespace, Some(binding));
+        let objects = target.as_recorded(&class, &lookups, settings).into_iter();
+        objects.filter(|object| target.has_applied(object)).map(|object| (object.identity, object.manifest)).collect()
+    }
+
     /// The item that an object of a namespace comes from.
     pub(crate) fn item<'v>(
         &self,

@@ -210,5 +210,11 @@ async fn the_plan_asks_the_same(cp: &ControlPlane, admin: &Path, file: &str) -> 
 
     let (_, roles) = check(admin, &["-f", file]).await?;
     fs::write(file, format!("---\n{class}\n{roles}"))?;
-    plan(admin).exits_with(0).await.map(drop)
+    plan(admin).exits_with(0).await?;
+
+    fs::write(file, format!("---\n{}\n{roles}", class.replace("policy/v1", "policy.example.com/v1")))?;
+    says(
+        &plan(admin).exits_with(0).await?,
+        &["PodDisruptionBudget", "is unknown, so the rights for it are not checked"],
+    )
 }
