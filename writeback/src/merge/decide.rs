@@ -288,6 +288,7 @@ impl Decider<'_> {
         }
         for paths in [&mut outcome.undone, &mut outcome.variables, &mut outcome.nulls, &mut outcome.injected] {
             *paths = paths.iter().map(shown).collect();
+            paths.dedup();
         }
     }
 
