@@ -1968,7 +1968,11 @@ spec:
                         creates the object only in namespaces that match; nsclass.io/from=NAMESPACE/NAME
                         on a Secret or ConfigMap copies that object; nsclass.io/keys=ca.crt
                         copies only these keys; nsclass.io/for-each=.Inputs.admins
-                        creates one object for each element of the list in that input.'
+                        creates one object for each element of the list in that input;
+                        nsclass.io/allow-empty=spec.sourceRepos lets these repeated
+                        lists of a custom kind be empty; nsclass.io/wait-for=Ready
+                        makes a rollout wait for that condition in its canaries; nsclass.io/wait-timeout=10m
+                        says after how long it halts.'
                       properties:
                         name:
                           description: Name of the object. It can contain variables.

@@ -50,7 +50,10 @@ impl JsonSchema for Item {
                                     nsclass.io/from=NAMESPACE/NAME on a Secret or ConfigMap copies that object; \
                         nsclass.io/keys=ca.crt copies only these keys; \
                         nsclass.io/for-each=.Inputs.admins creates one object for each element of the list in \
-                        that input.",
+                        that input; \
+                        nsclass.io/allow-empty=spec.sourceRepos lets these repeated lists of a custom kind be empty; \
+                        nsclass.io/wait-for=Ready makes a rollout wait for that condition in its canaries; \
+                        nsclass.io/wait-timeout=10m says after how long it halts.",
                     "type": "object",
                     "required": ["name"],
                     "x-kubernetes-preserve-unknown-fields": true,
