@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -38,10 +38,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -66,10 +66,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -88,10 +88,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -124,10 +124,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -138,10 +138,10 @@ metadata:
   name: nsclass-config
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -200,10 +200,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -399,8 +399,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -665,8 +665,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -922,8 +922,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1281,8 +1281,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1456,8 +1456,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1670,8 +1670,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2400,8 +2400,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2656,10 +2656,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2674,10 +2674,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2698,10 +2698,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2716,10 +2716,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2732,10 +2732,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2748,10 +2748,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2765,10 +2765,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2791,10 +2791,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2808,10 +2808,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2824,10 +2824,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2841,10 +2841,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2858,10 +2858,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2876,10 +2876,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2902,10 +2902,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2928,10 +2928,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2951,10 +2951,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -3006,7 +3006,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.5.0
+        image: nsclass:0.6.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -3051,10 +3051,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -3104,7 +3104,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.5.0
+        image: nsclass:0.6.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -3156,10 +3156,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -3186,10 +3186,10 @@ metadata:
   name: nsclass-controller-default
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -3201,8 +3201,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3246,8 +3246,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3284,8 +3284,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3412,8 +3412,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3467,8 +3467,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3642,8 +3642,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3686,8 +3686,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3778,10 +3778,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -3818,8 +3818,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3835,8 +3835,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3852,8 +3852,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3869,8 +3869,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3886,8 +3886,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3903,8 +3903,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3920,8 +3920,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.5.0
-    helm.sh/chart: nsclass-0.5.0
+    app.kubernetes.io/version: 0.6.0
+    helm.sh/chart: nsclass-0.6.0
   name: nsclass-lock
 spec:
   matchResources:
@@ -3990,10 +3990,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.5.0
+    helm.sh/chart: nsclass-0.6.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: nsclass-default-own-webhook
