@@ -9,19 +9,18 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use nsclass_shared::api::crds;
 use nsclass_shared::deprecated::config_warnings;
 use nsclass_shared::names::AGREED_STATE_LABEL;
 use nsclass_testkit::git_server::Origin;
 use nsclass_testkit::released::export::{CLONES, Export, REPOSITORY, objects};
 use nsclass_testkit::released::{read, releases};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, ScratchDir, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, ScratchDir, eventually};
 use serde_json::{Value, json};
 
 use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 20] = [
+const KEPT: [&str; 23] = [
     "/metadata/uid",
     "/metadata/annotations/nsclass.io~1expired",
     "/metadata/annotations/nsclass.io~1expires-at",
@@ -38,9 +37,12 @@ const KEPT: [&str; 20] = [
     "/status/fields",
     "/status/haltedBy",
     "/status/objectsGo/at",
+    "/status/promotion",
     "/status/revision",
     "/status/rollout/previous",
     "/status/rollout/step",
+    "/status/rolloutRecord",
+    "/status/values",
     "/status/waitsUntil",
 ];
 
@@ -56,9 +58,8 @@ async fn upgrade(release: &Path) -> Result<()> {
     let text = read(&release.join("export.json"))?;
     let Export { files, .. } = serde_json::from_str(&text)?;
     let origin = Origin::with(&files.iter().map(|(path, text)| (&**path, &**text)).collect::<Vec<_>>())?;
-    // Exports have the same cluster-scoped names, so they cannot share a control plane.
-    let cp = ControlPlane::start(Options::default()).await?;
-    cp.install_crds(&crds()).await?;
+    // Exports have the same cluster-scoped names, so each needs a control plane to itself.
+    let cp = ControlPlane::exclusive().await?;
     let mut export: Export = serde_json::from_str(&text.replace(REPOSITORY, &origin.path().to_string_lossy()))?;
     add_retired_conditions(&mut export);
     restore(&cp, &export).await?;
@@ -108,7 +109,7 @@ fn ensure_as_ready(before: &BTreeMap<String, Value>, after: &BTreeMap<String, Va
         // Earlier releases report a class as ready in the middle of a rollout.
         let unknown = json!("Unknown");
         let is_rolling = old["status"]["rollout"].is_object() && old["status"]["haltedBy"].is_null();
-        let ready = if is_rolling { Some(&unknown) } else { condition(old, "Ready") };
+        let ready = condition(old, "Ready").map(|was| if is_rolling && was == "True" { &unknown } else { was });
         ensure!(ready == condition(new, "Ready"), "Ready of {name} is wrong:\n{old}\n{new}");
     }
     Ok(())
@@ -195,11 +196,11 @@ async fn snapshot(cp: &ControlPlane) -> Result<BTreeMap<String, Value>> {
     Ok(all)
 }
 
-/// The entries of an inventory that are in another namespace, and those that wait for their role.
-fn flagged(object: &Value) -> [Vec<&Value>; 2] {
+/// The entries of an inventory that are in another namespace, wait for their role, or have lost elements.
+fn flagged(object: &Value) -> [Vec<[&Value; 2]>; 3] {
     let entries = || object["status"]["inventory"].as_array().into_iter().flatten();
-    ["elsewhere", "awaitsRole"]
-        .map(|flag| entries().filter(|entry| entry[flag] == true).map(|entry| &entry["name"]).collect())
+    ["elsewhere", "awaitsRole", "lost"]
+        .map(|flag| entries().filter_map(|entry| Some([&entry["name"], entry.get(flag)?])).collect())
 }
 
 /// The times at which a binding says that its objects are removed.

@@ -56,6 +56,11 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         config["policy"] = json!({ "permit": ["v1/ConfigMap in tools"] });
         cp.apply_yaml(include_str!("values.yaml")).await?;
     }
+    let has_inputs = names.contains("field v1alpha1/NamespaceClass spec.inputs");
+    if has_inputs {
+        config["policy"] = json!({ "permit": ["v1/ConfigMap in tools", "v1/ServiceAccount in tools"] });
+        cp.apply_yaml(include_str!("inputs.yaml")).await?;
+    }
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
     let (config, _) = run(&controller, ["--config", &file, "--print-config"])?;
@@ -87,6 +92,10 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
     }
     if has_values {
         bind_missing_role(&cp).await?;
+    }
+    if has_inputs {
+        change_inputs(&cp).await?;
+        promote(&cp, &cli).await?;
     }
     let committed = eventually("the ConfigMap is in Git", async || {
         let files = origin.files()?;
@@ -161,6 +170,40 @@ async fn bind_missing_role(cp: &ControlPlane) -> Result<()> {
     let edit = Patch::Merge(json!({ "spec": { "values": { "roleKind": "Role", "role": "missing" } } }));
     World::new(cp, "record").classes().patch("regional", &PatchParams::default(), &edit).await?;
     until(cp, CLASS, "regional", |status| status["namespaces"]["failing"] == 1).await
+}
+
+/// One input gets a bad value. A list loses an element, which another manager keeps in the object in `tools`.
+async fn change_inputs(cp: &ControlPlane) -> Result<()> {
+    until(cp, CLASS, "sized", is_ready).await?;
+    let account = json!({
+        "apiVersion": "v1", "kind": "ServiceAccount",
+        "metadata": { "name": "sized", "namespace": "tools" }, "secrets": [{ "name": "testers" }],
+    });
+    cp.apply_yaml(&account.to_string()).await?;
+    let keys = json!({ "var.nsclass.io/cpu": "lots", "var.nsclass.io/groups": "developers" });
+    let edit = Patch::Merge(json!({ "metadata": { "annotations": keys } }));
+    World::new(cp, "record").namespaces().patch("sized", &PatchParams::default(), &edit).await?;
+    until(cp, BINDING, "sized", |status| is_true(status, "AccessRemains")).await?;
+    until(cp, CLASS, "sized", |status| status["namespaces"]["failing"] == 1).await
+}
+
+/// One promotion passes a halt. A second one stays stored, as if a pause had overtaken it.
+async fn promote(cp: &ControlPlane, cli: &Path) -> Result<()> {
+    let (classes, params) = (World::new(cp, "record").classes(), PatchParams::default());
+    let rollout = |fields: Value| Patch::Merge(json!({ "spec": { "rollout": fields } }));
+    until(cp, CLASS, "promoted", |status| is_ready(status) && status["namespaces"]["ready"] == 3).await?;
+    begin_rollout(cp, "promoted").await?;
+    classes.patch("promoted", &params, &rollout(json!({ "steps": [1] }))).await?;
+    until(cp, CLASS, "promoted", |status| status["haltedBy"].is_array() && status["observedGeneration"] == 3).await?;
+    let kubeconfig = cp.kubeconfig("promote", &Identity::Admin)?.display().to_string();
+    run(cli, ["rollout", "promote", "promoted", "--kubeconfig", &kubeconfig])?;
+    until(cp, CLASS, "promoted", |status| status["rollout"]["readySince"].is_string()).await?;
+
+    let class = classes.patch("promoted", &params, &rollout(json!({ "paused": true }))).await?;
+    until(cp, CLASS, "promoted", |status| status["observedGeneration"] == 4).await?;
+    let promotion = json!({ "revision": class.data["status"]["revision"], "step": 1 });
+    classes.patch_status("promoted", &params, &Patch::Merge(json!({ "status": { "promotion": promotion } }))).await?;
+    Ok(())
 }
 
 async fn serve_claims(cp: &ControlPlane) -> Result<()> {
