@@ -70,7 +70,7 @@ impl Audit {
         Ok(Requests::new(self.log().requests()[mark.0..].to_vec()))
     }
 
-    /// Every request since the control plane was started.
+    /// Every request since the control plane was started or reset.
     ///
     /// # Errors
     /// As [`Audit::mark`].

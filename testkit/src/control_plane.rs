@@ -8,13 +8,17 @@ mod kubeconfig;
 mod node;
 mod options;
 mod pki;
+mod pool;
 mod ports;
 mod shared;
 
+use std::fs::OpenOptions;
+use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
+use std::{env, thread};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
 use kube::Api;
 
@@ -23,10 +27,12 @@ pub use clients::Identity;
 pub use etcd::{Revisions, Snapshot};
 pub use node::NodeNetwork;
 pub use options::Options;
+pub use pool::Exclusive;
 pub(crate) use ports::Port;
 
 use crate::assets;
 use crate::audit::{Audit, AuditLog};
+use crate::install::InstalledCrds;
 use crate::process::{Process, ScratchDir};
 use components::Components;
 use shared::Fixtures;
@@ -43,12 +49,13 @@ pub struct ControlPlane {
     etcd: Process,
     components: Components,
     audit_log: Arc<Mutex<AuditLog>>,
+    pub(crate) installed_crds: InstalledCrds,
     dir: ScratchDir,
 }
 
 impl ControlPlane {
-    /// Starts a control plane of its own, for tests that stop it, fill it, or need flags. Ready in seconds, once the programs are
-    /// in the cache.
+    /// Starts a control plane. Ready in seconds, once the programs are in the cache. That is for tests that stop it or need flags.
+    /// Other tests use [`ControlPlane::shared`] or [`ControlPlane::exclusive`].
     ///
     /// # Errors
     /// When the programs are in no source (see [`assets::find`]), or one of them does not get ready: with the tail
@@ -58,6 +65,7 @@ impl ControlPlane {
         let _ = nsclass_shared::runtime::tls_provider().install_default();
         let kubernetes = tokio::task::spawn_blocking(|| assets::find(&assets::KUBERNETES)).await??;
         let etcd = tokio::task::spawn_blocking(|| assets::find(&assets::ETCD)).await??;
+        count_start()?;
         let dir = ScratchDir::new("nsclass-control-plane-")?;
         let components = Components::prepare(kubernetes, etcd, dir.path(), options)?;
 
@@ -65,8 +73,9 @@ impl ControlPlane {
         let api_server = components.start_api_server().await?;
         let audit_log = Arc::new(Mutex::new(AuditLog::new(api_server::audit_log(dir.path()))));
         let api_server = Some(api_server);
-        let fixtures = Fixtures::default();
-        let mut plane = Self { fixtures, controller_manager: None, api_server, etcd, components, audit_log, dir };
+        let (fixtures, installed_crds) = (Fixtures::default(), InstalledCrds::default());
+        let mut plane =
+            Self { fixtures, controller_manager: None, api_server, etcd, components, audit_log, installed_crds, dir };
         let controller_manager = plane.components.start_controller_manager()?;
         plane.wait_for_controllers(&controller_manager).await?;
         plane.controller_manager = Some(controller_manager);
@@ -114,4 +123,12 @@ impl ControlPlane {
         };
         controller_manager.eventually("the controller-manager serves the namespace default", served).await
     }
+}
+
+/// Adds a line with the name of the test to the file that `NSCLASS_STARTS` names. `.ci/run` counts these lines.
+fn count_start() -> Result<()> {
+    let Some(path) = env::var_os("NSCLASS_STARTS") else { return Ok(()) };
+    let line = format!("{}\n", thread::current().name().unwrap_or("a test"));
+    let file = OpenOptions::new().create(true).append(true).open(path);
+    file.and_then(|mut file| file.write_all(line.as_bytes())).context("the file in NSCLASS_STARTS cannot be written")
 }

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 pub const GENEROUS: Duration = Duration::from_secs(180);
 
 /// Pauses between two probes: short at first, because most states are reached soon, and half a second at most.
-const FIRST_PAUSE: Duration = Duration::from_millis(20);
+const FIRST_PAUSE: Duration = Duration::from_millis(40);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
 /// Repeats `probe` until it succeeds, for at most [`GENEROUS`], and returns its result.
@@ -49,7 +49,7 @@ where
             break;
         }
         sleep(pause).await;
-        pause = (pause * 3 / 2).min(LONGEST_PAUSE);
+        pause = (pause * 2).min(LONGEST_PAUSE);
     }
     let seen = last.map_or_else(|| "nothing: the first probe has not returned".to_owned(), |seen| format!("{seen:#}"));
     Err(anyhow!("waited {deadline:?} for this, in vain: {what}; last seen: {seen}"))

@@ -2,7 +2,9 @@
 //!
 //! These functions take a client, so that the demo can use them on a cluster that it did not start.
 
+use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Mutex;
 
 use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::core::v1::Namespace;
@@ -11,6 +13,7 @@ use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams, Object
 use kube::core::Status;
 use kube::discovery::{Scope, pinned_kind};
 use kube::{Api, Client, ResourceExt};
+use nsclass_shared::mutex::lock;
 use serde_json::{Value, json};
 
 use crate::ControlPlane;
@@ -22,13 +25,34 @@ pub const TEST_ADMIN: &str = "test-admin";
 /// What the classes in `deploy/examples/platforms` need of other products.
 pub const STAND_INS: &str = include_str!("../stand-ins.yaml");
 
+/// The CRDs that [`ControlPlane::install_crds`] has applied, each with its resource version after that.
+pub(crate) type InstalledCrds = Mutex<BTreeMap<String, (CustomResourceDefinition, String)>>;
+
 impl ControlPlane {
-    /// [`install_crds`] as the admin.
+    /// [`install_crds`] as the admin. It skips those that it has installed before and that have not changed since, because the API server
+    /// compiles all their rules again for each request.
     ///
     /// # Errors
     /// As [`install_crds`].
     pub async fn install_crds(&self, crds: &[CustomResourceDefinition]) -> Result<()> {
-        install_crds(&self.admin(), crds).await
+        let definitions: Api<CustomResourceDefinition> = Api::all(self.admin());
+        let versions = async || -> Result<BTreeMap<String, String>> {
+            let listed = definitions.list_metadata(&ListParams::default()).await?;
+            Ok(listed.iter().map(|crd| (crd.name_any(), crd.resource_version().unwrap_or_default())).collect())
+        };
+        let before = versions().await?;
+        let is_installed = |crd: &CustomResourceDefinition| {
+            let (name, installed) = (crd.name_any(), lock(&self.installed_crds));
+            installed.get(&name).is_some_and(|(applied, version)| applied == crd && before.get(&name) == Some(version))
+        };
+        let missing: Vec<_> = crds.iter().filter(|crd| !is_installed(crd)).cloned().collect();
+        install_crds(&self.admin(), &missing).await?;
+        let mut after = versions().await?;
+        let with_version = |crd: CustomResourceDefinition| {
+            after.remove_entry(&crd.name_any()).map(|(name, version)| (name, (crd, version)))
+        };
+        lock(&self.installed_crds).extend(missing.into_iter().filter_map(with_version));
+        Ok(())
     }
 
     /// [`apply_yaml`] as the admin.

@@ -1,9 +1,9 @@
 //! The test harness of Namespace Class: starts a real control plane in seconds, and has helpers for tests.
 //!
 //! [`ControlPlane::start`] starts kube-apiserver, etcd and kube-controller-manager on loopback. [`ControlPlane::shared`] returns the one
-//! that all tests of a suite share; each test uses names of its own ([`World`]). [`eventually`] waits for a state and shows the last one,
-//! [`Audit`] counts requests by user, and [`Program`] runs our own binaries. All processes and files are removed when the test process
-//! ends, however it ends.
+//! that all tests of a suite share; each test uses names of its own ([`World`]). [`ControlPlane::exclusive`] gives one test a control plane
+//! that an earlier test has used, and resets it first. [`eventually`] waits for a state and shows the last one, [`Audit`] counts requests
+//! by user, and [`Program`] runs our own binaries. All processes and files are removed when the test process ends, however it ends.
 #![allow(clippy::print_stderr, clippy::print_stdout, reason = "the harness talks to the person at the terminal")]
 
 pub mod assets;
@@ -21,6 +21,7 @@ pub mod helm;
 mod http;
 pub mod install;
 mod interrupt;
+mod key;
 pub mod node;
 mod operator;
 pub mod policies;
@@ -39,14 +40,14 @@ mod world;
 
 pub use audit::Audit;
 pub use browser::Browser;
-pub use control_plane::{ControlPlane, Identity, Options, Revisions, Snapshot, mutating_policy_version};
+pub use control_plane::{ControlPlane, Exclusive, Identity, Options, Revisions, Snapshot, mutating_policy_version};
 pub use eventually::{GENEROUS, eventually, eventually_within, holds_for, says};
 pub use flux::Flux;
 pub use gitea::Gitea;
 pub use http::{http_get, http_send};
 pub use install::until_rule_denies;
 pub use interrupt::Interrupts;
-pub use nsclass_needs::lacks;
+pub use nsclass_needs::{lacks, size};
 pub use operator::{OPERATOR_NAMESPACE, Operator, OperatorOptions};
 pub use process::{Process, ScratchDir};
 pub use program::{Program, nsclass};

@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use nsclass_testkit::browser::key;
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, eventually, http_get, http_send};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, eventually, http_get, http_send};
 use serde_json::json;
 
 use stage::{Dashboard, Stage, webhook_endpoint};
@@ -56,7 +56,7 @@ async fn c100_without_permissions_it_says_what_is_missing() -> Result<()> {
 
 #[tokio::test]
 async fn c105_the_overview_says_when_the_operator_is_down_and_counts_namespaces_without_a_binding() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     webhook_endpoint(&cp, true).await?;
     let dashboard = Dashboard::start(&cp, &Identity::Admin).await?;

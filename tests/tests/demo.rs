@@ -14,7 +14,7 @@ use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{NamespaceClassBinding, crds, v1alpha1::NamespaceClass};
 use nsclass_testkit::assets::{PS, find_debian};
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::{ControlPlane, Identity, OPERATOR_NAMESPACE, Options, Program, World};
+use nsclass_testkit::{ControlPlane, Exclusive, Identity, OPERATOR_NAMESPACE, Program, World};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 
@@ -79,13 +79,13 @@ const ONLY_ON_OWN_CONTROL_PLANE: [&str; 8] = [
 
 /// An existing cluster for the demo.
 struct Host {
-    cp: ControlPlane,
+    cp: Exclusive,
     before: Vec<String>,
 }
 
 impl Host {
     async fn new() -> Result<Self> {
-        let cp = ControlPlane::start(Options::default()).await?;
+        let cp = ControlPlane::exclusive_without_crds().await?;
         let before = everything(&cp.admin()).await?;
         Ok(Self { cp, before })
     }
@@ -261,7 +261,7 @@ async fn the_demo_cleans_up_without_its_controllers() -> Result<()> {
 
 #[tokio::test]
 async fn the_demo_changes_nothing_if_it_would_conflict() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let kubeconfig = cp.kubeconfig("demo", &Identity::Admin)?;
     let refusal = async |found: &str| {
         let before = everything(&cp.admin()).await?;

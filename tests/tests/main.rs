@@ -1,7 +1,7 @@
 //! All suites that need a real API server, in one program: the tests mostly wait, so they run at the same time.
 //!
-//! A suite has a control plane of its own, which starts with its first test and stops after its last: see `ControlPlane::shared`.
-//! Tests that start controllers of their own can use it one after another: see `turn::Turn`.
+//! The tests of a suite share a control plane: see `ControlPlane::shared`. A test that would disturb others has one to itself for a
+//! while: see `ControlPlane::exclusive`.
 
 mod api;
 mod certificates;
@@ -22,7 +22,6 @@ mod platforms;
 mod policies;
 mod scope;
 mod soak;
-mod turn;
 mod upgrade;
 mod webhook;
 mod workflows;

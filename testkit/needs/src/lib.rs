@@ -1,4 +1,4 @@
-//! What tests need from the machine, and what they do if it is missing.
+//! What tests need from the machine, what they do if it is missing, and how large they are.
 
 use std::fmt::Display;
 use std::io::{self, Write};
@@ -21,6 +21,11 @@ pub fn not_checked(reason: impl Display) {
 #[must_use]
 pub fn lacks<T>(need: Result<T, impl Display>) -> bool {
     need.map_err(not_checked).is_err()
+}
+
+/// The size of a random or exhaustive test: `long` with `NSCLASS_LONG`, which `.ci/run long` sets, and otherwise `usual`.
+pub fn size<T>(usual: T, long: T) -> T {
+    if env::var_os("NSCLASS_LONG").is_some_and(|value| !value.is_empty()) { long } else { usual }
 }
 
 /// Raises the soft limit of open files, for this process and its children. That needs no privileges.

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 use std::fs::{File, OpenOptions};
-use std::io::{BufRead, BufReader, Seek, SeekFrom};
+use std::io::{BufRead, BufReader, Read, Seek, SeekFrom};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -101,6 +101,17 @@ impl AuditLog {
 
     pub(super) fn is_pending(&self, audit_id: &str) -> bool {
         self.pending.contains(audit_id)
+    }
+
+    /// Forgets all requests so far, without decoding those that were not read yet.
+    pub(crate) fn skip_to_end(&mut self) -> Result<()> {
+        let mut file = File::open(&self.path)?;
+        file.seek(SeekFrom::Start(self.offset))?;
+        let mut unread = Vec::new();
+        file.read_to_end(&mut unread)?;
+        let whole_lines = unread.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+        *self = Self { offset: self.offset + u64::try_from(whole_lines)?, ..Self::new(self.path.clone()) };
+        Ok(())
     }
 
     /// The server was killed: pending requests will never be complete, and the last line may be cut off.

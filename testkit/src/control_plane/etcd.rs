@@ -1,10 +1,12 @@
 //! Writes to etcd directly and puts its data back, for states that no request to the API server can make.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use k8s_openapi::ByteString;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Resource, ResourceExt};
 use serde_json::{Value, json};
@@ -16,6 +18,12 @@ use crate::process::ScratchDir;
 /// A copy of the data of etcd.
 #[derive(Debug)]
 pub struct Snapshot(ScratchDir);
+
+/// The keys of all objects, each with its value in base64.
+pub(super) type Contents = BTreeMap<String, String>;
+
+/// What the control plane needs for itself, and writes at times of its own. A token ends with its account.
+const OF_THE_CONTROL_PLANE: [&str; 2] = ["/registry/leases/kube-system/", "/registry/serviceaccounts/kube-system/"];
 
 /// What happens to the revision of etcd in a restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,9 +83,39 @@ impl ControlPlane {
         Ok(())
     }
 
+    /// What etcd has now, for [`Self::put_back`].
+    pub(super) async fn contents(&self) -> Result<Contents> {
+        let range = json!({ "key": STANDARD.encode("/registry/"), "range_end": STANDARD.encode("/registry0") });
+        let answer = self.call("/v3/kv/range", &range).await?;
+        let mut contents = Contents::new();
+        for entry in answer["kvs"].as_array().context("etcd has no keys")? {
+            let key = String::from_utf8(STANDARD.decode(entry["key"].as_str().context("no key")?)?)?;
+            if !OF_THE_CONTROL_PLANE.iter().any(|prefix| key.starts_with(prefix)) {
+                contents.insert(key, entry["value"].as_str().unwrap_or_default().to_owned());
+            }
+        }
+        Ok(contents)
+    }
+
+    /// Undoes all writes since `earlier`, while the control plane runs. Each key takes a request, because watches expect one revision
+    /// for each event.
+    pub(super) async fn put_back(&self, earlier: &Contents) -> Result<()> {
+        let now = self.contents().await?;
+        let mut added: Vec<&String> = now.keys().filter(|key| !earlier.contains_key(*key)).collect();
+        // Namespaces go first, or Kubernetes would fill them again. CRDs go after their objects.
+        added.sort_by_key(|key| (!key.starts_with("/registry/namespaces/"), key.starts_with("/registry/api")));
+        for key in added {
+            self.call("/v3/kv/deleterange", &json!({ "key": STANDARD.encode(key) })).await?;
+        }
+        for (key, value) in earlier.iter().filter(|(key, value)| now.get(*key) != Some(value)) {
+            self.call("/v3/kv/put", &json!({ "key": STANDARD.encode(key), "value": value })).await?;
+        }
+        Ok(())
+    }
+
     /// Returns the new revision.
     async fn put(&self, key: &str, value: Vec<u8>) -> Result<u64> {
-        let put = json!({ "key": ByteString(key.into()), "value": ByteString(value) });
+        let put = json!({ "key": STANDARD.encode(key), "value": STANDARD.encode(value) });
         let answer = self.call("/v3/kv/put", &put).await?;
         Ok(answer["header"]["revision"].as_str().context("no revision")?.parse()?)
     }
@@ -86,7 +124,7 @@ impl ControlPlane {
         let host = self.components.etcd_url().replace("http://", "");
         let (status, answer) = http_send(host.parse()?, &host, "POST", path, &body.to_string()).await?;
         ensure!(status == 200, "etcd answered {status}: {answer}");
-        Ok(serde_json::from_str(&answer)?)
+        Ok(answer.parse()?)
     }
 }
 

@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use rcgen::{
-    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
-    KeyUsagePurpose,
+    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyUsagePurpose,
 };
+
+use crate::key::new_key;
 
 /// The user of the harness.
 pub(super) const ADMIN: &str = "test-admin";
@@ -51,14 +52,14 @@ impl Pki {
         let mut authority = params("nsclass-tests", None, &[])?;
         authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         authority.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
-        let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
+        let authority = CertifiedIssuer::self_signed(authority, new_key()?)?;
         let ca = dir.join("ca.crt");
         fs::write(&ca, authority.pem())?;
         write_secret(&ca.with_extension("key"), &authority.key().serialize_pem())?;
 
         let pair = |file: &str, mut params: CertificateParams, usage| -> Result<Pair> {
             params.extended_key_usages = vec![usage];
-            let key_pair = KeyPair::generate()?;
+            let key_pair = new_key()?;
             let pair = Pair { certificate: dir.join(format!("{file}.crt")), key: dir.join(format!("{file}.key")) };
             fs::write(&pair.certificate, params.signed_by(&key_pair, &authority)?.pem())?;
             write_secret(&pair.key, &key_pair.serialize_pem())?;
@@ -70,7 +71,7 @@ impl Pki {
         let admin = pair("admin", params(ADMIN, Some("system:masters"), &[])?, client.clone())?;
         let controller_manager = pair("controller-manager", params(CONTROLLER_MANAGER, None, &[])?, client)?;
 
-        let tokens = KeyPair::generate()?;
+        let tokens = new_key()?;
         let service_account_key = dir.join("service-account.key");
         let service_account_public_key = dir.join("service-account.pub");
         write_secret(&service_account_key, &tokens.serialize_pem())?;

@@ -1,7 +1,7 @@
 //! Control planes that the tests of a suite share, and what the tests set up on them once.
 //!
-//! An idle control plane takes a few percent of a core. So one that no test uses any more is stopped, with all that runs on it. If another
-//! test of the suite comes later, it gets a new one: the order of tests changes only their time.
+//! A suite takes its control plane from the pool. When no test uses it any more, all that runs on it is stopped, and it goes back. If
+//! another test of the suite comes later, it gets an empty one: the order of tests changes only their time.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -15,7 +15,7 @@ use anyhow::{Result, anyhow};
 use nsclass_shared::mutex::lock;
 use tokio::sync::OnceCell;
 
-use super::{ControlPlane, Options};
+use super::{ControlPlane, Exclusive};
 
 /// How long an unused control plane waits for another test of its suite.
 const LINGER: Duration = Duration::from_secs(45);
@@ -26,34 +26,22 @@ type Once<T> = OnceCell<Result<T, String>>;
 /// The results of [`ControlPlane::once`], by name.
 pub(super) type Fixtures = Mutex<BTreeMap<&'static str, Arc<Once<Arc<dyn Any + Send + Sync>>>>>;
 
-/// The control plane of a suite. It is leaked, so that tests can borrow it; dropping this stops its processes.
-#[derive(Default)]
-struct Suite(Once<&'static ControlPlane>);
-
-impl Drop for Suite {
-    fn drop(&mut self) {
-        let Some(Ok(plane)) = self.0.get() else { return };
-        lock(&plane.fixtures).clear();
-        for process in plane.processes() {
-            // If this fails, the janitor still has it on its list. A drop cannot return an error.
-            let _ = process.kill();
-        }
-    }
-}
+/// The control plane of a suite.
+type Suite = Once<Arc<Exclusive>>;
 
 impl ControlPlane {
-    /// The control plane that all tests of a suite share; the first caller starts it. It runs at least until the calling thread ends, and
+    /// The control plane that all tests of a suite share; it is empty for the first caller. The suite keeps it at least until the calling thread ends, and
     /// each test has a thread of its own. So do not keep it in a static, and use [`ControlPlane::once`] for what belongs to it.
     ///
     /// # Errors
-    /// As [`ControlPlane::start`]; every caller gets the first one's error.
+    /// As [`ControlPlane::exclusive`]; every caller gets the first one's error.
     pub async fn shared(suite: &'static str) -> Result<&'static Self> {
         let suite = hold(suite)?;
-        let start = async || Ok(&*Box::leak(Box::new(Self::start(Options::default()).await?)));
-        get_or_make(&suite.0, start).await
+        let take = async || Ok(Arc::new(Self::exclusive_without_crds().await?));
+        Ok(get_or_make(&suite, take).await?.leaked())
     }
 
-    /// Sets something up once for each `name`, such as an operator. The result is kept as long as the control plane runs.
+    /// Sets something up once for each `name`, such as an operator. The result is kept as long as the suite has the control plane.
     ///
     /// # Errors
     /// Every caller gets the error of the first one's `set_up`.

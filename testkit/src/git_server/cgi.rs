@@ -22,7 +22,7 @@ pub(super) struct Asked {
 /// Runs the backend on the repositories below `root`.
 pub(super) async fn answer(root: &Path, asked: Asked) -> Result<Response<Full<Bytes>>> {
     let header = |name: &str| asked.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let mut command = Command::new("git");
+    let mut command = Command::new(super::git_program());
     command.arg("http-backend").env_clear().envs([
         ("PATH", std::env::var("PATH").unwrap_or_default()),
         ("HOME", root.display().to_string()),

@@ -14,7 +14,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use nsclass_shared::mutex::lock;
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair, KeyUsagePurpose};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyUsagePurpose};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
 use tokio::net::TcpListener;
@@ -25,6 +25,7 @@ use tokio_rustls::TlsAcceptor;
 use super::cgi::{self, Asked};
 use super::origin::{NAME, Origin};
 use super::rights::{Right, Rights};
+use crate::key::new_key;
 
 /// A simulated fault.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -152,8 +153,8 @@ fn tls() -> Result<(ServerConfig, String)> {
     let mut authority = CertificateParams::new(Vec::new())?;
     authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     authority.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
-    let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
-    let key = KeyPair::generate()?;
+    let authority = CertifiedIssuer::self_signed(authority, new_key()?)?;
+    let key = new_key()?;
     let names = ["localhost", "127.0.0.1"].map(str::to_owned);
     let certificate = CertificateParams::new(names)?.signed_by(&key, &authority)?;
     let private = PrivateKeyDer::Pkcs8(key.serialize_der().into());

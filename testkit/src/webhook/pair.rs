@@ -9,12 +9,13 @@ use std::time::Duration;
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
-use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, KeyPair, SanType};
+use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, SanType};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
 use tokio::task::JoinHandle;
 
+use crate::key::new_key;
 use crate::process::ScratchDir;
 
 /// Time between two checks of a mounted `Secret`; a kubelet takes a minute.
@@ -51,7 +52,7 @@ impl ServingFiles {
     /// # Errors
     /// When the files cannot be written.
     pub fn renew(&mut self) -> Result<()> {
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let mut params = CertificateParams::new(["nsclass-webhook.nsclass-system.svc".to_owned()])?;
         params.subject_alt_names.push(SanType::IpAddress(Ipv4Addr::LOCALHOST.into()));
         params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);

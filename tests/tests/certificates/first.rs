@@ -6,11 +6,10 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
-use nsclass_shared::api::crds;
 use nsclass_shared::config::CertificatesConfig;
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::webhook::{ServingFiles, Webhook, template_at};
-use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, Operator, OperatorOptions, Options, World};
+use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, Operator, OperatorOptions, World};
 use serde_json::json;
 
 /// How much later than the leader the webhook's pods start, because images are pulled and Secrets are mounted.
@@ -18,8 +17,7 @@ const LATER: Duration = Duration::from_secs(3);
 
 #[tokio::test]
 async fn a24_on_a_first_install_no_class_is_refused_for_lack_of_a_webhook() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
-    cp.install_crds(&crds()).await?;
+    let cp = ControlPlane::exclusive().await?;
     ensure_namespace(&cp.admin(), OPERATOR_NAMESPACE).await?;
     let files = ServingFiles::empty()?;
     let webhook = Webhook::start_unready(&cp, &files, "").await?;

@@ -19,7 +19,7 @@ use super::{CONFIG, DRY, Team};
 
 #[tokio::test]
 async fn c113_c114_forty_claims_get_five_places_which_outlive_leader_home_and_definition() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let kubeconfig = cp.kubeconfig("controller", &install(&cp).await?)?;
     let first = Operator::start_with(kubeconfig.clone(), CONFIG, &[]).await?;
     let (blue, red) = (Team::new(&cp, "blue", 5, "cpu=99").await?, Team::new(&cp, "red", 99, "cpu=5").await?);
@@ -83,7 +83,7 @@ spec: { policyName: closed, validationActions: [Deny] }
 
 #[tokio::test]
 async fn c55_a_claimed_namespace_that_is_denied_has_one_line_in_the_log() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start_with(cp.kubeconfig("controller", &install(&cp).await?)?, CONFIG, &[]).await?;
     let team = Team::new(&cp, "blue", 1, "cpu=1").await?;
     cp.apply_yaml(NO_NAMESPACES).await?;

@@ -6,7 +6,7 @@ use std::{env, ffi::OsString, fs, os::unix::fs::symlink, path::PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{
-    ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, Options, ScratchDir, assets,
+    ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, ScratchDir, assets,
     install::{STAND_INS, ensure_accepted, ensure_namespace},
     program,
 };
@@ -31,7 +31,7 @@ write helm "$(type -P helm)"' "${@/--wait/--no-hooks}"'
 
 #[tokio::test]
 async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let reader = Reader::at(&cp).await?;
     reader.follow("../README.md", "## Install it").await?;
     let account = cp.service_account(OPERATOR_NAMESPACE, "nsclass-controller").await?;
@@ -59,7 +59,7 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
 
 #[tokio::test]
 async fn deploy_local_installs_a_new_image_each_time_and_only_in_kind_or_minikube() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let reader = Reader::at(&cp).await?;
     program::path("deploy-local".to_owned()).await?;
     reader.run(LOCAL_STAND_INS).await?;

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
-use k8s_openapi::api::core::v1::{ConfigMap, ServiceAccount};
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace, ServiceAccount};
+use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::api::{ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
-use nsclass_testkit::{ControlPlane, Options, World, eventually, eventually_within};
+use nsclass_testkit::{ControlPlane, Options, World, eventually, eventually_within, until_rule_denies};
 
 use crate::harness::ps;
 
@@ -96,26 +97,73 @@ async fn a_dropped_control_plane_leaves_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_shared_control_plane_stops_after_its_last_test_and_starts_again_for_a_later_one() -> Result<()> {
-    // A test with its own thread. It returns the processes of the control plane.
-    let test = async || {
-        let thread = std::thread::spawn(|| {
-            tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
-                let cp = ControlPlane::shared("short-lived").await?;
-                cp.once("processes", async || Ok(cp.pids())).await
-            })
+async fn a_suite_keeps_what_it_has_set_up_for_its_next_test() -> Result<()> {
+    // A test with its own thread.
+    let test = async |number: u8| {
+        let thread = std::thread::spawn(move || {
+            tokio::runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()?
+                .block_on(async { ControlPlane::shared("harness").await?.once("number", async || Ok(number)).await })
         });
         tokio::task::spawn_blocking(|| thread.join().unwrap()).await?
     };
-    let first = test().await?;
-    ensure!(test().await? == first, "it was not kept for the next test");
-    eventually("it is stopped", async || {
-        let left = ps::still_running(&first)?;
-        ensure!(left.is_empty(), "{left:?}");
-        Ok(())
-    })
-    .await?;
-    let later = test().await?;
-    ensure!(ps::still_running(&later)?.len() == 3, "{later:?} after {first:?}");
+    ensure!((*test(1).await?, *test(2).await?) == (1, 1), "it was set up twice");
+    Ok(())
+}
+
+/// Objects that no request can delete: one has a finalizer, and a webhook and a policy refuse every change of a `ConfigMap`.
+const LEFT_BEHIND: &str = "
+apiVersion: v1
+kind: Namespace
+metadata: { name: left }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: left, namespace: left, finalizers: [example.com/never] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: view, labels: { left: behind } }
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: left }
+spec:
+  matchConstraints: { resourceRules: [{ apiGroups: [''], apiVersions: [v1], operations: ['*'], resources: [configmaps] }] }
+  validations: [{ expression: 'false', message: left behind }]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: left }
+spec: { policyName: left, validationActions: [Deny] }
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: { name: left }
+webhooks:
+  - name: left.example.com
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    clientConfig: { url: 'https://127.0.0.1:1' }
+    rules: [{ apiGroups: [''], apiVersions: [v1], operations: ['*'], resources: [configmaps] }]
+";
+
+#[tokio::test]
+async fn the_next_test_finds_nothing_of_the_previous_one() -> Result<()> {
+    let mut cp = ControlPlane::exclusive().await?;
+    let (maps, roles) = (Api::<ConfigMap>::namespaced(cp.admin(), "default"), Api::<ClusterRole>::all(cp.admin()));
+    let metadata = ObjectMeta { generate_name: Some("new-".to_owned()), ..ObjectMeta::default() };
+    let (map, how) = (ConfigMap { metadata, ..ConfigMap::default() }, PostParams::default());
+    cp.apply_yaml(LEFT_BEHIND).await?;
+    until_rule_denies("left behind", async || maps.create(&how, &map).await).await?;
+
+    cp.reset_without_crds().await?;
+    ensure!(cp.audit().all().await?.named("left").is_empty(), "the audit log has earlier requests");
+    maps.create(&how, &map).await?;
+    ensure!(Api::<Namespace>::all(cp.admin()).get_opt("left").await?.is_none());
+    ensure!(Api::<ConfigMap>::namespaced(cp.admin(), "left").get_opt("left").await?.is_none());
+    ensure!(!roles.get("view").await?.labels().contains_key("left"));
+    ensure!(!cp.admin().list_api_groups().await?.groups.iter().any(|group| group.name == "nsclass.io"));
     Ok(())
 }

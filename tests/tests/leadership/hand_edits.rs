@@ -10,7 +10,6 @@ use nsclass_testkit::{ControlPlane, Replica, World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::leadership::{QUICK, class};
-use crate::turn::Turn;
 
 async fn edit(cp: &ControlPlane, spec: Value) -> Result<()> {
     let patch = Patch::Merge(json!({ "spec": spec }));
@@ -20,7 +19,7 @@ async fn edit(cp: &ControlPlane, spec: Value) -> Result<()> {
 
 #[tokio::test]
 async fn fault06_a_deleted_or_edited_lease_gets_one_leader() -> Result<()> {
-    let cp = Turn::take("leadership").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (leader, standby) = Replica::pair(&cp, ["hand-a", "hand-b"], QUICK).await?;
     let name = controller_lease("default");
     let first = holder(&cp, |_| true).await?;

@@ -1,7 +1,7 @@
 //! A leader that was paused for longer than its lease.
 
 use anyhow::{Result, ensure};
-use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually};
+use nsclass_testkit::{ControlPlane, Replica, World, eventually};
 
 use crate::leadership::{QUICK, class};
 
@@ -10,7 +10,7 @@ const NAMESPACES: usize = 120;
 
 #[tokio::test]
 async fn fault04_a_leader_paused_beyond_its_lease_writes_nothing_and_exits() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let (leader, standby) = Replica::pair(&cp, ["stopped-a", "stopped-b"], QUICK).await?;
     let world = World::new(&cp, "stopped");
     world.class("std", class("1")).await?;

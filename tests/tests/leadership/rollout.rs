@@ -7,17 +7,16 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use kube::api::ListParams;
 use nsclass_shared::api::ClassStatus;
-use nsclass_testkit::{Replica, World, eventually};
+use nsclass_testkit::{ControlPlane, Replica, World, eventually};
 use serde_json::json;
 
 use crate::leadership::{QUICK, class};
-use crate::turn::Turn;
 
 const NAMESPACES: usize = 8;
 
 #[tokio::test]
 async fn c70_a_leader_that_is_killed_in_each_phase_of_a_rollout_changes_no_step() -> Result<()> {
-    let cp = Turn::take("leadership").await?;
+    let cp = ControlPlane::exclusive().await?;
     let mut leader = Replica::start(&cp, "replica-0", QUICK).await?;
     let world = World::new(&cp, "c70");
     let spec = |value: &str| {

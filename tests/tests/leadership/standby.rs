@@ -3,10 +3,9 @@
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
-use nsclass_testkit::{Replica, World, eventually};
+use nsclass_testkit::{ControlPlane, Replica, World, eventually};
 
 use crate::leadership::{QUICK, class};
-use crate::turn::Turn;
 
 async fn ensure_value(world: &World, namespace: &str, value: &str) -> Result<()> {
     let maps: Api<ConfigMap> = Api::namespaced(world.client(), &world.name(namespace));
@@ -17,7 +16,7 @@ async fn ensure_value(world: &World, namespace: &str, value: &str) -> Result<()>
 
 #[tokio::test]
 async fn s40_a_standby_is_ready_and_writes_nothing() -> Result<()> {
-    let cp = Turn::take("leadership").await?;
+    let cp = ControlPlane::exclusive().await?;
     let mark = cp.audit().mark().await?;
     let (leader, standby) = Replica::pair(&cp, ["quiet-a", "quiet-b"], QUICK).await?;
     let world = World::new(&cp, "quiet");
@@ -48,7 +47,7 @@ async fn s40_a_standby_is_ready_and_writes_nothing() -> Result<()> {
 
 #[tokio::test]
 async fn s23_a_new_leader_handles_the_changes_that_it_saw_as_standby() -> Result<()> {
-    let cp = Turn::take("leadership").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (leader, standby) = Replica::pair(&cp, ["flips-a", "flips-b"], QUICK).await?;
     let world = World::new(&cp, "flips");
     world.class("std", class("1")).await?;

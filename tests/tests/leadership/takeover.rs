@@ -11,7 +11,7 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::api::get_condition;
 use nsclass_testkit::audit::{Mark, Subject};
 use nsclass_testkit::replica::EVENTS;
-use nsclass_testkit::{ControlPlane, Options, Replica, World, eventually, eventually_within};
+use nsclass_testkit::{ControlPlane, Replica, World, eventually, eventually_within};
 
 use crate::leadership::class;
 
@@ -124,7 +124,7 @@ fn ensure_written_once(
 
 #[tokio::test]
 async fn c31_fault03_a_takeover_during_a_class_change_loses_no_write_and_repeats_each_at_most_once() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let (a, b) = Replica::pair(&cp, ["replica-a", "replica-b"], CONFIG).await?;
     let crowd = Crowd { cp: &cp, world: World::new(&cp, "crowd") };
     let generation = crowd.edit("0").await?;

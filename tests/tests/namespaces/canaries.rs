@@ -7,9 +7,7 @@ use k8s_openapi::api::core::v1::Event;
 use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, get_condition};
-use nsclass_testkit::{
-    ControlPlane, Identity, Operator, OperatorOptions, Options, Program, World, eventually, holds_for,
-};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, items, objects, of_controller, says};
@@ -139,7 +137,7 @@ async fn c78_an_unhealthy_canary_halts_the_rollout_until_it_recovers_and_no_othe
 
 #[tokio::test]
 async fn c78_the_wait_ends_a_pause_survives_a_restart_begins_again_with_an_edit_and_holds_no_undo() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let (operator, world) = (Operator::start(&cp, OperatorOptions::default()).await?, World::new(&cp, "c78"));
     fill(&cp, &world, spec(1, "1h", "1h"), &[]).await?;
     report(&world, "True", "").await?;
@@ -234,7 +232,7 @@ async fn c78_a_class_names_an_awaited_item_that_no_canary_has() -> Result<()> {
 
 #[tokio::test]
 async fn c125_an_undo_prints_its_promotion_and_the_edit_that_it_takes_back_cannot_be_promoted() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let (operator, world) = (Operator::start(&cp, OperatorOptions::default()).await?, World::new(&cp, "c125"));
     cp.apply_yaml(GAUGES).await?;
     let base = async |value| world.class("base", json!({ "resources": spec(value, "1s", "")["resources"] })).await;

@@ -7,7 +7,7 @@ use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, Program, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually};
 use serde_json::json;
 
 use super::classes::stage::{Stage, class_says, config_map, items, says};
@@ -177,8 +177,7 @@ async fn c81_a_mistyped_class_label_key_or_kind_gets_the_nearest_word() -> Resul
 
 #[tokio::test]
 async fn c81_a_namespace_without_a_binding_is_told_why() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
-    cp.install_crds(&nsclass_shared::api::crds()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let world = World::new(&cp, "c81");
     world.class("std", json!({ "namespaceSelector": {}, "resources": [config_map("a", &json!({}))] })).await?;
     world.namespace("pay").create().await?;
@@ -192,7 +191,7 @@ async fn c81_a_namespace_without_a_binding_is_told_why() -> Result<()> {
 #[tokio::test]
 async fn c81_a_namespace_that_a_selector_cannot_label_is_told_why() -> Result<()> {
     // One refusal shows in every class with a selector, so no other test may share this operator.
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c81-selected");
     let (name, key) = (world.name("pay"), "var.nsclass.io/refused");
@@ -238,7 +237,7 @@ async fn c81_an_object_that_outlives_its_item_has_the_reason() -> Result<()> {
 
 #[tokio::test]
 async fn c38_c81_a_tenant_sees_why_something_is_missing_but_no_secret_and_no_other_namespace() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let (_operator, world) = (Operator::start(&cp, OperatorOptions::default()).await?, World::new(&cp, "c38"));
     cp.apply_yaml(include_str!("../../../deploy/policies/lock.yaml")).await?;
     let admins = json!({

@@ -6,15 +6,14 @@ use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::ListParams;
 use nsclass_shared::names::FINALIZER;
-use nsclass_testkit::{GENEROUS, Operator, OperatorOptions, World, eventually};
+use nsclass_testkit::{ControlPlane, GENEROUS, Operator, OperatorOptions, World, eventually};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::nsclass_smoke::stage::{end, ensure_clean, ensure_says, made, start};
-use crate::turn::Turn;
 
 #[tokio::test]
 async fn after_ctrl_c_or_sigterm_everything_is_deleted() -> Result<()> {
-    let cp = Turn::take("nsclass-smoke").await?;
+    let cp = ControlPlane::exclusive().await?;
     // The operator does not manage the namespace, so the run waits.
     let config = "scope: { namespaces: [elsewhere] }".to_owned();
     let operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
@@ -38,7 +37,7 @@ async fn after_ctrl_c_or_sigterm_everything_is_deleted() -> Result<()> {
 
 #[tokio::test]
 async fn everything_is_deleted_even_if_the_operator_dies() -> Result<()> {
-    let cp = Turn::take("nsclass-smoke").await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "dies");
     let program = start(&cp, &["--timeout", "5"]).await?;

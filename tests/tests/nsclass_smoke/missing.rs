@@ -4,7 +4,7 @@ use anyhow::Result;
 use nsclass_shared::api::crds;
 use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease};
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE, Options};
+use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE};
 use serde_json::{Value, json};
 
 use crate::nsclass_smoke::stage::{ensure_clean, ensure_says, smoke};
@@ -17,7 +17,7 @@ fn lease(annotations: &Value, spec: &Value) -> String {
 
 #[tokio::test]
 async fn missing_parts_are_reported_with_a_remedy() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let result = smoke(&cp, &[]).await?;
     ensure_says(
         &result,

@@ -1,10 +1,9 @@
 //! Operators with few permissions or a small scope, without webhook and policies.
 
 use anyhow::{Result, ensure};
-use nsclass_testkit::{Identity, Operator, OperatorOptions};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions};
 
 use crate::nsclass_smoke::stage::{ensure_clean, ensure_says, smoke};
-use crate::turn::Turn;
 
 /// The controller's own permissions, and a role that aggregates those for classes, as in the chart.
 const ROLES: &str = r#"
@@ -39,7 +38,7 @@ subjects: [{ apiGroup: rbac.authorization.k8s.io, kind: User, name: narrow }]
 
 #[tokio::test]
 async fn missing_permissions_and_labels_can_be_added_for_the_run() -> Result<()> {
-    let cp = Turn::take("nsclass-smoke").await?;
+    let cp = ControlPlane::exclusive().await?;
     cp.apply_yaml(ROLES).await?;
     let config = "scope: { namespaceSelector: { matchLabels: { team: in } } }".to_owned();
     let identity = Some(Identity::user("narrow", &[]));

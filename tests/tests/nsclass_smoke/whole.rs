@@ -3,22 +3,18 @@
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
-use nsclass_shared::api::crds;
 use nsclass_shared::config::CertificatesConfig;
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::policies::binding_of;
 use nsclass_testkit::webhook::{ServingFiles, Webhook, template_at};
-use nsclass_testkit::{
-    ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, OperatorOptions, Options, World, eventually,
-};
+use nsclass_testkit::{ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, OperatorOptions, World, eventually};
 use serde_json::json;
 
 use crate::nsclass_smoke::stage::{ensure_clean, ensure_says, smoke};
 
 #[tokio::test]
 async fn all_checks_pass_for_a_complete_installation() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
-    cp.install_crds(&crds()).await?;
+    let cp = ControlPlane::exclusive().await?;
     ensure_namespace(&cp.admin(), OPERATOR_NAMESPACE).await?;
     let files = ServingFiles::empty()?;
     let secrets: Api<Secret> = Api::namespaced(cp.admin(), OPERATOR_NAMESPACE);

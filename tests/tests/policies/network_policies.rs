@@ -1,5 +1,5 @@
 //! The network policies of Cilium and Calico are guardrails (class.md C32, admission.md A08). Their definitions are global, so these
-//! tests have a control plane of their own.
+//! tests have a control plane to themselves.
 
 mod stand_ins;
 
@@ -177,7 +177,7 @@ async fn c32_the_example_for_cilium_is_applied_before_other_objects() -> Result<
 #[tokio::test]
 async fn c67_c79_a_missing_crd_takes_neither_access_nor_pods_from_a_namespace_that_has_them() -> Result<()> {
     // Unlike that of the other tests, this control plane has no CRD of Cilium.
-    let cp = ControlPlane::start(nsclass_testkit::Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let _operator = Operator::start(&cp, OperatorOptions { config: CONFIG.into(), ..Default::default() }).await?;
     let (world, admin) = (World::new(&cp, "c79"), cp.admin());
     let grant = |name: &str| {

@@ -1,4 +1,4 @@
-//! A thousand namespaces are relabelled at the same time.
+//! Many namespaces are relabelled at the same time.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,11 +7,10 @@ use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use kube::api::ListParams;
 use nsclass_shared::api::get_condition;
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, eventually_within};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, eventually_within, size};
 
 use crate::scope::stage::{LABEL, Stage, class};
 
-const NAMESPACES: usize = 1000;
 /// Requests of the test at the same time.
 const AT_ONCE: usize = 32;
 /// The most writes for a namespace if each label is handled: three to enter the scope, one to leave it, two to enter again, and a few
@@ -21,13 +20,14 @@ const WRITES_EACH: usize = 8;
 const REQUESTS_EACH: usize = 10;
 
 #[tokio::test]
-async fn fault19_relabelling_a_thousand_namespaces_takes_linear_work() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+async fn fault19_relabelling_many_namespaces_takes_linear_work() -> Result<()> {
+    let count = size(150, 1000);
+    let cp = ControlPlane::exclusive().await?;
     let world = Stage::on(&cp, "f19");
     let config = world.patient_config("one", &["in"])?.to_string();
     let operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
     world.class("std", class(&["a"], "1")).await?;
-    let names: Vec<String> = (0..NAMESPACES).map(|i| format!("n{i}")).collect();
+    let names: Vec<String> = (0..count).map(|i| format!("n{i}")).collect();
     let create = |name: &String| {
         let name = name.clone();
         let world = &world;
@@ -71,7 +71,7 @@ async fn fault19_relabelling_a_thousand_namespaces_takes_linear_work() -> Result
     ensure!(ours.verb("delete").is_empty(), "{}", ours.verb("delete"));
     let of_namespaces = ours.filter(|r| r.verb != "watch" && r.resource != "namespaceclasses.nsclass.io");
     let (writes, requests) = (of_namespaces.writes().len(), of_namespaces.len());
-    ensure!(writes <= NAMESPACES * WRITES_EACH, "{writes} writes for {NAMESPACES} namespaces");
-    ensure!(requests <= NAMESPACES * REQUESTS_EACH, "{requests} requests for {NAMESPACES} namespaces");
+    ensure!(writes <= count * WRITES_EACH, "{writes} writes for {count} namespaces");
+    ensure!(requests <= count * REQUESTS_EACH, "{requests} requests for {count} namespaces");
     operator.program().ensure_running()
 }

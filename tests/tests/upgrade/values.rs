@@ -11,7 +11,7 @@ use nsclass_shared::api::namespace_class_crd;
 use nsclass_testkit::helm::{CHART, Helm, set};
 use nsclass_testkit::install::ensure_namespace;
 use nsclass_testkit::released::{releases, run};
-use nsclass_testkit::{ControlPlane, Identity, Options, ScratchDir, World};
+use nsclass_testkit::{ControlPlane, Identity, ScratchDir, World};
 use serde_json::json;
 
 const FILES: &str = r#"certificates={"source":"Files","files":{"secret":"pair","bundleConfigMap":"trust"}}"#;
@@ -64,7 +64,7 @@ fn without_a_cluster_the_bundle_config_map_is_accepted_only_if_the_webhook_fails
 
 #[tokio::test]
 async fn an_upgrade_reads_the_bundle_config_map_and_waits_for_held_removals() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let helm = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
     let upgrade = || {
         let command = ["upgrade", "--install", "nsclass", CHART, "--namespace=nsclass-system", "--no-hooks"];

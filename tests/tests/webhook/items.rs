@@ -6,12 +6,11 @@ use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule};
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams};
 use kube::core::TypeMeta;
 use kube::{Api, Client};
-use nsclass_shared::api::crds;
 use nsclass_shared::class::rights::own::Grant;
 use nsclass_shared::config::Config;
 use nsclass_testkit::rights::{for_kinds, manifests};
 use nsclass_testkit::webhook::{ServingFiles, Webhook, ask_about_classes};
-use nsclass_testkit::{ControlPlane, Options, World, eventually, served};
+use nsclass_testkit::{ControlPlane, World, eventually, served};
 use serde_json::{Value, json};
 
 use crate::webhook::stage::{Stage, config_map, denied, says};
@@ -148,8 +147,7 @@ async fn a19_custom_kinds_and_other_versions_only_get_a_warning() -> Result<()> 
 
 #[tokio::test]
 async fn a19_nothing_is_refused_while_the_schemas_cannot_be_read() -> Result<()> {
-    let (cp, files) = (ControlPlane::start(Options::default()).await?, ServingFiles::new()?);
-    cp.install_crds(&crds()).await?;
+    let (cp, files) = (ControlPlane::exclusive().await?, ServingFiles::new()?);
     let (own, revisions) = (Config::default().own_objects(""), for_kinds("apps", &["controllerrevisions"]));
     let identity = cp.service_account("default", "webhook").await?;
     cp.apply_yaml(&manifests(&[Grant::Webhook], &own, ["default", "webhook"], &[revisions])).await?;
@@ -174,8 +172,7 @@ async fn a19_nothing_is_refused_while_the_schemas_cannot_be_read() -> Result<()>
 
 #[tokio::test]
 async fn a27_a_class_gets_a_warning_while_the_controller_lacks_a_right_for_it() -> Result<()> {
-    let (cp, files) = (ControlPlane::start(Options::default()).await?, ServingFiles::new()?);
-    cp.install_crds(&crds()).await?;
+    let (cp, files) = (ControlPlane::exclusive().await?, ServingFiles::new()?);
     let webhook = Webhook::start(&cp, &files, "").await?;
     ask_about_classes(&cp, "a27-", webhook.address(), files.ca()).await?;
     let world = World::new(&cp, "a27");

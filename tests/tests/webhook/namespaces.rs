@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use http::Method;
 use nsclass_testkit::webhook::{ServingFiles, Webhook, ask_about_namespaces};
-use nsclass_testkit::{ControlPlane, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, World, eventually};
 use serde_json::{Value, json};
 
 use crate::webhook::items::warnings;
@@ -59,7 +59,7 @@ async fn a29_a_write_gets_warnings_about_the_slips_and_bad_values_that_it_introd
 
 #[tokio::test]
 async fn a29_only_keys_of_namespaces_with_a_class_are_sent_and_no_failure_refuses_them() -> Result<()> {
-    let (cp, files) = (ControlPlane::start(Options::default()).await?, ServingFiles::new()?);
+    let (cp, files) = (ControlPlane::exclusive().await?, ServingFiles::new()?);
     let (webhook, world) = (Webhook::start(&cp, &files, "").await?, World::new(&cp, "a29"));
     let (shop, url) = (world.name("shop"), format!("https://{}/admit/namespaces", webhook.address()));
     world.namespace("shop").of_class("team").create().await?;

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Namespace, ResourceQuota};
 use kube::Api;
 use nsclass_testkit::assets::{self, KUSTOMIZE};
 use nsclass_testkit::helm::{Helm, RELEASE};
-use nsclass_testkit::{ControlPlane, Identity, Operator, Options, eventually, nsclass};
+use nsclass_testkit::{ControlPlane, Identity, Operator, eventually, nsclass};
 use serde_json::{Value, json};
 
 use super::installed::helm;
@@ -29,7 +29,7 @@ fn folders(file: &str, field: &str) -> Result<Vec<String>> {
 #[tokio::test]
 async fn c28_the_example_repository_gives_each_cluster_its_values_in_any_order() -> Result<()> {
     for (cluster, namespace, pods) in [("north", "shop", "50"), ("south", "ledger", "20")] {
-        let cp = ControlPlane::start(Options::default()).await?;
+        let cp = ControlPlane::exclusive_without_crds().await?;
         helm(&Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?), &["install"], RELEASE, &VALUES)?;
         let account = cp.kubeconfig("controller", &cp.service_account(RELEASE[1], "nsclass-controller").await?)?;
         let _operator = Operator::start_with(account, &Rendered::with(&VALUES)?.config()?, &[]).await?;

@@ -16,7 +16,7 @@ use kube::{Api, Client, ResourceExt};
 use nsclass_shared::names::controller_lease;
 use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
 use nsclass_testkit::install::ensure_accepted;
-use nsclass_testkit::{ControlPlane, Identity, Options, eventually};
+use nsclass_testkit::{ControlPlane, Identity, eventually};
 use serde_json::json;
 
 use crate::installation::chart::stage::{Rendered, title};
@@ -115,7 +115,7 @@ async fn marks_wait_for_old_controllers(client: &Client, admin: &Helm) -> Result
 
 #[tokio::test]
 async fn the_chart_is_installed_upgraded_and_uninstalled_except_for_the_crds() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let client = cp.admin();
     let admin = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
     helm(&admin, &["install"], RELEASE, &[])?;

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use nsclass_testkit::helm::{CHART, Helm, RELEASE, set};
-use nsclass_testkit::{ControlPlane, Identity, Options};
+use nsclass_testkit::{ControlPlane, Identity};
 
 use crate::installation::chart::installed::helm;
 use crate::installation::chart::refused::sentence_of_fail;
@@ -19,7 +19,7 @@ fn refused(helm: &Helm, [name, namespace]: [&str; 2], values: &[&str]) -> Result
 
 #[tokio::test]
 async fn missing_prerequisites_and_existing_instances_are_refused() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let admin = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
     let blue = ["blue", "blue-system"];
     insta::assert_snapshot!(refused(&admin, blue, &SHARED)?, @"crds: enabled is false and the cluster has no CustomResourceDefinition namespaceclasses.nsclass.io; set it to true, or apply deploy/crds first");

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::helm::{Helm, RELEASE};
-use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Options, Program, World, eventually, says};
+use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Program, World, eventually, says};
 use serde_json::json;
 
 use crate::installation::chart::installed::helm;
@@ -49,7 +49,7 @@ spec:
 
 #[tokio::test]
 async fn c49_the_printed_role_grants_the_missing_permissions() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let admin = cp.kubeconfig("admin", &Identity::Admin)?;
     let kinds = "rbac.kinds=[{\"apiGroups\":[\"\"],\"resources\":[\"configmaps\"]}]";
     helm(&Helm::find()?.on(&admin), &["install"], RELEASE, &[kinds])?;

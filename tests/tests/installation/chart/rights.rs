@@ -14,9 +14,7 @@ use nsclass_testkit::audit::Requests;
 use nsclass_testkit::helm::{Helm, RELEASE};
 use nsclass_testkit::rights::{for_kinds, unused};
 use nsclass_testkit::webhook::{ServingFiles, Webhook};
-use nsclass_testkit::{
-    ControlPlane, GENEROUS, Identity, Operator, Options, Program, World, eventually, until_rule_denies,
-};
+use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Operator, Program, World, eventually, until_rule_denies};
 use serde_json::{Value, json};
 
 use crate::installation::chart::installed::helm;
@@ -112,7 +110,7 @@ fn ensure_all_used(who: &str, grants: &[Grant], config: &Config, requests: &Requ
 
 #[tokio::test]
 async fn with_the_charts_roles_nothing_is_denied_and_no_permission_is_unused() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let mark = cp.audit().mark().await?;
     let admin = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
     super::check::before(&cp).await?;

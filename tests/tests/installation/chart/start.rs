@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 use nsclass_shared::api::crds;
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Operator, OperatorOptions, Options, Program};
+use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Operator, OperatorOptions, Program};
 use serde_json::Value;
 
 /// The last line of a controller that ends by itself, which is the message for the user.
@@ -22,7 +22,7 @@ async fn sentence(cp: &ControlPlane, name: &str, identity: &Identity, arguments:
 
 #[tokio::test]
 async fn the_controller_does_not_start_without_its_prerequisites() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let admin = Identity::Admin;
     insta::assert_snapshot!(sentence(&cp, "missing", &admin, &[]).await?, @"nsclass-controller: CustomResourceDefinition namespaceclasses.nsclass.io is missing; apply deploy/crds, or install the chart with crds.enabled");
 

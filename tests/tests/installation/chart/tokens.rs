@@ -9,7 +9,7 @@ use kube::api::{DeleteParams, PostParams};
 use kube::{Api, Client};
 use nsclass_shared::licence::SigningKey;
 use nsclass_testkit::helm::{Helm, RELEASE};
-use nsclass_testkit::{ControlPlane, Identity, Options, eventually, until_rule_denies};
+use nsclass_testkit::{ControlPlane, Identity, eventually, until_rule_denies};
 use serde_json::{Value, from_value, json};
 
 use super::installed::helm;
@@ -246,7 +246,7 @@ async fn a28_f68_each_account_can_do_what_the_guide_says_and_not_more() -> Resul
         table.lines().filter_map(|line| line.strip_prefix("| ")?.split(" |").next()).skip(2).collect();
     assert_eq!(titles, ROWS.iter().map(|row| row.title).collect::<Vec<_>>());
 
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let admin = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
     helm(&admin, &["install"], RELEASE, &[KINDS, WITH_WRITER])?;
     install_hook_rights(&cp, &Rendered::with(&[])?).await?;

@@ -7,7 +7,7 @@ use kube::api::{ApiResource, DynamicObject, GroupVersionKind, PostParams};
 use nsclass_controller::webhook_configuration::{Filling, Reach, Template};
 use nsclass_shared::config::Config;
 use nsclass_testkit::helm::{Helm, RELEASE};
-use nsclass_testkit::{ControlPlane, Identity, Operator, Options, eventually, holds_for};
+use nsclass_testkit::{ControlPlane, Identity, Operator, eventually, holds_for};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -107,7 +107,7 @@ fn spy(name: &str) -> Result<DynamicObject> {
 
 #[tokio::test]
 async fn with_external_certificates_the_controllers_token_cannot_register_webhooks() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive_without_crds().await?;
     let admin = Helm::find()?.on(cp.kubeconfig("helm", &Identity::Admin)?);
     let account = async || cp.service_account(RELEASE[1], "nsclass-controller").await;
     let kind = ApiResource::from_gvk_with_plural(

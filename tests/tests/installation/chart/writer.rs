@@ -9,7 +9,9 @@ use nsclass_shared::api::GitProvider;
 use nsclass_testkit::git_server::{Https, Origin, Right, SETTINGS};
 use nsclass_testkit::helm::{Helm, RELEASE};
 use nsclass_testkit::replica::leases;
-use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Operator, Options, Program, World, eventually, nsclass, says};
+use nsclass_testkit::{
+    ControlPlane, Exclusive, GENEROUS, Identity, Operator, Program, World, eventually, nsclass, says,
+};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -59,7 +61,7 @@ subjects: [{ kind: ServiceAccount, namespace: nsclass-system, name: nsclass-writ
 ";
 
 struct Stage {
-    cp: ControlPlane,
+    cp: Exclusive,
     origin: Origin,
     _server: Https,
     copies: TempDir,
@@ -72,7 +74,7 @@ impl Stage {
             ("apps/kustomization.yaml", "namespace: pay\nresources:\n- settings.yaml\n"),
             (FILE, SETTINGS),
         ])?;
-        let (cp, server) = (ControlPlane::start(Options::default()).await?, Https::start(&origin).await?);
+        let (cp, server) = (ControlPlane::exclusive_without_crds().await?, Https::start(&origin).await?);
         server.admit("robot", "opens-sesame", Right::Write);
         let connected = CONNECTED.replace("$URL", &server.url()).replace("$CA", &json!(server.ca()).to_string());
         let stage = Self { cp, origin, _server: server, copies: tempfile::tempdir()? };

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use kube::api::{ListParams, Patch, PatchParams};
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::{ControlPlane, GENEROUS, Operator, OperatorOptions, Options, Program, World, eventually};
+use nsclass_testkit::{ControlPlane, GENEROUS, Operator, OperatorOptions, Program, World, eventually};
 use serde_json::json;
 use tokio::sync::{Mutex, MutexGuard};
 
@@ -143,7 +143,7 @@ async fn labelled(world: &World, name: &str, class: &str) -> Result<()> {
 
 #[tokio::test]
 async fn c07_a_reserved_namespace_needs_its_exact_name_in_the_configuration() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let config = "operatorNamespace: the-operator\nscope: { allowReserved: [kube-public] }\n".to_owned();
     ensure_namespace(&cp.admin(), "the-operator").await?;
     let _operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;

@@ -1,11 +1,11 @@
-//! A controller without some permissions (class.md C37, fault 11), on a control plane of its own.
+//! A controller without some permissions (class.md C37, fault 11), on an exclusive control plane.
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::api::rbac::v1::ClusterRoleBinding;
 use kube::Api;
 use kube::api::DeleteParams;
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, World, eventually};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{config_map, ensure_maps, items, maps, objects, says};
@@ -73,7 +73,7 @@ fn grant() -> Value {
 
 #[tokio::test]
 async fn fault11_c49_a_missing_permission_affects_only_its_own_items() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     cp.apply_yaml(ROLE).await?;
     let identity = Some(Identity::user(USER, &[]));
     let operator = Operator::start(&cp, OperatorOptions { identity, ..OperatorOptions::default() }).await?;
@@ -144,7 +144,7 @@ async fn fault11_c49_a_missing_permission_affects_only_its_own_items() -> Result
 /// not list roles either.
 #[tokio::test]
 async fn c50_a_role_binding_keeps_its_role_if_the_new_one_is_missing_or_may_not_be_bound() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let rules = "
 - { apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [get, list, watch, create, patch, delete] }
 - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], resourceNames: [admin], verbs: [bind] }

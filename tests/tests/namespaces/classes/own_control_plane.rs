@@ -1,4 +1,4 @@
-//! Tests that need a control plane of their own: restarts, and changes of the operator's CRDs.
+//! Tests that need a control plane to themselves: restarts, and changes of the operator's CRDs.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::api::DeleteParams;
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{crds, get_condition};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, holds_for};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, holds_for};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::{
@@ -29,7 +29,7 @@ fn lax() -> Result<Vec<CustomResourceDefinition>> {
 
 #[tokio::test]
 async fn bad14_a_stored_class_that_is_now_invalid_gets_a_condition() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     cp.install_crds(&lax()?).await?;
     let world = World::new(&cp, "bad14");
     // Four classes that today's validation refuses.
@@ -69,7 +69,7 @@ async fn bad14_a_stored_class_that_is_now_invalid_gets_a_condition() -> Result<(
 
 #[tokio::test]
 async fn c31_without_changes_nothing_is_written_even_after_a_restart() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c31-restart");
     let policy = json!({
@@ -128,7 +128,7 @@ async fn c31_without_changes_nothing_is_written_even_after_a_restart() -> Result
 
 #[tokio::test]
 async fn fault12_deleting_and_restoring_the_crd_of_bindings_loses_nothing() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "fault12-own");
     let class = |v: &str| items(&[config_map("a", &json!({ "v": v })), config_map("b", &json!({}))]);

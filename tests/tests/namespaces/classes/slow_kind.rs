@@ -11,7 +11,7 @@ use kube::{Api, ResourceExt};
 use nsclass_shared::api::get_condition;
 use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::reason::Reason;
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, until_rule_denies};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, until_rule_denies};
 use serde_json::json;
 
 use crate::denier::Denier;
@@ -21,7 +21,7 @@ const NAMESPACES: usize = 12;
 
 #[tokio::test]
 async fn c36_a_kind_that_is_not_answered_holds_back_only_itself() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let args = ["--workers", "2"].map(str::to_owned).to_vec();
     let _operator = Operator::start(&cp, OperatorOptions { args, ..OperatorOptions::default() }).await?;
     let (world, released) = (World::new(&cp, "slow"), Arc::new(OnceLock::<()>::new()));

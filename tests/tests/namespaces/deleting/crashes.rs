@@ -13,7 +13,6 @@ use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, e
 use serde_json::{Value, json};
 
 use crate::namespaces::deleting::{cluster_role, config_map};
-use crate::turn::Turn;
 
 const NAMESPACES: usize = 12;
 const KILLS: u32 = 10;
@@ -58,7 +57,7 @@ fn maps_in(world: &World, map: &ConfigMap) -> Api<ConfigMap> {
 
 #[tokio::test]
 async fn fault01_after_kills_every_object_is_in_an_inventory_and_correct() -> Result<()> {
-    let cp = Turn::take("deleting").await?;
+    let cp = ControlPlane::exclusive().await?;
     let world = World::new(&cp, "kill");
     let mut operator = Operator::start(&cp, OperatorOptions::default()).await?;
     world.class("std", json!({ "resources": items(0) })).await?;

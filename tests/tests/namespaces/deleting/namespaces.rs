@@ -9,11 +9,10 @@ use kube::{
     api::{DeleteParams, Patch, PatchParams, PostParams},
 };
 use nsclass_shared::api::crds;
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::deleting::{cluster_role, config_map, config_maps, ensure_held, role_of};
-use crate::turn::Turn;
 
 #[tokio::test]
 async fn c42_the_cluster_scoped_objects_of_a_deleted_namespace_are_deleted() -> Result<()> {
@@ -91,7 +90,7 @@ async fn c43_nothing_is_created_or_repaired_in_a_terminating_namespace() -> Resu
 
 #[tokio::test]
 async fn c44_a_recreated_namespace_gets_new_cluster_scoped_objects() -> Result<()> {
-    let cp = Turn::take("deleting").await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c44");
     world.class("std", json!({ "resources": [cluster_role(), config_map("about", "1")] })).await?;
@@ -130,7 +129,7 @@ async fn c44_a_recreated_namespace_gets_new_cluster_scoped_objects() -> Result<(
 
 #[tokio::test]
 async fn c03_deleting_the_operators_crds_deletes_no_object_of_a_class() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let _operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c03-crd");
     let spec = json!({ "resources": [cluster_role(), config_map("about", "1")] });

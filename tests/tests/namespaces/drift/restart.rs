@@ -2,14 +2,14 @@
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::drift::stage::{config_map, items, maps, objects, of_controller};
 
 #[tokio::test]
 async fn c34_changes_during_a_downtime_are_undone_after_the_restart() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c34-restart");
     let policy = json!({

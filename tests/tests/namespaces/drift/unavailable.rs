@@ -5,7 +5,7 @@ use kube::ResourceExt;
 use kube::api::{DeleteParams, ListParams};
 use nsclass_shared::{api::get_condition, names::MANAGED_LABEL};
 use nsclass_testkit::served::{definition, make_unavailable};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, eventually_within};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, eventually_within};
 use serde_json::json;
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ const GROUP: &str = "meters.example.com";
 
 #[tokio::test]
 async fn c37_an_unavailable_api_affects_only_its_own_objects() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     cp.apply_yaml(&definition(GROUP, "Meter").to_string()).await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c37-away");

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams, ObjectMeta, Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, holds_for, nsclass};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, holds_for, nsclass};
 use serde_json::{Value, json};
 
 use super::halted;
@@ -46,7 +46,7 @@ async fn lacks_the_edit(world: &World) -> Result<()> {
 
 #[tokio::test]
 async fn c44_c71_c72_a_restore_keeps_what_tenants_wrote_and_a_halt_outlives_its_cause() -> Result<()> {
-    let old = ControlPlane::start(Options::default()).await?;
+    let old = ControlPlane::exclusive().await?;
     let operator = Operator::start(&old, OperatorOptions::default()).await?;
     let world = World::new(&old, "backup");
     let class = world.class("std", spec(&[])).await?;
@@ -67,7 +67,7 @@ async fn c44_c71_c72_a_restore_keeps_what_tenants_wrote_and_a_halt_outlives_its_
     lacks_the_edit(&world).await?;
     drop(operator);
 
-    let new = ControlPlane::start(Options::default()).await?;
+    let new = ControlPlane::exclusive().await?;
     Operator::start(&new, OperatorOptions::default()).await?.program().terminate().await?;
     for (group, version, kind) in [
         ("", "v1", "Namespace"),

@@ -8,10 +8,9 @@ use axum::body::{Body, to_bytes};
 use axum::extract::Request;
 use axum::response::Response;
 use kube::Client;
-use nsclass_shared::api::crds;
 use nsclass_shared::mutex::lock;
 use nsclass_testkit::install::ensure_namespace;
-use nsclass_testkit::{ControlPlane, GENEROUS, OPERATOR_NAMESPACE, Operator, Options, ScratchDir, World, eventually};
+use nsclass_testkit::{ControlPlane, GENEROUS, OPERATOR_NAMESPACE, Operator, ScratchDir, World, eventually};
 use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::time::Instant;
@@ -55,8 +54,7 @@ impl Proxy {
 
 #[tokio::test]
 async fn s12_a_removal_waits_for_a_list_that_lags_and_none_happens_if_the_list_stays_behind() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
-    cp.install_crds(&crds()).await?;
+    let cp = ControlPlane::exclusive().await?;
     ensure_namespace(&cp.admin(), OPERATOR_NAMESPACE).await?;
     let (proxy, listener) =
         (Proxy { client: cp.admin(), lag: Arc::default() }, TcpListener::bind("127.0.0.1:0").await?);

@@ -4,11 +4,10 @@ use anyhow::{Context, Result, ensure};
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_testkit::audit::Requests;
-use nsclass_testkit::{Operator, OperatorOptions, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::json;
 
 use crate::namespaces::recovery::{class, objects};
-use crate::turn::Turn;
 
 /// Waits until the inventory lists exactly these names in this order, each with its UID.
 async fn listed(world: &World, namespace: &str, names: &[String]) -> Result<()> {
@@ -38,7 +37,7 @@ fn deletions(requests: &Requests, world: &World) -> Requests {
 #[tokio::test]
 async fn c45_a_damaged_inventory_is_rebuilt_from_the_marks_of_live_objects() -> Result<()> {
     // Not beside other tests: while the binding is damaged, they could not list bindings.
-    let cp = Turn::take("recovery").await?;
+    let cp = ControlPlane::exclusive().await?;
     let config = "controller: { periodicPassSeconds: 86400 }".to_owned();
     let _operator = Operator::start(&cp, OperatorOptions { config, ..OperatorOptions::default() }).await?;
     let world = World::new(&cp, "c45-damaged");

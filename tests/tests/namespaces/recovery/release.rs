@@ -6,10 +6,9 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::{Api, ResourceExt, api::DeleteParams};
 use nsclass_shared::names::{FINALIZER, RELEASED_ANNOTATION, controller_lease};
-use nsclass_testkit::{GENEROUS, Operator, OperatorOptions, World, eventually, holds_for, nsclass};
+use nsclass_testkit::{ControlPlane, GENEROUS, Operator, OperatorOptions, World, eventually, holds_for, nsclass};
 
 use crate::namespaces::recovery::{class, objects};
-use crate::turn::Turn;
 
 async fn lease(world: &World, instance: &str) -> Result<Lease> {
     let leases: Api<Lease> = Api::namespaced(world.client(), "nsclass-system");
@@ -28,7 +27,7 @@ async fn held(world: &World) -> Result<(usize, usize)> {
 
 #[tokio::test]
 async fn c46_release_stops_the_controller_and_removes_its_finalizers() -> Result<()> {
-    let cp = Turn::take("recovery").await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c46");
     world.class("std", class(&["a"])).await?;
@@ -113,7 +112,7 @@ async fn c46_release_stops_the_controller_and_removes_its_finalizers() -> Result
 
 #[tokio::test]
 async fn s35_another_instance_takes_over_the_bindings_of_a_released_one() -> Result<()> {
-    let cp = Turn::take("recovery").await?;
+    let cp = ControlPlane::exclusive().await?;
     let config = "instance: blue\nleaderElection: { leaseDurationSeconds: 5, renewDeadlineSeconds: 4, retryPeriodSeconds: 1, requestTimeoutSeconds: 2 }\n";
     let blue = Operator::start(&cp, OperatorOptions { config: config.into(), ..OperatorOptions::default() }).await?;
     let world = World::new(&cp, "s35-dead");

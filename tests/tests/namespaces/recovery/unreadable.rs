@@ -10,7 +10,7 @@ use kube::{
 };
 use nsclass_shared::{api::get_condition, names::controller_lease, runtime::TrimAnswers};
 use nsclass_testkit::{
-    ControlPlane, Identity, Operator, OperatorOptions, Options, World, eventually, nsclass,
+    ControlPlane, Identity, Operator, OperatorOptions, World, eventually, nsclass,
     webhook::{ServingFiles, Webhook},
 };
 use serde_json::{Value, json};
@@ -69,7 +69,7 @@ async fn create_foreign_lease(cp: &ControlPlane, namespace: &str) -> Result<()> 
 
 #[tokio::test]
 async fn fault12_objects_that_cannot_be_decoded_affect_only_themselves() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     // The test itself has to read these objects too.
     let client = ClientBuilder::try_from(cp.client_config(&Identity::Admin)?)?.with_layer(&TrimAnswers).build();

@@ -1,4 +1,4 @@
-//! Removals across restarts, and after the operator's CRD is deleted, on a control plane of its own.
+//! Removals across restarts, and after the operator's CRD is deleted, on an exclusive control plane.
 
 use std::time::Duration;
 
@@ -7,13 +7,13 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::Api;
 use kube::api::DeleteParams;
 use nsclass_shared::api::crds;
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, Options, World, eventually, holds_for};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually, holds_for};
 
 use crate::namespaces::removals::{class, fill, having, settles_at, waiting};
 
 #[tokio::test]
 async fn c47_c37_neither_a_restart_nor_a_deleted_crd_lets_a_waiting_removal_go() -> Result<()> {
-    let cp = ControlPlane::start(Options::default()).await?;
+    let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     let world = World::new(&cp, "c47-restart");
     world.class("std", class(&["keep", "one", "two"])).await?;

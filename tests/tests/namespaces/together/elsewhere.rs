@@ -10,7 +10,6 @@ use super::life::{TEAMS, annotate, crew, groups};
 use super::{GRANT, MAP, Object, annotated, item, map};
 use crate::namespaces::classes::stage::{follows, items, says};
 use crate::namespaces::plan::nsclass;
-use crate::turn::Turn;
 
 /// A world whose namespace `hub` is a permitted target.
 async fn open(cp: &ControlPlane, prefix: &str) -> Result<(World, Operator)> {
@@ -53,7 +52,7 @@ async fn records(world: &World, short: &str, expected: &[&str]) -> Result<()> {
 
 #[tokio::test]
 async fn c26_c42_an_object_elsewhere_waits_for_its_target_is_repaired_and_goes_with_its_namespace() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c26-life").await?;
     let (name, kept) = (world.name("pay"), annotated(project(&world, "kept"), "on-delete", "Orphan"));
     world.class("std", items(&[project(&world, "{{ .Namespace.Name }}"), map("{{ .Namespace.Name }}"), kept])).await?;
@@ -81,7 +80,7 @@ async fn c26_c42_an_object_elsewhere_waits_for_its_target_is_repaired_and_goes_w
 
 #[tokio::test]
 async fn c26_only_the_namespace_that_an_object_names_can_adopt_it() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c26-adopt").await?;
     world.namespace("hub").create().await?;
     let there = Object(&world, "hub", MAP, "shared");
@@ -111,7 +110,7 @@ async fn c26_only_the_namespace_that_an_object_names_can_adopt_it() -> Result<()
 #[tokio::test]
 async fn c26_c44_c45_an_object_elsewhere_keeps_its_owner_without_bindings_and_serves_no_later_namespace() -> Result<()>
 {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, operator) = open(&cp, "c26-lost").await?;
     let (name, class) =
         (world.name("pay"), world.class("std", items(&[project(&world, "{{ .Namespace.Name }}")])).await?);
@@ -140,7 +139,7 @@ async fn c26_c44_c45_an_object_elsewhere_keeps_its_owner_without_bindings_and_se
 
 #[tokio::test]
 async fn c26_a_withdrawn_permit_deletes_nothing_gives_nothing_and_holds_up_no_removal() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, operator) = open(&cp, "c26-permit").await?;
     world.namespace("hub").create().await?;
     let grant = in_hub(&world, crew("view"));
@@ -162,7 +161,7 @@ async fn c26_a_withdrawn_permit_deletes_nothing_gives_nothing_and_holds_up_no_re
 
 #[tokio::test]
 async fn c26_an_object_that_moves_stays_until_its_target_has_it() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c26-move").await?;
     let class = world.class("std", items(&[map("moves"), map("goes")])).await?;
     world.namespace("pay").of_class("std").create().await?;
@@ -209,7 +208,7 @@ async fn remains(world: &World, words: Option<&str>) -> Result<()> {
 
 #[tokio::test]
 async fn c126_a_group_leaves_an_object_whose_item_or_class_fails_and_the_repair_goes_on() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c126-fails").await?;
     with_lists(&cp, &world, "Repair").await?;
     let project = Object(&world, "hub", PROJECT, "team");
@@ -238,7 +237,7 @@ async fn c126_a_group_leaves_an_object_whose_item_or_class_fails_and_the_repair_
 
 #[tokio::test]
 async fn c126_a_removed_group_in_a_list_of_another_manager_is_reported_until_it_is_gone() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c126-ignore").await?;
     with_lists(&cp, &world, "Ignore").await?;
     let project = Object(&world, "hub", PROJECT, "team");
@@ -254,7 +253,7 @@ async fn c126_a_removed_group_in_a_list_of_another_manager_is_reported_until_it_
 
 #[tokio::test]
 async fn c126_an_object_that_is_kept_after_a_mistyped_edit_reports_the_groups_that_it_should_lose() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c126-kept").await?;
     with_lists(&cp, &world, "Repair").await?;
     let spec =
@@ -273,7 +272,7 @@ async fn c126_an_object_that_is_kept_after_a_mistyped_edit_reports_the_groups_th
 
 #[tokio::test]
 async fn c26_a_refused_rename_keeps_the_old_object_elsewhere_until_removals_are_allowed() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c26-rename").await?;
     let class = world.class("std", items(&[project(&world, "old"), map("old-at-home")])).await?;
     world.namespace("hub").create().await?;
@@ -294,7 +293,7 @@ async fn c26_a_refused_rename_keeps_the_old_object_elsewhere_until_removals_are_
 #[tokio::test]
 async fn c42_a_grant_of_an_included_orphaning_class_goes_with_its_namespace_and_check_finds_it_after_a_restore()
 -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c42-grant").await?;
     let mut annotated_grant = annotated(in_hub(&world, crew("view")), "on-delete", "Orphan");
     annotated_grant["metadata"]["name"] = json!("annotated");
@@ -336,7 +335,7 @@ async fn c42_a_grant_of_an_included_orphaning_class_goes_with_its_namespace_and_
 
 #[tokio::test]
 async fn c42_c45_the_damaged_binding_of_an_earlier_namespace_takes_only_its_grants_along() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     let (world, operator) = open(&cp, "c45-earlier").await?;
     let class = world.class("std", items(&[in_hub(&world, crew("view")), project(&world, "data")])).await?;
     world.class("other", items(&[map("other")])).await?;

@@ -6,18 +6,17 @@ use anyhow::{Context, Result, ensure};
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use nsclass_testkit::install::STAND_INS;
-use nsclass_testkit::{Operator, OperatorOptions, World, eventually};
+use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::{Value, json};
 
 use super::life::annotate;
 use crate::namespaces::classes::stage::follows;
-use crate::turn::Turn;
 
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/examples/platforms");
 
 #[tokio::test]
 async fn c26_c27_c28_the_examples_give_a_namespace_its_objects_in_other_products() -> Result<()> {
-    let cp = Turn::take("elsewhere").await?;
+    let cp = ControlPlane::exclusive().await?;
     cp.apply_yaml(STAND_INS).await?;
     let (mut permit, mut classes) = (Vec::new(), Vec::new());
     for file in fs::read_dir(EXAMPLES)? {

@@ -83,7 +83,7 @@ impl Default for Wanted {
             branch: "main",
             path: "apps",
             overlays: false,
-            git: "git".into(),
+            git: nsclass_testkit::git_server::git_program(),
             kustomize: "kustomize".into(),
             leads: Arc::new(Leads(AtomicBool::new(true))),
         }

@@ -1,0 +1,194 @@
+//! Control planes that tests use one after another, because a start takes far more processor time than a reset.
+//!
+//! A reset writes to etcd, so no finalizer, policy or webhook of the previous test can get in its way. The API server and the
+//! controller-manager see these writes like any others. Between two tests, the processes are paused.
+
+use std::ops::Deref;
+use std::sync::Mutex;
+
+use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::Api;
+use kube::api::{ObjectMeta, PostParams};
+use nsclass_shared::api::crds;
+use nsclass_shared::mutex::lock;
+
+use super::etcd::Contents;
+use super::{ControlPlane, Options};
+use crate::process::Process;
+use crate::{eventually, until_rule_denies};
+
+/// The control planes that no test uses now.
+static IDLE: Mutex<Vec<Pooled>> = Mutex::new(Vec::new());
+
+const PROBE: &str = "nsclass-tests-reset";
+
+/// A policy that refuses only the `ConfigMap` called [`PROBE`].
+const PROBE_POLICY: &str = "
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: nsclass-tests-reset }
+spec:
+  matchConstraints:
+    resourceRules: [{ apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [configmaps], resourceNames: [nsclass-tests-reset] }]
+  validations: [{ expression: 'false', message: 'reset NUMBER is done' }]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: nsclass-tests-reset }
+spec: { policyName: nsclass-tests-reset, validationActions: [Deny] }
+";
+
+/// A control plane that one test has to itself. When this is dropped, another test can get it, so stop all its clients first.
+#[derive(Debug)]
+pub struct Exclusive {
+    plane: &'static ControlPlane,
+    /// `None` only during the drop.
+    pooled: Option<Pooled>,
+}
+
+#[derive(Debug)]
+struct Pooled {
+    /// It is leaked, so that the tests of a suite can borrow it. Its processes end with this process.
+    plane: &'static ControlPlane,
+    empty: State,
+    /// `None` until a test has asked for the operator's CRDs.
+    with_crds: Option<State>,
+    /// What the last test has asked for.
+    had_crds: bool,
+    resets: u32,
+}
+
+/// What a reset goes back to.
+#[derive(Debug)]
+struct State {
+    contents: Contents,
+    /// The API groups that are served, each with its versions.
+    versions: Vec<String>,
+}
+
+impl ControlPlane {
+    /// A control plane that no other test uses at the same time. It has the operator's CRDs, and nothing of earlier tests.
+    /// The test can write anything to it.
+    ///
+    /// # Errors
+    /// As [`ControlPlane::start`], or when the reset fails.
+    pub async fn exclusive() -> Result<Exclusive> {
+        take(true).await
+    }
+
+    /// [`ControlPlane::exclusive`] without the operator's CRDs.
+    ///
+    /// # Errors
+    /// As [`ControlPlane::exclusive`].
+    pub async fn exclusive_without_crds() -> Result<Exclusive> {
+        take(false).await
+    }
+}
+
+async fn take(wants_crds: bool) -> Result<Exclusive> {
+    let mut pooled = match take_idle(wants_crds) {
+        Some(mut pooled) => {
+            pooled.reset(wants_crds).await.context("the control plane of an earlier test cannot be reset")?;
+            pooled
+        }
+        None => Pooled::start().await?,
+    };
+    if wants_crds && pooled.with_crds.is_none() {
+        pooled.plane.install_crds(&crds()).await?;
+        pooled.with_crds = Some(State::of(pooled.plane).await?);
+    }
+    pooled.had_crds = wants_crds;
+    Ok(Exclusive { plane: pooled.plane, pooled: Some(pooled) })
+}
+
+/// Prefers one whose CRDs can stay as they are.
+fn take_idle(wants_crds: bool) -> Option<Pooled> {
+    let mut idle = lock(&IDLE);
+    match idle.iter().rposition(|pooled| pooled.had_crds == wants_crds) {
+        Some(index) => Some(idle.remove(index)),
+        None => idle.pop(),
+    }
+}
+
+impl Pooled {
+    async fn start() -> Result<Self> {
+        let plane = Box::leak(Box::new(ControlPlane::start(Options::default()).await?));
+        Ok(Self { plane, empty: State::of(plane).await?, with_crds: None, had_crds: false, resets: 0 })
+    }
+
+    async fn reset(&mut self, wants_crds: bool) -> Result<()> {
+        (self.resets, self.had_crds) = (self.resets + 1, wants_crds);
+        let (plane, state) = (self.plane, self.with_crds.as_ref().filter(|_| wants_crds).unwrap_or(&self.empty));
+        plane.processes().try_for_each(Process::resume)?;
+        plane.put_back(&state.contents).await?;
+        until_admission_is_current(plane, self.resets).await?;
+        // This removes the probe, and what the controller-manager has written before it saw the reset.
+        plane.put_back(&state.contents).await?;
+        eventually("only the earlier API groups are served", async || {
+            let versions = served_versions(plane).await?;
+            ensure!(versions == state.versions, "{versions:?}");
+            Ok(())
+        })
+        .await?;
+        lock(&plane.audit_log).skip_to_end()
+    }
+}
+
+impl State {
+    async fn of(plane: &ControlPlane) -> Result<Self> {
+        Ok(Self { contents: plane.contents().await?, versions: served_versions(plane).await? })
+    }
+}
+
+async fn served_versions(plane: &ControlPlane) -> Result<Vec<String>> {
+    let groups = plane.admin().list_api_groups().await?.groups;
+    let mut versions: Vec<_> = groups.into_iter().flat_map(|group| group.versions).map(|it| it.group_version).collect();
+    versions.sort();
+    Ok(versions)
+}
+
+/// Policies are the slowest cache of admission: the API server loads them once a second. When it enforces a new policy, it has dropped
+/// those that were deleted before.
+async fn until_admission_is_current(plane: &ControlPlane, number: u32) -> Result<()> {
+    let policy = PROBE_POLICY.replace("NUMBER", &number.to_string());
+    eventually("no webhook of the previous test refuses a policy", async || plane.apply_yaml(&policy).await).await?;
+    let maps: Api<ConfigMap> = Api::namespaced(plane.admin(), "default");
+    let metadata = ObjectMeta { name: Some(PROBE.to_owned()), ..ObjectMeta::default() };
+    let (probe, dry_run) =
+        (ConfigMap { metadata, ..ConfigMap::default() }, PostParams { dry_run: true, field_manager: None });
+    until_rule_denies(&format!("reset {number} is done"), async || maps.create(&dry_run, &probe).await).await.map(drop)
+}
+
+impl Exclusive {
+    /// Does now what [`ControlPlane::exclusive_without_crds`] does before the next test.
+    ///
+    /// # Errors
+    /// When the reset fails.
+    pub async fn reset_without_crds(&mut self) -> Result<()> {
+        self.pooled.as_mut().context("it is dropped")?.reset(false).await
+    }
+
+    /// The control plane, for those who stop using it before this is dropped.
+    pub(super) fn leaked(&self) -> &'static ControlPlane {
+        self.plane
+    }
+}
+
+impl Deref for Exclusive {
+    type Target = ControlPlane;
+
+    fn deref(&self) -> &ControlPlane {
+        self.plane
+    }
+}
+
+impl Drop for Exclusive {
+    fn drop(&mut self) {
+        lock(&self.plane.fixtures).clear();
+        // If a process has ended, no further test gets this control plane.
+        if self.plane.processes().try_for_each(Process::pause).is_ok() {
+            lock(&IDLE).extend(self.pooled.take());
+        }
+    }
+}
