@@ -18,5 +18,5 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/tools
       # Both print their seed.
-      - run: PROPTEST_RNG_SEED=$SRANDOM .ci/run test
+      - run: PROPTEST_RNG_SEED=$SRANDOM .ci/run long
       - run: cargo soak

@@ -127,11 +127,11 @@ fn a22_real_certificates_verify_at_every_step_of_two_rotations_with_exactly_the_
         cluster.check(now);
         if let Step::Wait { until, reason } = step {
             waited.insert(reason);
-            // One replica loads the pair at once, the other one an hour later.
+            // One replica loads the pair at once, the other one hours later.
             cluster.served.swap(0, 1);
             cluster.served[0] = cluster.pair.clone();
             cluster.check(now);
-            now = until.min(now + HOUR).max(now + SignedDuration::from_secs(1));
+            now = until.min(now + HOUR * nsclass_needs::size(12, 1)).max(now + SignedDuration::from_secs(1));
         } else {
             steps.push(step);
         }

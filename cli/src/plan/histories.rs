@@ -161,15 +161,19 @@ fn plan_and_check(mut world: World, class: &'static str, spec: Spec, timing: Tim
 
 #[test]
 fn c80_the_plan_equals_what_happens_after_every_history() {
-    play_random(60, &(history(), select(CLASSES.to_vec()), spec(), timing()), |(history, class, spec, timing)| {
-        let mut world = World::after(history);
-        // A plan refuses a class whose include is missing.
-        let class = if world.model.classes.contains_key("base") { class } else { "base" };
-        // A plan shows the end of the rollouts that its edit starts. Other halted rollouts go on first.
-        let is_edited = world.model.classes.get(class).is_none_or(|old| old.value != spec.value);
-        world.finish(CLASSES.into_iter().filter(|other| *other != class || !is_edited));
-        plan_and_check(world, class, spec, timing);
-    });
+    play_random(
+        nsclass_testkit::size(20, 60),
+        &(history(), select(CLASSES.to_vec()), spec(), timing()),
+        |(history, class, spec, timing)| {
+            let mut world = World::after(history);
+            // A plan refuses a class whose include is missing.
+            let class = if world.model.classes.contains_key("base") { class } else { "base" };
+            // A plan shows the end of the rollouts that its edit starts. Other halted rollouts go on first.
+            let is_edited = world.model.classes.get(class).is_none_or(|old| old.value != spec.value);
+            world.finish(CLASSES.into_iter().filter(|other| *other != class || !is_edited));
+            plan_and_check(world, class, spec, timing);
+        },
+    );
 }
 
 #[test]

@@ -336,6 +336,8 @@ fn classes() -> impl Strategy<Value = Vec<(String, DynamicObject)>> {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(nsclass_testkit::size(64, 256)))]
+
     #[test]
     fn c80_exactly_the_planned_objects_change(before in classes(), after in classes(), delete in any::<bool>()) {
         let namespaces = [("a", json!({ "nsclass.io/name": "c0" })), ("b", json!({ "nsclass.io/name": "c1" })), ("c", json!({ "var.nsclass.io/env": "prod" })), ("d", json!({}))];

@@ -102,6 +102,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig::with_cases(nsclass_needs::size(32, 256)))]
+
         /// Whichever field an older definition lacks is named. A newer definition, which has more fields, is complete.
         #[test]
         fn bad13_the_missing_field_of_an_older_definition_is_named(which in 0..2_usize, at in any::<Index>()) {

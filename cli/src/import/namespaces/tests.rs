@@ -516,7 +516,7 @@ fn objects(name: &'static str) -> impl Strategy<Value = Vec<Value>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(nsclass_testkit::size(16, 64)))]
 
     /// The comparison is one of its own: equal JSON, without the normal form and the proof of the import.
     #[test]

@@ -108,7 +108,8 @@ fn f77_a_list_of_a_custom_resource_still_gets_the_items_of_the_base() {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 8, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(77), ..ProptestConfig::default()
+        cases: nsclass_testkit::size(3, 8), max_shrink_iters: 0, rng_seed: RngSeed::Fixed(77),
+        ..ProptestConfig::default()
     })]
 
     #[test]

@@ -30,7 +30,7 @@ fn c41_a_grant_with_a_finalizer_is_emptied_once() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(400))]
+    #![proptest_config(ProptestConfig::with_cases(nsclass_needs::size(100, 400)))]
 
     /// Wherever a pass is interrupted, and whichever responses are lost, the result is that of an uninterrupted run.
     /// After every step, the model checks that all objects of ours are in the inventory.

@@ -7,6 +7,7 @@ use nsclass_histories::model::{CLASS, Item};
 use nsclass_histories::operator::Operator;
 use nsclass_histories::play_random;
 use nsclass_histories::server::Server;
+use nsclass_needs::size;
 use nsclass_shared::api::{Host, get_condition};
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -245,7 +246,7 @@ fn c121_a_bad_value_gives_no_access_and_removes_no_guardrail_in_every_history() 
     let events = prop::collection::vec((event(), prop::option::weighted(0.2, 0..8_usize)), 0..14);
     let start = World::new();
     let unused = RefCell::new(BTreeSet::from(laws(&start, &start).map(|(law, ..)| law)));
-    play_random(200, &events, |events| {
+    play_random(size(60, 200), &events, |events| {
         let mut world = start.clone();
         for (event, cut) in events {
             let before = world.clone();

@@ -9,8 +9,9 @@ mod one_namespace;
 mod rollouts;
 
 use nsclass_histories::events::{Event, Timing, history};
-use nsclass_histories::model::{CLASSES, Spec};
+use nsclass_histories::model::{CLASSES, Item, NAMESPACES, Spec};
 use nsclass_histories::{World, check_premises, play_random};
+use nsclass_needs::size;
 
 /// Histories spend a fifth of their time in the allocator of glibc.
 #[global_allocator]
@@ -18,13 +19,27 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[test]
 fn c36_c47_c51_c53_c61_c70_c72_c113_c114_the_promises_hold_in_every_history() {
-    play_random(200, &history(), |history| {
+    play_random(size(60, 200), &history(), |history| {
         let mut world = World::after(history);
         world.finish(CLASSES);
         world.compare_with_new_namespaces();
         create_namespaces_at_bad_times(&mut world);
     });
+    rename_and_suspend();
     check_premises();
+}
+
+/// A short run can miss these two premises.
+fn rename_and_suspend() {
+    let spec = Spec { items: vec![Item::Policy, Item::Map], selects: true, ..Spec::default() };
+    let other = Spec { selects: false, ..spec.clone() };
+    let mut world = World::new([other.clone(), spec.clone(), other]);
+    let edit = Event::Write("two", Spec { value: 1, ..spec });
+    let renamed = [Event::Select(NAMESPACES.to_vec()), Event::Rename("one", "two"), Event::Later(1)];
+    for event in renamed.into_iter().chain([Event::Suspend("two", true), edit, Event::Suspend("two", false)]) {
+        world.play(&event, Timing::default());
+    }
+    world.finish(CLASSES);
 }
 
 /// Chance rarely creates a namespace while its revision is lost, or while its class is broken.

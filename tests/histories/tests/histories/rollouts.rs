@@ -8,6 +8,7 @@ use kube::ResourceExt;
 use nsclass_histories::model::{CLASS, Item, NAMESPACES, SUSPEND};
 use nsclass_histories::operator::Operator;
 use nsclass_histories::play_random;
+use nsclass_needs::size;
 use nsclass_shared::api::{FullClassStatus, Host, Promotion, get_condition};
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -310,7 +311,7 @@ fn c72_c78_c125_a_rollout_halts_and_ends_as_promised_in_every_history() {
         *tried.borrow_mut().entry(law).or_insert(false) |= premise;
         assert!(!premise || conclusion, "broken law: {law}; the class says: {}", world.message());
     };
-    play_random(200, &histories, |(waits_for_health, max_failing, events)| {
+    play_random(size(60, 200), &histories, |(waits_for_health, max_failing, events)| {
         let mut world = World::new(waits_for_health, max_failing);
         for event in events {
             let before = world.clone();

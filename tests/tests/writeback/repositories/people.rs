@@ -65,8 +65,8 @@ async fn f57_a_commit_that_was_not_fetched_yet_is_not_overwritten() -> Result<()
 }
 
 #[tokio::test]
-async fn f51_commits_of_a_user_and_a_thousand_changes_are_all_kept() -> Result<()> {
-    let names: Vec<String> = (0..1_000).map(|number| format!("c{number}")).collect();
+async fn f51_commits_of_a_user_and_many_changes_are_all_kept() -> Result<()> {
+    let names: Vec<String> = (0..nsclass_testkit::size(200, 1_000)).map(|number| format!("c{number}")).collect();
     let documents: Vec<String> = names
         .iter()
         .map(|name| format!("# About {name}.\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}\ndata:\n  level: info # {name}\n"))

@@ -388,7 +388,7 @@ impl History {
 
 #[test]
 fn f57_f61_f62_no_commit_is_undone_nothing_is_lost_or_revealed_and_it_comes_to_rest() {
-    let seeds = std::env::var("PROPTEST_CASES").map_or(300, |cases| cases.parse().unwrap());
+    let seeds = std::env::var("PROPTEST_CASES").map_or(nsclass_needs::size(100, 300), |cases| cases.parse().unwrap());
     let mut counts = [0; 3];
     for seed in 0..seeds {
         println!("seed {seed}");
