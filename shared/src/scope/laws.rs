@@ -382,3 +382,15 @@ fn s12_a_list_replaces_what_was_known_before_it_also_with_lower_versions() {
     let snapshot = index.publish(NOW).unwrap().snapshot;
     assert_eq!(["blue", "red"].map(|name| snapshot.entry(name).map(|entry| entry.revision)), [Some(3), Some(5)]);
 }
+
+#[test]
+fn s10_a_rule_that_changes_during_a_list_holds_for_the_whole_list() {
+    let mut index = Index::new(rule(3));
+    index.relist_begins();
+    index.relist_holds(namespace("green", "1", 1, "b").seen());
+    index.relist_holds(namespace("blue", "2", 2, "a").seen());
+    index.set_rule(rule(0));
+    index.relist_done();
+    let snapshot = index.publish(NOW).unwrap().snapshot;
+    assert_eq!(["blue", "green"].map(|name| snapshot.entry(name).unwrap().in_scope), [true, false]);
+}

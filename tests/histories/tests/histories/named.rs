@@ -72,6 +72,13 @@ fn c47_a_later_edit_takes_its_grant_at_once_also_if_the_class_was_gone_in_betwee
 }
 
 #[test]
+fn c47_labels_that_stay_do_not_make_the_loss_of_all_objects_small() {
+    let mut world = world(spec(&[Map, Level, Account]));
+    play(&mut world, [Event::Write("one", spec(&[Level, Account]))]);
+    assert_eq!(having(&world, Map), ["n3", "n4"]);
+}
+
+#[test]
 fn c47_a_new_leader_finishes_the_large_removals_that_have_begun() {
     for cut in 0..12 {
         let mut world = world(spec(&[Quota, Policy, Map, Level, Account, Early]));
