@@ -21,7 +21,7 @@ use nsclass_shared::api::{BindingStatus, ClassStatus};
 use nsclass_shared::plan::{Intent, Progress};
 
 use crate::World;
-use crate::model::{GRANTS, Item, Model, NAMESPACES, parts};
+use crate::model::{GRANTS, Item, Model, NAMESPACES, defines, misnames, parts};
 use crate::operator::Operator;
 use crate::view::View;
 use list::Law;
@@ -73,8 +73,7 @@ struct Reconcile<'a> {
     after: &'a View,
     /// Whether it applied a class.
     applies: bool,
-    /// Whether its guarded keys count as changed (C47).
-    got_other_keys: bool,
+    keys: &'a keys::Keys,
 }
 
 impl Reconcile<'_> {
@@ -114,6 +113,23 @@ impl Reconcile<'_> {
         self.has_usable_class() && !self.is_stopped()
     }
 
+    /// Whether it has no grant, and lacks a guardrail of its revision because of a mistake in that item (C50).
+    fn first_grants_wait(&self) -> bool {
+        let Self { model, name, after, .. } = self;
+        let Some(classes) = model.revision(after.class(), after.revision) else { return false };
+        let definition = defines(classes, name, &after.labels).and_then(|mut all| all.remove(&Item::Policy));
+        let is_refused =
+            definition.is_some_and(|it| it.content.is_some() && it.spec.mistake_in(Item::Policy).is_some());
+        let is_absent = misnames(classes, after.class(), Item::Policy)
+            || (is_refused && !after.managed.contains_key(&Item::Policy));
+        is_absent && !GRANTS.iter().any(|grant| after.managed.contains_key(grant))
+    }
+
+    /// Whether it keeps a grant whose role is unknown, because its binding was lost (C50).
+    fn keeps_unknown_role(&self, thing: Item) -> bool {
+        thing == Item::Grant && self.keys.lacks_unrecorded_role() && !self.after.says("Ready", "True")
+    }
+
     fn lost(&self) -> impl Iterator<Item = Item> {
         self.before.things.keys().copied().filter(|thing| !self.after.things.contains_key(thing))
     }
@@ -123,7 +139,7 @@ impl Laws {
     pub(crate) fn note_event(&mut self, operator: &Operator) {
         for (name, server) in &operator.servers {
             let now = View::of(server);
-            self.keys.entry(name).or_default().note_labels(&now.labels);
+            self.keys.entry(name).or_default().note_event(&now);
             self.pasts.entry(name).or_default().view = now;
         }
     }
@@ -158,7 +174,7 @@ impl Laws {
             before: &before.view,
             after: &after,
             applies: false,
-            got_other_keys: self.keys[name].have_changed(),
+            keys: &self.keys[name],
         };
         removals::check_confirmed(&reconcile);
         exceptions::check_confirmed(&reconcile);
@@ -194,8 +210,8 @@ impl Laws {
             (past.applied, past.origins, past.failure) = Default::default();
         }
         let applies = matches!(ended.intent(), Intent::Converge(_));
-        let got_other_keys = self.keys[name].have_changed();
-        let reconcile = Reconcile { world, model, name, before: &before, after: &after, applies, got_other_keys };
+        let reconcile =
+            Reconcile { world, model, name, before: &before, after: &after, applies, keys: &self.keys[name] };
         let is_stopped = model.is_suspended(before.class()) || !before.is_in_scope();
         let is_same = (&before.things, &before.labels) == (&after.things, &after.labels);
         reconcile.law(Law::Stopped, is_stopped, is_same);
@@ -257,7 +273,7 @@ impl Laws {
             before: view,
             after: view,
             applies: *follows_class,
-            got_other_keys: self.keys[name].have_changed(),
+            keys: &self.keys[name],
         }
     }
 }

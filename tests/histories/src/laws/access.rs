@@ -96,7 +96,10 @@ impl Reconcile<'_> {
         // These reasons delay an edit of the class, but no change of a key.
         let delays_edit = waits || has_no_class || is_reported || is_mistyped;
         let is_key_removed = holder.lacks_key(after) && !holder.lacks_key(self.before);
-        self.is_stopped() || is_orphaned || (delays_edit && !(is_key_removed && self.has_revision(self.before)))
+        self.is_stopped()
+            || is_orphaned
+            || self.keeps_unknown_role(grant)
+            || (delays_edit && !(is_key_removed && self.has_revision(self.before)))
     }
 }
 

@@ -158,7 +158,8 @@ pub(super) fn check_rest(reconcile: &Reconcile<'_>) {
     if blocked.iter().any(|thing| GUARDRAILS.contains(thing) && !thing.is_field()) || is_misnamed(&Item::Policy) {
         has.retain(|thing, _| wanted.contains_key(thing) || !GUARDRAILS.contains(thing));
     }
-    wanted.retain(|thing, _| !blocked.contains(thing));
-    has.retain(|thing, _| !blocked.contains(thing));
+    let waits = |thing: &Item| GRANTS.contains(thing) && reconcile.first_grants_wait();
+    wanted.retain(|thing, _| !blocked.contains(thing) && !waits(thing));
+    has.retain(|thing, _| !blocked.contains(thing) && !reconcile.keeps_unknown_role(*thing));
     reconcile.law_about(&wanted, Law::HasItsClass, true, has == wanted);
 }

@@ -1,7 +1,7 @@
 //! What happens to exceptions (C77).
 
 use super::{Law, Reconcile};
-use crate::model::{Item, Mistake, THINGS, defines};
+use crate::model::{GRANTS, Item, Mistake, THINGS, defines};
 
 pub(super) fn check(reconcile: &Reconcile<'_>) {
     let Reconcile { world, model, name, before, after, .. } = reconcile;
@@ -26,7 +26,8 @@ pub(super) fn check(reconcile: &Reconcile<'_>) {
             let keeps_role = definition.spec.mistake_in(thing) == Some(Mistake::Role)
                 && after.things.contains_key(&thing)
                 && after.says("AccessRemains", "True");
-            reconcile.law(Law::ExceptionTakenBack, !keeps_role, is_back);
+            let waits = GRANTS.contains(&thing) && !after.things.contains_key(&thing) && reconcile.first_grants_wait();
+            reconcile.law(Law::ExceptionTakenBack, !keeps_role && !waits, is_back);
         }
     }
 }

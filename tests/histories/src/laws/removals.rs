@@ -25,7 +25,7 @@ impl Reconcile<'_> {
         // While no class can be applied, only the inventory shows that a removal waits.
         let waits = self.before.says("RemovalsWaiting", "True") || !self.before.waiting.is_empty();
         let is_later = move |grant| waits && !self.before.waiting.contains_key(&grant);
-        let goes_at_once = move |grant| self.got_other_keys || is_later(grant);
+        let goes_at_once = move |grant| self.keys.have_changed() || is_later(grant);
         self.lost().filter(move |thing| !(GRANTS.contains(thing) && goes_at_once(*thing)))
     }
 
