@@ -216,7 +216,7 @@ fn any_item() -> impl Strategy<Value = Value> {
         6 => Just(json!({})),
         1 => Just(json!({ "ownerReferences": [] })),
         1 => Just(json!({ "annotations": { "nsclass.io/template": "false" } })),
-        1 => any_piece().prop_map(|text| json!({ "labels": { "a": text } })),
+        1 => any_piece().prop_map(|text| json!({ "annotations": { "a": text } })),
         1 => Just(json!({ "namespace": "{{ .Namespace.Name }}" })),
     ];
     (kind, any_piece(), any_piece(), metadata).prop_map(|((api_version, kind), name, text, metadata)| {
