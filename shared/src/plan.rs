@@ -2,12 +2,13 @@
 //! [`Cluster`]. The controller, `nsclass plan` and the histories each implement that trait, and call [`reconcile`].
 //!
 //! Read `pass.rs` first, which has the order of things, and then `record/rules.rs`, which says when something is deleted.
-//! `record/access.rs` says when a group loses access.
+//! `access.rs` says when a group loses access.
 //!
 //! | folder | its part |
 //! | --- | --- |
 //! | `input` | what was observed, and what the namespace therefore needs: the [`Intent`] |
 //! | `record` | the objects and fields that the binding records, and the [`Fate`] of each |
+//! | `access` | who gets, keeps and loses access, and what is reported about that |
 //! | `pace` | whether a removal is large, and when it is the turn of a namespace |
 //! | `pass` | the requests, in their order |
 //! | `status` | the binding that is written, and the [`Report`] |
@@ -21,6 +22,7 @@
 //!   name of a guardrail, grant or copy of ours and cannot be overwritten.
 //! - In the desired state there are no requests. A pass that is interrupted and repeated has the result of an uninterrupted one.
 
+mod access;
 mod compatibility;
 mod input;
 mod live;
@@ -37,9 +39,10 @@ pub use input::observed::{
     Suspect, Suspended, Waiting, allows_removals, is_suspended,
 };
 pub use input::rebuild::{Search, damage};
+pub(crate) use input::rendering::marked;
 pub use input::rendering::{as_last_applied, rendering, short_hash};
 pub use input::situation::Situation;
-pub(crate) use input::situation::Successor;
+pub(crate) use input::situation::{ItemFacts, Successor, WaitingSwitch};
 pub use live::altered::{admission_changed, altered, opened};
 pub use live::host::with_fields;
 pub use live::object::{Held, LiveObject, Ownership};

@@ -24,14 +24,17 @@ use kube::ResourceExt;
 
 use crate::api::NamespaceClassBinding;
 use crate::class::CompiledClass;
+use crate::class::inputs::BadValue;
+use crate::class::rank::Rank;
 use crate::class::template::Variable;
 use crate::config::Settings;
-use crate::names::{EXCEPT_ANNOTATION, HOME_LABEL};
+use crate::names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL};
 use crate::plan::{
-    ClassState, Coverage, Exceptions, NamespaceFacts, NamespaceState, Observed, Situation, Suspended, allows_removals,
-    is_suspended,
+    ClassState, Coverage, Exceptions, ItemFacts, NamespaceFacts, NamespaceState, Observed, Situation, Suspended,
+    Waiting, WaitingSwitch, allows_removals, is_suspended,
 };
 use crate::scope::{Verdict, WatchedNamespace};
+use crate::text::first_few;
 pub use basis::Basis;
 pub use catalog::{Catalog, has_finalizer, is_starting};
 pub use label::{class_after_deletion, class_label, class_of, is_deselected, next_class, selecting};
@@ -66,7 +69,7 @@ pub struct Wanted<'a> {
     requested: Option<(&'a str, Version)>,
     /// The class of the existing objects, if the namespace no longer requests it.
     left: Option<ClassState>,
-    /// What the namespace has, if no class can be applied.
+    /// What the namespace has, if no class can be applied, or if a bad value can make its switch wait.
     own: Option<OwnRevision>,
 }
 
@@ -90,25 +93,31 @@ impl<'a> Wanted<'a> {
             wanted.requested = Some((class, Version::of(catalog, history, settings, class, target)?));
         }
         wanted.left = target.bound().filter(|bound| Some(*bound) != label).map(|bound| version::left(catalog, bound));
-        if let Some(binding) = target.binding.filter(|_| target.bound().is_some() && wanted.class().is_none()) {
+        let may_wait = wanted.class().is_none_or(|class| wanted.left.is_some() && class.has_inputs());
+        if let Some(binding) = target.binding.filter(|_| target.bound().is_some() && may_wait) {
             wanted.own = OwnRevision::of(catalog, history, settings, binding)?;
         }
         Ok(wanted)
     }
 
-    /// The class that is rendered. [`Lookups`] must have its kinds and sources.
+    /// The class that is rendered.
     pub fn class(&self) -> Option<&CompiledClass<'static>> {
-        self.requested.as_ref().and_then(|(_, version)| version.class()).or(self.own.as_ref().map(|own| &*own.class))
+        self.classes().next()
+    }
+
+    /// That class, and during a switch the one that the namespace may have to keep. [`Lookups`] must have their kinds and sources.
+    pub fn classes(&self) -> impl Iterator<Item = &CompiledClass<'static>> {
+        let requested = self.requested.as_ref().and_then(|(_, version)| version.class());
+        requested.into_iter().chain(self.own.as_ref().map(|own| &*own.class))
     }
 
     /// Whether [`Lookups::annotations`] matters: the class uses an annotation, or the one before it did.
     pub fn reads_annotations(&self) -> bool {
         let mut recorded =
             self.subject.binding.iter().flat_map(|it| &it.status).flat_map(|status| status.values.keys());
-        self.class().is_some_and(|class| {
-            class.reads_annotations()
-                || recorded.any(|key| matches!(Variable::parse(key), Ok(Variable::NamespaceAnnotation(_))))
-        })
+        self.classes().any(CompiledClass::reads_annotations)
+            || (self.class().is_some()
+                && recorded.any(|key| matches!(Variable::parse(key), Ok(Variable::NamespaceAnnotation(_)))))
     }
 
     /// Renders with the labels that were read together with [`Lookups::annotations`], if the class has inputs. With cached labels,
@@ -130,8 +139,25 @@ impl<'a> Wanted<'a> {
     /// The input of a pass. The caller adds what only it knows: drift, refusals, and the licence.
     pub fn situation(&self, lookups: &Lookups<'_>, now: Timestamp) -> Situation {
         let Self { catalog, settings, subject, target, .. } = *self;
-        let requested = self.requested.as_ref().zip(target);
-        let own = self.own.as_ref().zip(target);
+        let latest = self.latest();
+        let (mut requested, mut items, mut bad_values, mut waiting_switch) =
+            (None, ItemFacts::default(), Vec::new(), None);
+        if let Some(((name, version), target)) = self.requested.as_ref().zip(target) {
+            let mut state = ClassState::Unprotected;
+            bad_values =
+                version.class().map(|class| class.bad_values(&target.variables(lookups, ""))).unwrap_or_default();
+            if !self.is_about_to_leave(name, version, lookups) {
+                (state, items) = version.state_and_items(target, lookups, settings, latest.as_deref());
+                waiting_switch = self.waiting_switch(name, &state, &bad_values);
+            }
+            if let Some(WaitingSwitch { message, .. }) = &waiting_switch {
+                state = ClassState::Invalid(message.clone());
+            }
+            requested = Some(((*name).to_owned(), state));
+        }
+        let applied =
+            self.requested.as_ref().and_then(|(_, version)| version.class()).filter(|_| waiting_switch.is_none());
+        let own = self.own.as_ref().filter(|_| applied.is_none()).zip(target);
         let protected =
             own.filter(|_| subject.has_suspects).map(|(own, target)| target.as_recorded(&own.class, lookups, settings));
         let losing = subject.binding.and_then(|binding| catalog.get(binding.losing_class()));
@@ -144,11 +170,7 @@ impl<'a> Wanted<'a> {
                 .map_or(NamespaceState::Gone, |it| NamespaceState::Present(NamespaceFacts::of(it))),
             scope: subject.scope,
             reserved: settings.is_reserved(subject.name),
-            requested: requested.map(|((class, version), target)| {
-                let waits = self.is_about_to_leave(class, version, lookups);
-                let state = if waits { ClassState::Unprotected } else { version.state(target, lookups, settings) };
-                ((*class).to_owned(), state)
-            }),
+            requested,
             bound: self.left.as_ref().map(|state| lookups.unless_withdrawn(state)),
             unlicensed: None,
             suspended: subject.namespace.and_then(|it| suspension(catalog, it, subject.binding.map(Arc::as_ref))),
@@ -177,16 +199,42 @@ impl<'a> Wanted<'a> {
             records::spare(&mut situation, catalog, settings, target);
             let today = target.variables(lookups, "");
             records::compare_keys(&mut situation, settings, &today);
-            if let Some(class) = self.class() {
-                situation.bad_values = class.bad_values(&today);
+            situation.has_pod_security = target.labels.contains_key(POD_SECURITY_LABEL);
+            if let Some(class) = applied.or(own.map(|(own, _)| &*own.class)) {
+                situation.bad_values = if bad_values.is_empty() { class.bad_values(&today) } else { bad_values };
                 situation.note_failed_items(class, &today);
                 records::note_elsewhere(&mut situation, class, settings, target, &today.in_class(class.name()));
             }
         }
-        situation.own_access = own.and_then(|(own, target)| own.access(target, lookups, settings)).map(Arc::new);
+        if let Some((own, target)) = own {
+            let (access, of_own) = own.access(target, lookups, settings, latest.as_deref()).unzip();
+            (situation.own_access, items) = (access.map(Arc::new), of_own.unwrap_or_default());
+        }
+        (situation.items, situation.waiting_switch) = (items, waiting_switch);
         let stays = subject.namespace.filter(|_| self.left.is_none());
         situation.successor = stays.and_then(|namespace| label::successor(catalog, settings, namespace));
         situation
+    }
+
+    /// The latest revision of the requested class, if the namespace has inputs that it can judge differently.
+    fn latest(&self) -> Option<Arc<CompiledClass<'static>>> {
+        let (name, _) = self.requested.as_ref().filter(|_| self.classes().any(CompiledClass::has_inputs))?;
+        let guarded = &self.settings.guarded;
+        self.catalog.composed(&*self.catalog.get(name)?, guarded).usable(guarded).ok().map(|(_, class)| class)
+    }
+
+    /// A namespace that has objects of one class gets another only with valid inputs. Otherwise it would lose its grants, and get no
+    /// new ones (class.md C50, rule 4).
+    fn waiting_switch(&self, class: &str, state: &ClassState, bad_values: &[BadValue]) -> Option<WaitingSwitch> {
+        let ClassState::Accepted(_, new) = state else { return None };
+        let binding = self.subject.binding.filter(|_| self.left.is_some() && !bad_values.is_empty())?;
+        binding.status.as_ref().filter(|status| !status.is_empty())?;
+        let (old, why) = (&binding.spec.class_name, first_few(bad_values, "; "));
+        let message = format!(
+            "the switch to NamespaceClass {class} waits for valid inputs: {why}; the objects of NamespaceClass {old} stay meanwhile"
+        );
+        let is_guardrail = |item: &Waiting| Rank::of(&item.kind.group, &item.kind.kind) == Rank::Restriction;
+        Some(WaitingSwitch { message, lacks_guardrail: new.lacks_key(None) || new.waiting.iter().any(is_guardrail) })
     }
 
     /// Whether the class lets the namespace go as soon as its status says that this version is accepted. The namespace then waits, or it

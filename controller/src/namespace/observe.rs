@@ -75,8 +75,10 @@ pub(super) async fn observe(
     let subject = Subject { name, namespace: namespace.as_ref(), scope, binding: binding.as_ref(), has_suspects };
     let catalog = basis.over(classes);
     let wanted = classes.with_history(&settings, |history| Wanted::of(&catalog, history, &settings, subject)).await?;
-    let class = (wanted.class(), wanted.reads_annotations());
-    let found = classes.look_up(class, wanted.has_deleted_class(), name, &context.kinds).await?;
+    let rendered: Vec<_> = wanted.classes().collect();
+    let found = classes
+        .look_up((&rendered, wanted.reads_annotations()), wanted.has_deleted_class(), name, &context.kinds)
+        .await?;
     let mut situation = {
         let kinds = Refusing(found.lookups().kinds, context.retry_state.ranges(name));
         wanted.with_labels(&found.labels).situation(&Lookups { kinds: &kinds, ..found.lookups() }, now())

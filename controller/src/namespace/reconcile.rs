@@ -150,7 +150,8 @@ fn conclude(context: &Context, name: &str, worker: &Worker, Ran { pass, reason_b
     let retried = report.requeue == Requeue::Backoff;
     let failures = context.retry_state.count_failures(name, retried);
     let is_news = pass.has_ended() && !only_waits && has_new_reasons(context, name, pass, &report);
-    if pass.has_ended() {
+    // The next pass does not know what this one has deleted.
+    if pass.has_ended() || !report.deleted.is_empty() {
         let class = pass.binding().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
         let class = class.map(|class| (class, context.classes.get(class).and_then(|class| class.uid())));
         // A binding that cannot be written never gets the reason.

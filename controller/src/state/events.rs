@@ -15,6 +15,7 @@ use kube::{
     runtime::events::{Event, EventType, Recorder, Reporter},
 };
 use nsclass_shared::{
+    class::rank::Rank,
     identity::ObjectIdentity,
     mutex::lock,
     names,
@@ -270,23 +271,30 @@ fn managed_elsewhere(intent: &Intent) -> Option<Summary> {
 
 /// The most important event of a reconcile: first failures, then repairs, then created and deleted objects. A failure
 /// that the binding already reports gets no new event, also after a restart.
+/// Every event names the grants that were deleted.
 fn summary(report: &Report, reason_before: Option<&str>) -> Option<Summary> {
     let repairs: Vec<_> = report.repairs.iter().filter(|repair| repair.done).collect();
+    let (grants, others): (Vec<_>, Vec<_>) =
+        report.deleted.iter().partition(|object| Rank::of(&object.group, &object.kind) == Rank::Grant);
+    let grants: Vec<String> = grants.into_iter().map(ObjectIdentity::readable).collect();
+    // They come first, because a long note is cut.
+    let deleted = if grants.is_empty() { String::new() } else { format!("deleted {}; ", grants.join(", ")) };
     if let Some(failure) = report.failures.first().filter(|failure| reason_before != Some(failure.reason.as_str())) {
-        let note = with_remedy(&failure.phrase(), failure.reason.remedy());
+        let note = with_remedy(&format!("{deleted}{}", failure.phrase()), failure.reason.remedy());
         return Some(summary_of(failure.reason.as_str(), "Apply", true, note));
     }
     if let Some(first) = repairs.first() {
         let objects = named(repairs.iter().map(|repair| &repair.object));
-        return Some(summary_of("Repaired", "Repair", true, format!("repaired {objects}: {}", first.what)));
+        return Some(summary_of("Repaired", "Repair", true, format!("{deleted}repaired {objects}: {}", first.what)));
     }
-    let (made, gone) = (&report.created, &report.deleted);
+    let gone: Vec<String> = grants.into_iter().chain((!others.is_empty()).then(|| named(others))).collect();
+    let (made, gone) = (&report.created, gone.join(", "));
     match (made.is_empty(), gone.is_empty()) {
         (true, true) => None,
         (false, true) => Some(summary_of("Created", "Apply", false, format!("created {}", named(made)))),
-        (true, false) => Some(summary_of("Deleted", "Delete", false, format!("deleted {}", named(gone)))),
+        (true, false) => Some(summary_of("Deleted", "Delete", false, format!("deleted {gone}"))),
         (false, false) => {
-            let note = format!("created {}; deleted {}", named(made), named(gone));
+            let note = format!("created {}; deleted {gone}", named(made));
             Some(summary_of("Created", "Apply", false, note))
         }
     }

@@ -182,11 +182,12 @@ groups:
     annotations:
       summary: Access that should be gone is not.
       description: >-
-        A role, role binding or network policy could not be changed or deleted, or a backup has brought a grant back.
+        A role, a role binding, a network policy or an object in another namespace may give more than its class does. A key or an item is
+        wrong, a request was refused, or a backup has brought the object back.
       runbook: >-
         kubectl get nscb shows the namespaces that are not ready. In kubectl describe nscb NAMESPACE, the condition
-        AccessRemains says who still has which role, and why. Correct that cause. If the access cannot wait, run the command
-        in the condition, which also ends the access of the other subjects of that role binding.
+        AccessRemains names each object, and the cause. Correct that cause. If the access of a role binding cannot wait, run the
+        command in the condition, which also ends the access of its other subjects.
       runbook_section: docs/reference/alerts.md#nsclassaccessremains
   - alert: NsclassRolloutHalted
     expr: max by (namespace, app_kubernetes_io_instance) (nsclass_rollouts_halted) > 0

@@ -124,6 +124,11 @@ impl CompiledClass<'_> {
         bad_values(self.inputs.iter().map(|used| &used.input), variables)
     }
 
+    /// Whether it accepts the value that a namespace has for an input of another revision or class.
+    pub(super) fn allows(&self, other: &Input, variables: &Variables<'_>) -> bool {
+        self.inputs.iter().all(|used| used.input.name != other.name || !used.input.is_bad(variables))
+    }
+
     /// Forgets the inputs that nothing reads, because they have no effect.
     pub(super) fn keep_used_inputs(&mut self, declared: impl IntoIterator<Item = UsedInput>) {
         let of_keys = self.key_templates.iter().flat_map(|(_, template)| template.inputs());
@@ -156,6 +161,10 @@ impl Input {
     pub(super) fn is_bad(&self, variables: &Variables<'_>) -> bool {
         self.check(variables).is_some()
             && (self.kind != InputType::List || variables.input(self).is_some_and(|text| !self.allows(&text)))
+    }
+
+    pub(super) fn is_missing(&self, variables: &Variables<'_>) -> bool {
+        self.check(variables).is_some() && variables.keys_of(self) == [None, None]
     }
 
     fn check(&self, variables: &Variables<'_>) -> Option<BadValue> {

@@ -185,6 +185,17 @@ impl<'t> CompiledItem<'t> {
         of_lists.chain(self.leaves.iter().flat_map(|leaf| leaf.template.inputs()))
     }
 
+    /// The variables in its templates, its lists and its own condition, with duplicates.
+    pub(crate) fn variables_read(&self) -> impl Iterator<Item = &Variable> {
+        let of_templates = self.leaves.iter().flat_map(|leaf| leaf.template.variables());
+        of_templates.chain(self.when.variables()).chain(self.holders())
+    }
+
+    /// The keys of the inputs that its objects are made from.
+    pub(crate) fn input_keys(&self) -> BTreeSet<String> {
+        self.content_inputs().map(|input| input.key()).collect()
+    }
+
     /// All inputs that it reads.
     pub(super) fn inputs(&self) -> BTreeSet<&Arc<Input>> {
         self.condition_inputs().chain(self.content_inputs()).collect()

@@ -24,13 +24,15 @@ use crate::class::condition::Holds;
 use crate::class::copy::{Content, Source};
 use crate::class::finding::{Finding, ItemRef};
 use crate::class::guarded::GuardedKeys;
+use crate::class::path::{FieldPath, Step};
 use crate::class::policy::Policy;
 use crate::class::variables::Variables;
 use crate::class::{CompiledClass, CompiledItem, ItemSettings, bad_name};
 use crate::identity::{GroupKind, Gvk, ObjectIdentity};
 use crate::kinds::{Kinds, Scope};
+use crate::names::FOR_EACH_ANNOTATION;
 pub(crate) use access::gives_access;
-pub(crate) use fallback::has_undecided_role;
+pub(crate) use fallback::{Fallback, Fallbacks};
 
 /// The result of rendering a class for a namespace.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -118,9 +120,11 @@ impl CompiledClass<'_> {
             guarded,
             today: *today,
             keys_in_binding: recorded.copied(),
-            is_applied: &|_| false,
+            has_recorded_all: &|_, _| true,
+            latest: None,
         }
         .render(recorded)
+        .0
     }
 
     /// [`Self::render_under`] the default policy.
@@ -175,14 +179,16 @@ pub(crate) struct Renderer<'a> {
     pub(crate) kinds: &'a dyn Kinds,
     pub(crate) guarded: &'a GuardedKeys,
     pub(crate) today: Variables<'a>,
-    /// The recorded keys, also those of the previous class. They show whether a bad value is new.
+    /// The recorded keys, also those of the previous class. They show whether a key has changed.
     pub(crate) keys_in_binding: Option<Variables<'a>>,
-    /// Whether exactly this object was applied last.
-    pub(crate) is_applied: &'a dyn Fn(&RenderedObject) -> bool,
+    /// Whether the binding has all keys that the object with this kind and name was made from.
+    pub(crate) has_recorded_all: &'a dyn Fn(&Gvk, &str) -> bool,
+    /// The revision or the class that the namespace gets next.
+    pub(crate) latest: Option<&'a CompiledClass<'a>>,
 }
 
 impl Renderer<'_> {
-    pub(crate) fn render(&self, recorded: Option<&Variables<'_>>) -> Rendered {
+    pub(crate) fn render(&self, recorded: Option<&Variables<'_>>) -> (Rendered, Fallbacks<RenderedObject>) {
         let attempt = self.render_with_todays_keys();
         self.decide_what_failed_items_keep(attempt, recorded)
     }
@@ -217,11 +223,8 @@ impl RenderedObject {
 
 /// The values of the variables that these items use, without missing ones.
 fn values(items: &[CompiledItem<'_>], variables: &Variables<'_>) -> BTreeMap<String, String> {
-    let used = items.iter().flat_map(CompiledItem::leaves).flat_map(|leaf| leaf.template.variables().cloned());
-    let used = used
-        .chain(items.iter().flat_map(|item| item.when.variables()).cloned())
-        .chain(items.iter().flat_map(CompiledItem::holders).cloned());
-    used.filter_map(|variable| Some((variable.to_string(), variables.get(&variable)?.to_owned()))).collect()
+    let used = items.iter().flat_map(CompiledItem::variables_read);
+    used.filter_map(|variable| Some((variable.to_string(), variables.get(variable)?.to_owned()))).collect()
 }
 
 const NAME: [&str; 2] = ["metadata", "name"];
@@ -236,6 +239,20 @@ fn name(item: &CompiledItem<'_>, variables: &Variables<'_>) -> Option<String> {
         None => item.manifest().at(&NAME)?.as_text()?.to_string(),
     };
     bad_name(item.item_ref(), item.gvk(), &name).is_none().then_some(name)
+}
+
+/// The part of an item at `path`, with its templates filled in.
+fn filled(item: &CompiledItem<'_>, path: &FieldPath, mut part: Value, variables: &Variables<'_>) -> Option<Value> {
+    if let Some(fields) = part.as_object_mut() {
+        fields.remove(FOR_EACH_ANNOTATION);
+    }
+    for leaf in item.leaves() {
+        if let Some(below) = leaf.path.below(path) {
+            *Step::find_mut(below, &mut part)? =
+                leaf.template.evaluate(MAX_OBJECT_BYTES, |variable| variables.get(variable)).ok()?;
+        }
+    }
+    Some(part)
 }
 
 #[cfg(test)]

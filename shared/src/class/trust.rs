@@ -65,41 +65,15 @@ pub(crate) fn system_prefixes(item: &CompiledItem<'_>) -> Vec<Finding> {
     item.leaves().iter().filter_map(named).collect()
 }
 
-/// The fields in the subjects, role or rules of a grant whose variable is missing, or has changed since it was `last` rendered. Only
-/// guarded keys are allowed there, so a trusted user did that.
-pub(crate) fn withdrawn<'i>(
-    item: &'i CompiledItem<'_>,
-    now: &Variables<'_>,
-    last: Option<&Variables<'_>>,
-) -> Vec<&'i FieldPath> {
-    let lacks = |leaf: &Leaf| {
-        let value = leaf.template.evaluate(0, |variable| now.get(variable));
-        value.is_err_and(|errors| {
-            errors.iter().any(|error| matches!(error, EvaluateError::Missing(it) if *it != Variable::Item))
-        })
-    };
-    let is_withdrawn = |leaf: &&Leaf| {
-        item.gvk().group == RBAC_GROUP && (lacks(leaf) || last.is_some_and(|last| differs(leaf, now, last)))
-    };
-    granting(item).filter(is_withdrawn).map(|leaf| &leaf.path).collect()
-}
-
-/// Whether a variable in the subjects, role or rules of an item no longer has the value that it had `last`.
-pub(crate) fn grants_differ(item: &CompiledItem<'_>, now: &Variables<'_>, last: &Variables<'_>) -> bool {
-    granting(item).any(|leaf| differs(leaf, now, last))
-}
-
-fn differs(leaf: &Leaf, now: &Variables<'_>, last: &Variables<'_>) -> bool {
-    leaf.template.single_operands().any(|operand| match operand.input() {
-        Some(input) if input.is_bad(now) => now.keys_of(input) != last.keys_of(input),
-        _ => {
-            let [is, was] = [now, last].map(|variables| operand.value(&|variable| variables.get(variable)));
-            was.is_some() && is != was
-        }
+/// Whether a template needs a label or an annotation that the namespace lacks.
+pub(crate) fn lacks_key(leaf: &Leaf, variables: &Variables<'_>) -> bool {
+    leaf.template.evaluate(0, |variable| variables.get(variable)).is_err_and(|errors| {
+        errors.iter().any(|error| matches!(error, EvaluateError::Missing(it) if *it != Variable::Item))
     })
 }
 
-fn granting<'i>(item: &'i CompiledItem<'_>) -> impl Iterator<Item = &'i Leaf> {
+/// The templates in the subjects, the role and the rules of an item. They can read only guarded keys.
+pub(crate) fn granting<'i>(item: &'i CompiledItem<'_>) -> impl Iterator<Item = &'i Leaf> {
     item.leaves()
         .iter()
         .filter(|leaf| ["subjects", "roleRef", "rules"].iter().any(|root| leaf.path.starts_with(&[root])))

@@ -157,7 +157,7 @@ impl Rendering {
     /// Whether this entry is a withdrawn grant, which is removed immediately.
     #[deprecated(since = "0.4.0", note = "use `Progress::decisions`")]
     pub fn withdraws(&self, entry: &InventoryEntry) -> bool {
-        self.no_longer_gives(&ObjectRecord::read(entry))
+        self.no_longer_gives(&ObjectRecord::read(entry), &super::ItemFacts::default())
     }
 }
 

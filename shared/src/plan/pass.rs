@@ -12,6 +12,10 @@ mod remove;
 pub(crate) mod step;
 mod turn;
 
+use std::collections::BTreeMap;
+
+use super::access::condition::Holders;
+use super::access::remaining::Outcome;
 use super::record::Records;
 use super::record::compare::{Found, Hosts};
 use super::record::rules::Obstacles;
@@ -97,6 +101,8 @@ struct Pass<'a, C> {
     records: Records,
     obstacles: Obstacles,
     guardrails: Guardrails,
+    /// See [`Outcome::holders`].
+    holders: BTreeMap<ObjectIdentity, Holders>,
     /// Whether the namespace has the label `nsclass.io/protected`, which admits pods.
     has_label: bool,
     progress: &'a mut Progress,
@@ -113,8 +119,9 @@ pub(super) async fn run(
         return None;
     }
     let has_label = matches!(&situation.observed.namespace, NamespaceState::Present(namespace) if namespace.protected);
-    let (records, obstacles, guardrails) = Default::default();
-    let mut pass = Pass { cluster, situation, is_confirmed, records, obstacles, guardrails, has_label, progress };
+    let (records, obstacles, guardrails, holders) = Default::default();
+    let mut pass =
+        Pass { cluster, situation, is_confirmed, records, obstacles, guardrails, holders, has_label, progress };
     match converge(&mut pass).await {
         Ok(()) => {}
         Err(Stop::Outdated) => progress.abort(),
@@ -127,6 +134,11 @@ pub(super) async fn run(
 impl<C> Pass<'_, C> {
     fn intent(&self) -> &Intent {
         &self.progress.intent
+    }
+
+    fn outcome(&self) -> Outcome<'_> {
+        let Self { situation, records, holders, progress, .. } = self;
+        Outcome { situation, intent: &progress.intent, records, failures: &progress.report.failures, holders }
     }
 
     /// Reads the records from the observed binding, and gives each its fate. Returns the hosts of the fields.

@@ -3,7 +3,6 @@
 //! A pass [reads](Records::read) the stored entries into records once, changes only the records, and [writes](Records::write) them
 //! back whenever it stores the binding.
 
-pub(crate) mod access;
 pub(crate) mod compare;
 mod exceptions;
 pub(crate) mod fate;

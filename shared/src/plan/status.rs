@@ -1,6 +1,5 @@
 //! What a pass says: in the binding, and to its caller.
 
-pub(crate) mod access;
 pub(crate) mod binding;
 pub(crate) mod progress;
 pub(crate) mod report;

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use super::catalog::Catalog;
 use super::version::{History, Lookups, Target, Version};
 use crate::api::NamespaceClassBinding;
+use crate::class::CompiledClass;
 use crate::class::render::gives_access;
-use crate::class::{CompiledClass, CompiledItem};
+use crate::class::rights::RBAC_GROUP;
 use crate::config::Settings;
-use crate::identity::{GroupKind, ObjectIdentity};
-use crate::plan::{ClassFacts, ClassState, Rendering};
+use crate::identity::{GroupKind, Gvk, ObjectIdentity};
+use crate::plan::{ClassFacts, ClassState, ItemFacts, Rendering};
 
 /// The class of a binding, as it was last applied.
 pub(super) struct OwnRevision {
@@ -48,10 +49,17 @@ impl OwnRevision {
         Ok(parsed.compiled.ok().map(|class| Self { class, is_lost: Some(parsed.revision) != has }))
     }
 
-    /// The access that it gives with today's keys. The values are the recorded ones, with today's lists of that access.
-    pub(super) fn access(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Option<Rendering> {
+    /// The access that it gives with today's keys. The values are the recorded ones, with today's lists and peers.
+    pub(super) fn access(
+        &self,
+        target: Target<'_>,
+        lookups: &Lookups<'_>,
+        settings: &Settings,
+        latest: Option<&CompiledClass<'_>>,
+    ) -> Option<(Rendering, ItemFacts)> {
         let status = target.binding?.status.as_ref()?;
-        let state = Version::Whole(ClassFacts::default(), self.class.clone()).state(target, lookups, settings);
+        let version = Version::Whole(ClassFacts::default(), self.class.clone());
+        let (state, mut items) = version.state_and_items(target, lookups, settings, latest);
         let ClassState::Accepted(_, rendering) = state else { return None };
         let mut rendering = Arc::unwrap_or_clone(rendering);
         rendering.desired.retain(|it| gives_access(&it.identity.group, &it.identity.kind) || it.is_elsewhere());
@@ -65,18 +73,24 @@ impl OwnRevision {
             rendering.desired.retain(|desired| has(&|it| *it == desired.identity));
             rendering.waiting.retain(|item| has(&|it| item.is_named(it)));
             rendering.revoked.retain(is_named);
+            items.fallbacks.retain(|object, _| is_named(object));
         }
         let today = std::mem::replace(&mut rendering.values, status.values.clone());
-        let items = self.class.items().iter().filter(|item| gives_access(&item.gvk().group, &item.gvk().kind));
-        let mut lists: Vec<String> = items.flat_map(CompiledItem::holders).map(ToString::to_string).collect();
-        let elsewhere = self.class.items().iter().filter(|item| item.is_plain_elsewhere(target.name));
-        for (repeat, list) in elsewhere.flat_map(CompiledItem::repeated_lists) {
-            lists.extend(repeat.holders.iter().map(ToString::to_string).chain([list.kept_key()]));
+        let mut followed: Vec<String> = Vec::new();
+        for item in self.class.items() {
+            let Gvk { group, kind, .. } = item.gvk();
+            if group == RBAC_GROUP {
+                followed.extend(item.holders().map(ToString::to_string));
+            } else if gives_access(group, kind) || item.is_plain_elsewhere(target.name) {
+                let keys = item.leaves().iter().flat_map(|leaf| leaf.template.variables()).chain(item.holders());
+                followed.extend(keys.filter(|key| settings.guarded.trusts(key)).map(ToString::to_string));
+                followed.extend(item.repeated_lists().map(|(_, list)| list.kept_key()));
+            }
         }
-        for list in lists {
-            rendering.values.remove(&list);
-            rendering.values.extend(today.get(&list).map(|value| (list, value.clone())));
+        for key in followed {
+            rendering.values.remove(&key);
+            rendering.values.extend(today.get(&key).map(|value| (key, value.clone())));
         }
-        Some(rendering)
+        Some((rendering, items))
     }
 }

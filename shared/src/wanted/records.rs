@@ -7,7 +7,6 @@ use super::version::{Target, on_delete};
 use crate::api::{Host, InventoryEntry, OnDelete};
 use crate::class::CompiledClass;
 use crate::class::copy::Source;
-use crate::class::render::elsewhere::Lists;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
 use crate::config::Settings;
@@ -94,16 +93,6 @@ pub(super) fn note_elsewhere(
     let (true, Some(recorded)) = (has_any, target.bound().and_then(|bound| target.recorded(bound))) else { return };
     situation.lists_elsewhere = class.lists_elsewhere(today, &recorded, &settings.guarded);
     let Some((_, ClassState::Accepted(_, rendering))) = &situation.observed.requested else { return };
-    // An object whose item has got another name, kind or target can be kept. It is judged by the lists of the objects that may replace it.
-    let inventory = situation.observed.status().map_or(&[][..], |status| &status.inventory);
-    let is_new = |object: &ObjectIdentity| !inventory.iter().any(|entry| entry.is(object) && entry.has_uid());
-    let of_new = situation.lists_elsewhere.iter().filter(|(object, _)| is_new(object)).map(|(_, lists)| lists.clone());
-    if let Some(lists) = of_new.reduce(Lists::with_losses_of) {
-        let elsewhere = inventory.iter().filter(|entry| entry.is_elsewhere()).map(InventoryEntry::identity);
-        for old in elsewhere.filter(|object| !rendering.has(object)) {
-            situation.lists_elsewhere.entry(old).or_insert_with(|| lists.clone());
-        }
-    }
     for item in class.items().iter().filter(|item| item.is_plain_elsewhere(target.name)) {
         let failed = rendering.waiting.iter().filter(|failed| failed.kind == item.gvk().group_kind());
         let objects = failed.filter_map(|failed| {

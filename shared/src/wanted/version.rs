@@ -12,16 +12,19 @@ use super::parsed::ParsedClass;
 use crate::api::{BindingStatus, ClassStatus, NamespaceClassBinding, OnDelete, Revision};
 use crate::class::copy::Sources;
 use crate::class::rank::Rank;
-use crate::class::render::{Rendered, RenderedObject, Renderer};
+use crate::class::render::{Fallback, Fallbacks, Rendered, RenderedObject, Renderer, Withheld, gives_access};
 use crate::class::variables::Variables;
 use crate::class::{CompiledClass, CompiledItem};
 use crate::config::Settings;
-use crate::identity::Gvk;
-use crate::kinds::Kinds;
+use crate::identity::{Gvk, ObjectIdentity};
+use crate::kinds::{Kinds, Scope};
 use crate::plan::marks::Owner;
-use crate::plan::{ClassFacts, ClassState, Desired, Rendering, Waiting, as_last_applied, rendering};
+use crate::plan::{
+    ClassFacts, ClassState, Desired, ItemFacts, ObjectRef, Rendering, Waiting, as_last_applied, marked, rendering,
+};
 use crate::rollout::RolloutState;
 use crate::scope::WatchedNamespace;
+use crate::text::first_few;
 
 /// Finds a revision of a class, or nothing if it was deleted. A caller that reads revisions on demand fails here, reads the
 /// revision, and asks again.
@@ -151,40 +154,71 @@ impl Version {
 
     /// The objects, without marks and without the content of sources.
     pub fn rendered(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> Rendered {
-        let Some(class) = self.class() else { return Rendered::default() };
-        let mut rendered = Renderer {
+        self.render(target, lookups, settings, None).0
+    }
+
+    fn render(
+        &self,
+        target: Target<'_>,
+        lookups: &Lookups<'_>,
+        settings: &Settings,
+        latest: Option<&CompiledClass<'_>>,
+    ) -> (Rendered, Fallbacks<RenderedObject>) {
+        let Some(class) = self.class() else { return Default::default() };
+        // Another revision can read other keys.
+        let status = target.status_for(class.name());
+        let status = status.filter(|status| self.revision().is_none_or(|revision| status.revision == Some(revision)));
+        let (mut rendered, mut fallbacks) = Renderer {
             class,
             policy: &settings.policy,
             kinds: lookups.kinds,
             guarded: &settings.guarded,
             today: target.variables(lookups, class.name()),
-            keys_in_binding: target.bound().and_then(|bound| target.recorded(bound)),
-            is_applied: &|object| {
-                let only = Rendered { objects: vec![object.clone()], ..Rendered::default() };
-                as_last_applied(only, &target.owner(class)).iter().any(|object| target.has_applied(object))
+            keys_in_binding: target
+                .bound()
+                .and_then(|bound| target.recorded(bound))
+                .map(|it| it.in_class(class.name())),
+            has_recorded_all: &|gvk, name| {
+                let mut inventory = status.into_iter().flat_map(|status| &status.inventory);
+                inventory
+                    .any(|it| it.name == name && it.group_kind() == gvk.group_kind() && it.rendered_hash().is_some())
             },
+            latest,
         }
         .render(target.recorded(class.name()).as_ref());
         if matches!(self, Self::Guardrails(..)) {
             let guards = |gvk: &Gvk| Rank::of(&gvk.group, &gvk.kind) == Rank::Restriction;
             rendered.objects.retain(|object| guards(&object.gvk));
             rendered.withheld.retain(|item| guards(&item.gvk));
+            fallbacks.retain(|(kind, _), _| Rank::of(&kind.group, &kind.kind) == Rank::Restriction);
         }
-        rendered
+        (rendered, fallbacks)
     }
 
     /// The class as a pass needs it.
     pub fn state(&self, target: Target<'_>, lookups: &Lookups<'_>, settings: &Settings) -> ClassState {
+        self.state_and_items(target, lookups, settings, None).0
+    }
+
+    /// `latest` is the revision or the class that the namespace gets next.
+    pub(super) fn state_and_items(
+        &self,
+        target: Target<'_>,
+        lookups: &Lookups<'_>,
+        settings: &Settings,
+        latest: Option<&CompiledClass<'_>>,
+    ) -> (ClassState, ItemFacts) {
         let (facts, class, partial) = match self {
-            Self::Unusable(state) => return lookups.unless_withdrawn(state),
+            Self::Unusable(state) => return (lookups.unless_withdrawn(state), ItemFacts::default()),
             Self::Whole(facts, class) => (facts, class, None),
             Self::Guardrails(facts, class, why) => {
                 let only = "only the guardrails and namespaceMetadata of its latest accepted revision are applied";
                 (facts, class, Some(format!("NamespaceClass {} cannot be used, so {only}: {why}", class.name())))
             }
         };
-        let mut rendered = self.rendered(target, lookups, settings);
+        let (mut rendered, fallbacks) = self.render(target, lookups, settings, latest);
         rendered.copy(lookups.sources);
+        let items = item_facts(class, &rendered, fallbacks, target, lookups);
         let kinds = class.items().iter().map(CompiledItem::gvk);
         let included = |object: &RenderedObject| {
             let item = class.items().iter().find(|item| *item.item_ref() == object.item)?;
@@ -201,7 +235,36 @@ impl Version {
             ..rendering(rendered, &settings.policy, &target.owner(class))
         };
         rendering.left_out.extend(failed_keys.iter().map(|(key, finding)| Waiting::of_key(key, finding)));
-        ClassState::Accepted(*facts, Arc::new(rendering))
+        (ClassState::Accepted(*facts, Arc::new(rendering)), items)
+    }
+}
+
+fn item_facts(
+    class: &CompiledClass<'_>,
+    rendered: &Rendered,
+    fallbacks: Fallbacks<RenderedObject>,
+    target: Target<'_>,
+    lookups: &Lookups<'_>,
+) -> ItemFacts {
+    let with_marks = |fallback| match fallback {
+        Fallback::Updated { has_old_keys } => Fallback::Updated { has_old_keys },
+        Fallback::SubjectsOnly { named, keeps_all } => marked(named, &target.owner(class))
+            .map_or(Fallback::Frozen, |named| Fallback::SubjectsOnly { named, keeps_all }),
+        Fallback::Frozen => Fallback::Frozen,
+    };
+    let failed_access = |Withheld { gvk, name, .. }: &Withheld| {
+        let is_here = gives_access(&gvk.group, &gvk.kind) && lookups.kinds.scope(gvk) == Scope::Namespaced;
+        let identity = ObjectIdentity::new(&gvk.group_kind(), Some(target.name), name.as_ref().filter(|_| is_here)?);
+        Some(ObjectRef { identity, version: gvk.version.clone() })
+    };
+    let inputs = |object: &RenderedObject| {
+        let keys = class.items().iter().find(|item| *item.item_ref() == object.item)?.input_keys();
+        Some((object.identity.clone().filter(|_| !keys.is_empty())?, first_few(keys, ", ")))
+    };
+    ItemFacts {
+        fallbacks: fallbacks.into_iter().map(|(object, fallback)| (object, with_marks(fallback))).collect(),
+        failed_access: rendered.withheld.iter().filter_map(failed_access).collect(),
+        inputs: rendered.objects.iter().filter(|_| class.has_inputs()).filter_map(inputs).collect(),
     }
 }
 

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::api::NamespaceClassBinding;
-use nsclass_testkit::eventually;
+use nsclass_testkit::{eventually, says};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, follows, objects};
@@ -83,7 +83,7 @@ async fn c45_c121_a_lost_binding_hides_no_grant_although_every_item_fails() -> R
     spec["inputs"]["open"] = json!({});
     spec["resources"][0]["metadata"]["annotations"]["nsclass.io/when"] = json!(".Inputs.open!=false");
     let first = world.class("team", spec.clone()).await?;
-    let shop = world.namespace("shop").of_class("team").annotation("var.nsclass.io/admins", "devs");
+    let shop = world.namespace("shop").of_class("team").annotation("var.nsclass.io/admins", "stays,leaves");
     shop.annotation("var.nsclass.io/open", "yes").create().await?;
     follows(&world, "shop", &first).await?;
     spec["inputs"]["open"] = json!({ "type": "boolean" });
@@ -92,9 +92,13 @@ async fn c45_c121_a_lost_binding_hides_no_grant_although_every_item_fails() -> R
     grants.get("admins").await?;
 
     Api::<NamespaceClassBinding>::all(world.client()).delete(&world.name("shop"), &DeleteParams::default()).await?;
-    eventually("the role binding is gone", async || {
-        ensure!(grants.get_opt("admins").await?.is_none());
-        Ok(())
+    let patch = Patch::Merge(json!({ "metadata": { "annotations": { "var.nsclass.io/admins": "stays,joins" } } }));
+    world.namespaces().patch(&world.name("shop"), &PatchParams::default(), &patch).await?;
+    eventually("only the removed group has lost its role", async || {
+        let subjects = grants.get("admins").await?.data["subjects"].take();
+        let status = world.binding("shop").await?.and_then(|binding| binding.status).unwrap_or_default();
+        ensure!(subjects.as_array().map(Vec::len) == Some(1), "{subjects}");
+        says(status.remaining_access().unwrap_or_default(), &[r#"ClusterRole view to Group "stays"."#])
     })
     .await
 }

@@ -59,18 +59,18 @@ impl Classes {
         }
     }
 
-    /// Looks up what is needed to render a class for a namespace.
+    /// Looks up what is needed to render classes for a namespace.
     pub(crate) async fn look_up(
         &self,
-        (class, reads_annotations): (Option<&CompiledClass<'static>>, bool),
+        (classes, reads_annotations): (&[&CompiledClass<'static>], bool),
         is_deleting: bool,
         namespace: &str,
         kinds: &ServedKinds,
     ) -> Result<LookedUp, kube::Error> {
-        let used: Vec<_> = class.into_iter().flat_map(gvks).collect();
-        let sources = class.into_iter().flat_map(CompiledClass::items).filter_map(CompiledItem::source).collect();
+        let used: Vec<_> = classes.iter().copied().flat_map(gvks).collect();
+        let sources = classes.iter().copied().flat_map(CompiledClass::items).filter_map(CompiledItem::source).collect();
         let mut metadata = kube::core::ObjectMeta::default();
-        if reads_annotations || class.is_some_and(CompiledClass::reads_annotations) {
+        if reads_annotations || classes.iter().copied().any(CompiledClass::reads_annotations) {
             metadata = Api::<Namespace>::all(self.client.clone()).get_metadata(namespace).await?.metadata;
         }
         Ok(LookedUp {
@@ -94,7 +94,8 @@ impl Classes {
         settings: &Settings,
     ) -> Result<ClassState, kube::Error> {
         let version = self.with_history(settings, |history| Version::of(self, history, settings, name, target)).await?;
-        let found = self.look_up((version.class(), false), version.is_deleting(), target.name, kinds).await?;
+        let found =
+            self.look_up((version.class().as_slice(), false), version.is_deleting(), target.name, kinds).await?;
         Ok(version.state(target, &found.lookups(), settings))
     }
 
@@ -110,7 +111,7 @@ impl Classes {
         settings: &Settings,
     ) -> Result<Vec<Desired>, kube::Error> {
         let class = self.with_history(settings, |history| last_applied(self, history, settings, binding)).await?;
-        let found = self.look_up((class.as_deref(), false), false, target.name, kinds).await?;
+        let found = self.look_up((class.as_deref().as_slice(), false), false, target.name, kinds).await?;
         let target = Target { binding: Some(binding), ..target };
         Ok(class.map(|class| target.as_recorded(&class, &found.lookups(), settings)).unwrap_or_default())
     }

@@ -41,6 +41,24 @@ fn c38_a_reconcile_has_at_most_one_event() {
 }
 
 #[test]
+fn c38_c50_a_deleted_grant_is_in_the_event_whatever_else_happens() {
+    let grant = |name: &str| ObjectIdentity {
+        group: "rbac.authorization.k8s.io".into(),
+        kind: "RoleBinding".into(),
+        ..object(name)
+    };
+    let deleted = ["a", "b", "c"].map(object).into_iter().chain(["d", "e", "f", "g"].map(grant)).collect();
+    let failures = vec![Failure::of(&object("a"), Reason::NotOwned, "it is there already. ".repeat(100))];
+    let repairs = vec![Repair { object: object("a"), what: "it was deleted".into(), done: true }];
+    let all = Report { deleted, failures, repairs, ..rest() };
+    let without_repairs = Report { repairs: vec![], ..all.clone() };
+    for (report, before) in [(&all, None), (&all, Some("NotOwned")), (&without_repairs, Some("NotOwned"))] {
+        let note = text(report, before).unwrap();
+        assert!(note.contains("deleted RoleBinding d, RoleBinding e, RoleBinding f, RoleBinding g"), "{note}");
+    }
+}
+
+#[test]
 fn c38_a_failure_that_the_binding_already_reports_gets_no_event() {
     let failures = vec![Failure::of(&object("a"), Reason::NotOwned, "it is there already".into())];
     let report = Report { failures, ..rest() };

@@ -1,4 +1,4 @@
-//! Items that give access: grants, and the rules of a `NetworkPolicy`. Access ends as soon as its guarded key no longer gives it
+//! Items that give access: grants, and the rules of network policies. Access ends as soon as its guarded key no longer gives it
 //! (class.md C50, C69, C76).
 
 use std::collections::BTreeSet;
@@ -6,29 +6,31 @@ use std::net::IpAddr;
 
 use serde_json::{Map, Value};
 
-use super::{RenderedObject, name};
+use super::{filled, name};
+use crate::class::budget::{MAX_OBJECT_BYTES, json_bytes};
 use crate::class::list::List;
 use crate::class::path::{FieldPath, Step};
+use crate::class::rank::Rank;
 use crate::class::rights::RBAC_GROUP;
 use crate::class::variables::Variables;
 use crate::class::{CompiledItem, trust};
 use crate::text::excerpt;
 use crate::validity::is_label_value;
 
-/// Whether an object of this kind follows its lists while its item fails, and its keys while its class cannot be applied.
+/// Whether an object of this kind follows its guarded keys also while its item fails, or its class cannot be applied.
 pub(crate) fn gives_access(group: &str, kind: &str) -> bool {
-    group == RBAC_GROUP || is_built_in_network_policy(group, kind)
+    group == RBAC_GROUP || (Rank::of(group, kind) == Rank::Restriction && kind.ends_with("NetworkPolicy"))
 }
 
 pub(super) fn is_built_in_network_policy(group: &str, kind: &str) -> bool {
     (group, kind) == ("networking.k8s.io", "NetworkPolicy")
 }
 
-/// The names of the grants that the item gave with the `last` values, and that give less or nothing now. `applies` says whether the
-/// namespace still gets the item. A list that cannot be read takes nothing away.
+/// The names of the grants that the item gave with the `last` values, and that give less or nothing now. With `all_lose`, these are
+/// all of them. A list that cannot be read takes nothing away.
 pub(super) fn revoked(
     item: &CompiledItem<'_>,
-    applies: bool,
+    all_lose: bool,
     now: &Variables<'_>,
     last: &Variables<'_>,
 ) -> Vec<String> {
@@ -36,9 +38,7 @@ pub(super) fn revoked(
         (Ok(had), Ok(has)) => &had - &has,
         _ => BTreeSet::new(),
     };
-    let all_lose = !applies
-        || trust::grants_differ(item, now, last)
-        || item.repeated_lists().any(|(_, list)| !removed(list).is_empty());
+    let all_lose = all_lose || item.repeated_lists().any(|(_, list)| !removed(list).is_empty());
     if item.list().is_none() {
         return name(item, last).filter(|_| all_lose).into_iter().collect();
     }
@@ -51,16 +51,34 @@ pub(super) fn subject_of(path: &FieldPath) -> Option<&[Step]> {
     path.starts_with(&["subjects", "*"]).then(|| &path.steps()[..2])
 }
 
-/// Whether the keys have withdrawn the whole grant of an item that has failed. `reduced` is that grant without the withdrawn subjects.
-pub(super) fn is_withdrawn(
+/// The subjects of a role binding that need a key which the namespace lacks.
+pub(super) fn unnamed_subjects<'i>(item: &'i CompiledItem<'_>, today: &Variables<'_>) -> Vec<&'i [Step]> {
+    let lacking = item.leaves().iter().filter(|leaf| item.gvk().group == RBAC_GROUP && trust::lacks_key(leaf, today));
+    lacking.filter_map(|leaf| subject_of(&leaf.path)).collect()
+}
+
+/// The subjects that an item names, each rendered alone. The keys count as they are, so a stricter declaration removes no subject. A
+/// list that cannot be read has its `recorded` elements. `None` if the subjects are too large for an object.
+pub(super) fn named_subjects(
     item: &CompiledItem<'_>,
-    now: &Variables<'_>,
-    last: Option<&Variables<'_>>,
-    reduced: Option<&RenderedObject>,
-) -> bool {
-    let names_others =
-        reduced.is_some_and(|it| it.manifest["subjects"][0].is_object() && name(item, now).as_ref() == Some(&it.name));
-    trust::withdrawn(item, now, last).into_iter().any(|path| !names_others || subject_of(path).is_none())
+    today: &Variables<'_>,
+    recorded: Option<&Variables<'_>>,
+) -> Option<Vec<Value>> {
+    let (manifest, mut named, mut left) = (item.manifest().to_value(), Vec::new(), MAX_OBJECT_BYTES);
+    for (index, subject) in manifest["subjects"].as_array().into_iter().flatten().enumerate() {
+        let path = FieldPath::of(["subjects"]).then(Step::Index(index));
+        let list = item.repeated_lists().find(|(repeat, _)| repeat.path == path).map(|(_, list)| list);
+        let elements = list.map(|list| list.in_order(today).ok().or_else(|| list.in_order(recorded?).ok()));
+        let views = match &elements {
+            Some(elements) => elements.iter().flatten().map(|element| today.at(Some(element))).collect(),
+            None => vec![*today],
+        };
+        for subject in views.iter().filter_map(|view| filled(item, &path, subject.clone(), view)) {
+            left = left.checked_sub(json_bytes(&subject))?;
+            named.push(subject);
+        }
+    }
+    Some(named)
 }
 
 /// Why the API server would refuse a rule or a peer, and its whole policy with it.

@@ -67,8 +67,9 @@ impl<'a> Renderer<'a> {
                 self.render_object(checked, &mut attempt);
                 continue;
             }
+            checked.findings.extend(self.missing_list_of_guardrails(item));
             match room.get_or_insert_with(|| Room::beside(&items)).take(item, &self.today) {
-                Ok(elements) if checked.cause == Cause::Keys => {
+                Ok(elements) if checked.findings.is_empty() => {
                     for element in elements {
                         self.render_object(Failure { element: Some(element), ..checked.clone() }, &mut attempt);
                     }
@@ -81,6 +82,13 @@ impl<'a> Renderer<'a> {
         }
         attempt.keep_within_budget();
         Attempt { items, ..attempt }
+    }
+
+    /// A required list that is missing is empty. But the guardrails of its elements stay, because the key may only be mistyped.
+    fn missing_list_of_guardrails(&self, item: &CompiledItem<'_>) -> Option<Finding> {
+        let input = item.list().0.first()?.input().filter(|input| input.is_missing(&self.today))?;
+        let is_guardrail = Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Restriction;
+        is_guardrail.then(|| reads_bad_value(item, input))
     }
 
     /// The inputs with bad values that keep an item from being rendered (class.md C121).
@@ -120,9 +128,7 @@ impl<'a> Renderer<'a> {
         let bad = self.bad_inputs(item);
         // The errors that follow from a bad value would only repeat it.
         checked.findings.extend(if bad.is_empty() { made.errors } else { Vec::new() });
-        checked.findings.extend(bad.iter().map(|input| {
-            item.item_ref().error(Reason::RenderFailed, &FieldPath::default(), input.why_readers_fail(), "")
-        }));
+        checked.findings.extend(bad.iter().map(|input| reads_bad_value(item, input)));
         let (Some(object), []) = (made.object, &checked.findings[..]) else {
             return attempt.failures.push(Failure { is_emptied: made.is_emptied, ..checked });
         };
@@ -136,6 +142,10 @@ impl<'a> Renderer<'a> {
             attempt.objects.push((item, object));
         }
     }
+}
+
+fn reads_bad_value(item: &CompiledItem<'_>, input: &Input) -> Finding {
+    item.item_ref().error(Reason::RenderFailed, &FieldPath::default(), input.why_readers_fail(), "")
 }
 
 impl Attempt<'_> {

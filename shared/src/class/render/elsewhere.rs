@@ -4,16 +4,14 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::name;
+use super::{filled, name};
 use crate::api::LostElement;
-use crate::class::budget::MAX_OBJECT_BYTES;
 use crate::class::condition::Holds;
 use crate::class::guarded::GuardedKeys;
 use crate::class::path::Step;
 use crate::class::variables::Variables;
-use crate::class::{CompiledClass, CompiledItem, Repeat};
+use crate::class::{CompiledClass, CompiledItem};
 use crate::identity::ObjectIdentity;
-use crate::names::FOR_EACH_ANNOTATION;
 
 /// Stands for any index in the path of a list. Others can add and move the elements above it.
 const ANY_INDEX: &str = "[]";
@@ -55,12 +53,6 @@ impl CompiledClass<'_> {
 }
 
 impl Lists {
-    pub(crate) fn with_losses_of(mut self, other: Self) -> Self {
-        self.lost.retain(|element| !other.lost.contains(element));
-        self.lost.extend(other.lost);
-        self
-    }
-
     fn of(item: &CompiledItem<'_>, today: &Variables<'_>, recorded: &Variables<'_>) -> Self {
         let mut lists = Self { lost: Vec::new(), wanted: item.manifest().to_value() };
         // From the end, so that the paths of the others stay right.
@@ -70,7 +62,7 @@ impl Lists {
                 continue;
             };
             let marked = siblings[*index].take();
-            let copy = |element: &String| filled(item, repeat, marked.clone(), &recorded.at(Some(element)));
+            let copy = |element: &String| filled(item, &repeat.path, marked.clone(), &recorded.at(Some(element)));
             let has = list.in_order(today).or_else(|_| list.in_order(recorded)).unwrap_or_default();
             let path: Vec<String> =
                 above.iter().map(|step| if let Step::Key(key) = step { key } else { ANY_INDEX }.to_owned()).collect();
@@ -82,19 +74,6 @@ impl Lists {
         }
         lists
     }
-}
-
-fn filled(item: &CompiledItem<'_>, repeat: &Repeat, mut marked: Value, variables: &Variables<'_>) -> Option<Value> {
-    if let Some(fields) = marked.as_object_mut() {
-        fields.remove(FOR_EACH_ANNOTATION);
-    }
-    for leaf in item.leaves() {
-        if let Some(below) = leaf.path.below(&repeat.path) {
-            *Step::find_mut(below, &mut marked)? =
-                leaf.template.evaluate(MAX_OBJECT_BYTES, |variable| variables.get(variable)).ok()?;
-        }
-    }
-    Some(marked)
 }
 
 impl LostElement {

@@ -1,86 +1,105 @@
-//! The second step of rendering: what a failed item keeps and loses (class.md C50, C121).
+//! The second step of rendering: what a failed item keeps and loses (class.md C50, rules 1 to 4).
 //!
-//! It keeps its object, which is rendered with the recorded keys so that it can be repaired. An object that gives access, as any
-//! in another namespace may, still loses what today's keys no longer give.
+//! An object that gives access gets a [`Fallback`]. Any other object is rendered with the recorded keys, so that it can be repaired.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
-
-use serde_json::Value;
 
 use super::attempt::{Attempt, Cause, Failure, Rejection};
 use super::object::{self, Made};
-use super::{NAME, Rendered, RenderedObject, Renderer, Withheld, access, gives_access, name, unnamed, values};
-use crate::api::InputType;
-use crate::class::CompiledItem;
+use super::{NAME, Rendered, RenderedObject, Renderer, Withheld, access, name, unnamed, values};
 use crate::class::condition::Holds;
 use crate::class::finding::most_of;
-use crate::class::list::List;
 use crate::class::rank::Rank;
 use crate::class::rights::RBAC_GROUP;
 use crate::class::roles::is_role_binding;
-use crate::class::template::{Input, Variable};
+use crate::class::template::{Input, Operand, Variable};
 use crate::class::variables::Variables;
+use crate::class::{CompiledItem, Leaf, trust};
 use crate::identity::{GroupKind, Gvk};
 
 /// Variables by name, as a binding records them.
 type Values = BTreeMap<String, String>;
 
-impl Renderer<'_> {
+/// What happens to an object that gives access, while the keys of its namespace do not fit its item.
+#[derive(Clone, Debug)]
+pub(crate) enum Fallback<Object> {
+    /// It is updated to [`Withheld::last`]. With `has_old_keys`, that is built on a guarded value which the namespace no longer has.
+    Updated { has_old_keys: bool },
+    /// A role binding keeps its role and the subjects that `named` has, and gains none. `named` is never applied.
+    SubjectsOnly { named: Object, keeps_all: bool },
+    /// It stays as it is.
+    Frozen,
+}
+
+/// By kind and name of the object.
+pub(crate) type Fallbacks<Object> = BTreeMap<(GroupKind, String), Fallback<Object>>;
+
+/// The result of the second step, while it is being built.
+#[derive(Default)]
+struct Decided<'a> {
+    rendered: Rendered,
+    fallbacks: Fallbacks<RenderedObject>,
+    /// The items whose objects are repaired with their recorded values.
+    repaired: Vec<&'a CompiledItem<'a>>,
+    /// The recorded keys that the other failed items use in place of today's.
+    old_keys: Vec<Variable>,
+}
+
+impl<'a> Renderer<'a> {
     pub(super) fn decide_what_failed_items_keep(
         &self,
-        attempt: Attempt<'_>,
+        attempt: Attempt<'a>,
         recorded: Option<&Variables<'_>>,
-    ) -> Rendered {
+    ) -> (Rendered, Fallbacks<RenderedObject>) {
         let Attempt { items, objects, failures, rejected, left_out } = attempt;
-        let mut all = Rendered {
+        let rendered = Rendered {
             objects: objects.into_iter().map(|(_, object)| object).collect(),
             faults: self.class.faults(self.guarded),
             values: self.class.values(&self.today),
             left_out,
             ..Rendered::default()
         };
-        for (_, list) in items.iter().flat_map(|item| item.repeated_lists()) {
-            self.record_list(list, recorded, &mut all.values);
-        }
-        if let Some(recorded) = recorded.filter(|recorded| self.class.values(recorded) != all.values) {
-            all.revoked = self.revoked_grants(recorded);
+        let mut all = Decided { rendered, ..Decided::default() };
+        if let Some(recorded) = recorded.filter(|recorded| self.class.values(recorded) != all.rendered.values) {
+            all.rendered.revoked = self.revoked_grants(recorded);
         }
         for failure in failures {
             self.withhold(failure, recorded, &mut all);
         }
-        merge_undecided_role_bindings(&mut all.withheld);
-        all.withheld.extend(rejected.into_iter().map(|(object, rejection)| withhold_rejected(object, rejection)));
-        all.withheld.sort_by_key(|withheld| withheld.item.index);
-        // What fails keeps its recorded values, but access follows its lists and conditions.
+        self.record_keys_of_access(&items, &mut all);
+        let Decided { mut rendered, mut fallbacks, repaired, .. } = all;
+        // Of several items for one object, only the one that is updated counts.
+        for item in rendered.withheld.iter_mut().filter(|it| repaired.iter().any(|item| *item.item_ref() == it.item)) {
+            item.last.take_if(|last| matches!(fallbacks.get(&key(last)), Some(Fallback::Updated { .. })));
+        }
+        rendered.withheld.extend(rejected.into_iter().map(|(object, rejection)| withhold_rejected(object, rejection)));
+        rendered.withheld.sort_by_key(|withheld| withheld.item.index);
+        fallbacks.retain(|failed, _| rendered.objects.iter().all(|object| key(object) != *failed));
+        (rendered, fallbacks)
+    }
+
+    fn gives_access(&self, item: &CompiledItem<'_>) -> bool {
+        access::gives_access(&item.gvk().group, &item.gvk().kind) || item.is_plain_elsewhere(self.today.namespace())
+    }
+
+    /// Records the guarded keys that access has followed, also those that a failed item reads. Otherwise a later fallback would bring a
+    /// removed subject back. A bad value is never recorded, or the next rendering would trust it.
+    fn record_keys_of_access(&self, items: &[&CompiledItem<'_>], all: &mut Decided<'_>) {
+        let (today, in_binding, values) = (&self.today, self.keys_in_binding.as_ref(), &mut all.rendered.values);
+        let follows = |item: &CompiledItem<'_>| {
+            self.gives_access(item) && all.repaired.iter().all(|repaired| repaired.item_ref() != item.item_ref())
+        };
+        for item in self.class.items().iter().filter(|item| follows(item)) {
+            copy_keys(item.variables_read().filter(|key| self.guarded.trusts(key)), Some(today), values);
+        }
         for item in items {
-            for list in if self.follows_keys(item) { item.lists().collect() } else { vec![item.list()] } {
-                self.record_list(list, recorded, &mut all.values);
+            for list in if follows(item) { item.lists().collect() } else { vec![item.list()] } {
+                copy_keys(list.holders(), if list.in_order(today).is_ok() { Some(today) } else { in_binding }, values);
             }
         }
-        for input in
-            self.class.items().iter().filter(|item| self.follows_keys(item)).flat_map(CompiledItem::condition_inputs)
-        {
-            copy_keys(&input.keys, Some(&self.today), &mut all.values);
-        }
-        self.replace_bad_values(&mut all.values);
-        all
-    }
-
-    fn follows_keys(&self, item: &CompiledItem<'_>) -> bool {
-        gives_access(&item.gvk().group, &item.gvk().kind) || item.is_plain_elsewhere(self.today.namespace())
-    }
-
-    /// Records the latest value of a list that could be read. The next rendering compares the list with that.
-    fn record_list(&self, list: &List, recorded: Option<&Variables<'_>>, values: &mut Values) {
-        let readable = if list.in_order(&self.today).is_ok() { Some(&self.today) } else { recorded };
-        copy_keys(list.holders(), readable, values);
-    }
-
-    /// Puts the recorded keys in the place of bad ones. A bad value is never recorded, or the next rendering would trust it.
-    fn replace_bad_values(&self, values: &mut Values) {
-        for used in self.class.inputs.iter().filter(|used| used.input.is_bad(&self.today)) {
-            copy_keys(&used.input.keys, self.keys_in_binding.as_ref(), values);
-        }
+        let bad = self.class.inputs.iter().filter(|used| used.input.is_bad(today)).flat_map(|used| &used.input.keys);
+        copy_keys(all.old_keys.iter().chain(bad), in_binding, values);
     }
 
     /// The grants that give less with today's keys than with the recorded ones.
@@ -93,8 +112,9 @@ impl Renderer<'_> {
             let applies = item.applies(today, guarded);
             let may_exist = applies == Holds::Undecided || item.applies(recorded, guarded) == Holds::Yes;
             if may_exist && item.holders().all(|holder| guarded.trusts(holder)) {
-                let names =
-                    access::revoked(item, applies != Holds::No, &item.variables(today), &item.variables(recorded));
+                let keys = Keys::new(self, item, None);
+                let all_lose = applies == Holds::No || keys.have_changed_in(trust::granting(item));
+                let names = access::revoked(item, all_lose, &keys.today, &item.variables(recorded));
                 revoked.extend(names.into_iter().map(|name| (item.gvk().group_kind(), name)));
             }
         }
@@ -102,135 +122,208 @@ impl Renderer<'_> {
     }
 
     /// Adds a failed item with the object that it keeps, and says whether its grant is withdrawn.
-    fn withhold(&self, failure: Failure<'_>, recorded: Option<&Variables<'_>>, all: &mut Rendered) {
+    fn withhold(&self, failure: Failure<'a>, recorded: Option<&Variables<'_>>, all: &mut Decided<'a>) {
         let Failure { item, element, cause, mut findings, refusal, is_emptied } = failure;
-        let gvk = item.gvk();
-        let today = item.variables(&self.today).at(element.as_deref());
+        let (gvk, keys) = (item.gvk(), Keys::new(self, item, element.as_deref()));
         let recorded = recorded.map(|recorded| item.variables(recorded).at(element.as_deref()));
-        let mut valid_values = self.class.values(&self.today);
-        self.replace_bad_values(&mut valid_values);
-        let failed = FailedItem { renderer: self, item, today, recorded, valid: today.with_recorded(&valid_values) };
 
         // What it keeps.
-        let (kept, kept_values) = match (cause, self.follows_keys(item), recorded) {
-            (Cause::Keys, true, _) => failed.follow_keys(),
-            // This is only repaired. An object that gives access is updated, so its values must not be a tenant's.
-            (Cause::Keys | Cause::NotAllowed, false, Some(recorded)) => {
-                (object::make(item, self.kinds, &recorded, None), failed.values(&recorded))
+        let (mut kept, mut fallback) = (Made::default(), None);
+        let old_keys = keys.unusable();
+        if cause == Cause::Keys && self.gives_access(item) {
+            let tenants: Vec<_> =
+                item.variables_read().filter(|key| recorded.is_some() && !self.guarded.trusts(key)).collect();
+            kept = keys.render_with_recorded(old_keys.iter().chain(&tenants).copied());
+            fallback = Some(keys.fallback(&kept, old_keys.iter().any(|key| self.guarded.trusts(key))));
+            if !matches!(fallback, Some(Fallback::Updated { .. })) {
+                kept.object = None;
             }
-            _ => Default::default(),
-        };
-        let kept_with = kept.object.as_ref().map(|_| today.with_recorded(&kept_values));
-        if kept_with.is_some() && recorded.is_some() {
-            all.values.extend(kept_values.clone());
-            copy_keys(item.content_inputs().flat_map(|input| &input.keys), kept_with.as_ref(), &mut all.values);
+            all.old_keys.extend(old_keys.iter().chain(&tenants).copied().cloned());
         }
-
+        // A repair must not give access again that an admin has ended by hand. But a network policy also isolates.
+        let is_repaired = match fallback {
+            Some(Fallback::Frozen) => Rank::is_network_policy(&gvk.group_kind()),
+            _ => cause != Cause::Unusable && !self.gives_access(item),
+        };
+        if let Some(recorded) = recorded.filter(|_| is_repaired) {
+            kept = object::make(item, self.kinds, &recorded, None);
+            if kept.object.is_some() {
+                let all_values = &mut all.rendered.values;
+                all_values.extend(values(std::slice::from_ref(item), &recorded.at(None)));
+                copy_keys(item.content_inputs().flat_map(|input| &input.keys), Some(&recorded), all_values);
+                all.repaired.push(item);
+            }
+        }
         if kept.object.is_some() {
-            all.values.extend(kept.kept_lists);
+            all.rendered.values.extend(std::mem::take(&mut kept.kept_lists));
         }
 
         // What it loses.
-        let withdrawn = access::is_withdrawn(item, &today, kept_with.or(recorded).as_ref(), kept.object.as_ref())
-            || (gvk.group == RBAC_GROUP && (is_emptied || kept.is_emptied || failed.condition_became_bad()));
-        let name = match failed.name() {
-            None if withdrawn => recorded.and_then(|recorded| name(item, &recorded)),
-            name => name,
+        let follows_today = matches!(fallback, Some(Fallback::Updated { .. })) && old_keys.is_empty();
+        let granted = match &fallback {
+            Some(Fallback::SubjectsOnly { named, .. }) => Some(named),
+            _ => kept.object.as_ref(),
         };
+        let withdrawn = gvk.group == RBAC_GROUP
+            && (is_emptied
+                || kept.is_emptied
+                || keys.condition_became_bad()
+                || keys.have_taken_last_subject(granted)
+                || (!follows_today && keys.have_changed_role()));
+        let name = keys.name().or_else(|| keys.recorded_name().filter(|_| withdrawn));
         if name.is_none() && !withdrawn && Rank::of(&gvk.group, &gvk.kind) == Rank::Grant {
-            let names = unnamed::possible_names(item, &failed.valid, recorded.as_ref());
-            all.unnamed_grants.extend(names.into_iter().map(|name| (gvk.group_kind(), name)));
+            let names = unnamed::possible_names(item, &keys.today, recorded.as_ref());
+            all.rendered.unnamed_grants.extend(names.into_iter().map(|name| (gvk.group_kind(), name)));
         }
 
-        let last = if refusal.is_none() || is_role_binding(gvk) { kept.object } else { None };
+        let object_name = granted.map(|object| object.name.clone()).or_else(|| name.clone());
+        if let Some((name, fallback)) = object_name.zip(fallback).filter(|_| !withdrawn) {
+            add(all.fallbacks.entry((gvk.group_kind(), name)), fallback);
+        }
+        let last = kept.object.filter(|_| refusal.is_none() || is_role_binding(gvk));
         findings.extend(refusal);
-        all.withheld.push(Withheld {
-            item: item.item_ref().clone(),
-            gvk: gvk.clone(),
-            name,
-            findings: most_of(findings),
-            withdrawn,
-            last,
-        });
+        let (item, gvk, findings) = (item.item_ref().clone(), gvk.clone(), most_of(findings));
+        all.rendered.withheld.push(Withheld { item, gvk, name, findings, withdrawn, last });
     }
 }
 
-/// A failed item, or one element of its list, with the three views of the keys.
-struct FailedItem<'a> {
+fn key(object: &RenderedObject) -> (GroupKind, String) {
+    (object.gvk.group_kind(), object.name.clone())
+}
+
+/// Several items can be for one object. If a bad value leaves open which of them counts, a subject stays while one of them names it.
+fn add(entry: Entry<'_, (GroupKind, String), Fallback<RenderedObject>>, new: Fallback<RenderedObject>) {
+    match (entry.or_insert(Fallback::Frozen), new) {
+        (Fallback::SubjectsOnly { named, keeps_all }, Fallback::SubjectsOnly { named: other, keeps_all: also }) => {
+            let lists = [&*named, &other].into_iter().filter_map(|binding| binding.manifest["subjects"].as_array());
+            named.manifest["subjects"] = lists.flatten().cloned().collect();
+            *keeps_all |= also;
+        }
+        (known @ Fallback::Frozen, new) => *known = new,
+        _ => {}
+    }
+}
+
+/// The keys of a namespace as one item reads them, or one element of its list. Two classes can declare one key differently, so each item
+/// is judged alone.
+struct Keys<'a> {
     renderer: &'a Renderer<'a>,
     item: &'a CompiledItem<'a>,
     today: Variables<'a>,
-    /// `None` in a new namespace, and after a switch of classes.
-    recorded: Option<Variables<'a>>,
-    /// Today's keys, with the recorded ones in the place of bad values.
-    valid: Variables<'a>,
+    /// `None` in a new namespace.
+    in_binding: Option<Variables<'a>>,
 }
 
-impl FailedItem<'_> {
-    fn values(&self, variables: &Variables<'_>) -> Values {
-        values(std::slice::from_ref(self.item), &variables.at(None))
+impl<'a> Keys<'a> {
+    fn new(renderer: &'a Renderer<'a>, item: &'a CompiledItem<'a>, element: Option<&'a str>) -> Self {
+        let of_item = |variables: Variables<'a>| item.variables(&variables).at(element);
+        Self { renderer, item, today: of_item(renderer.today), in_binding: renderer.keys_in_binding.map(of_item) }
     }
 
-    /// What an object that gives access is updated to, and the values for that: the recorded ones, with today's lists. Today's valid
-    /// inputs count too, unless they are why the item fails.
-    fn follow_keys(&self) -> (Made, Values) {
-        let Self { renderer, item, today, valid, .. } = self;
-        let render = |values: Values| {
-            let keys = item.repeated_lists().map(|(_, list)| list.kept_key());
-            let kept = keys.filter_map(|key| Some((key.clone(), self.recorded?.note(&key)?.to_owned())));
-            let with_kept = values.clone().into_iter().chain(kept).collect();
-            (object::make(item, renderer.kinds, &today.with_recorded(&with_kept), Some(today)), values)
-        };
-        let recorded = self.values(&self.recorded.unwrap_or(*valid));
-        let mut with_inputs = recorded.clone();
-        copy_keys(item.inputs().into_iter().flat_map(|input| &input.keys), Some(valid), &mut with_inputs);
-        let (mut made, values) =
-            Some(render(with_inputs)).filter(|(made, _)| made.object.is_some()).unwrap_or_else(|| render(recorded));
-        if self.is_known_to_fit() || self.gave_the_object(&made) {
-            return (made, values);
-        }
-        // In doubt the object stays as it is, but groups can still leave a role binding.
-        let knows_subjects = renderer
-            .bad_inputs(item)
-            .iter()
-            .all(|input| input.kind != InputType::List || valid.keys_of(input) != [None, None]);
-        match &mut made.object {
-            Some(object) if is_role_binding(item.gvk()) && knows_subjects => object.manifest["roleRef"] = Value::Null,
-            _ => return Default::default(),
-        }
-        (made, values)
+    /// The lists that cannot be read today, each as the keys that can hold it.
+    fn unreadable_lists(&self) -> impl Iterator<Item = Vec<&'a Variable>> {
+        self.item.lists().filter(|list| list.in_order(&self.today).is_err()).map(|list| list.holders().collect())
     }
 
-    /// Whether the recorded keys say that the namespace gets this item, and with which values. For that, each bad value needs a recorded
-    /// one that is still allowed. A default may never have been in use here, and a value that the class has renamed would fall through
-    /// to the next item. A role binding just loses the subjects that read a value which it never had.
-    fn is_known_to_fit(&self) -> bool {
-        let Self { renderer, item, valid, .. } = self;
-        let is_known = |input: &Input| match valid.keys_of(input) {
-            [None, None] => {
-                is_role_binding(item.gvk())
-                    && input.kind != InputType::List
-                    && item.condition_inputs().all(|other| **other != *input)
-            }
-            [Some(annotation), Some(label)] if annotation != label && input.kind != InputType::List => false,
+    /// The keys that are missing, bad or unreadable today.
+    fn unusable(&self) -> Vec<&'a Variable> {
+        let Self { renderer, item, today, .. } = self;
+        let lacking = item.leaves().iter().filter(|leaf| trust::lacks_key(leaf, today));
+        let missing = lacking
+            .flat_map(|leaf| leaf.template.single_operands())
+            .filter(|operand| operand.value(&|key| today.get(key)).is_none())
+            .flat_map(Operand::variables)
+            .filter(|key| **key != Variable::Item);
+        let bad = renderer.bad_inputs(item).into_iter().flat_map(|input| &input.keys);
+        missing.chain(bad).chain(self.unreadable_lists().flatten()).collect()
+    }
+
+    fn has_recorded<'k>(&self, keys: impl IntoIterator<Item = &'k Variable>) -> bool {
+        keys.into_iter().any(|key| self.in_binding.is_some_and(|recorded| recorded.get(key).is_some()))
+    }
+
+    /// The object with the recorded values of these keys, and today's values of all others (rule 3).
+    ///
+    /// A bad value needs a recorded one that is still allowed. A default may never have been in use here, and a value that the class has
+    /// renamed would select the next item for the object.
+    fn render_with_recorded(&self, keys: impl Iterator<Item = &'a Variable>) -> Made {
+        let Self { renderer, item, today, in_binding } = self;
+        let mut values = renderer.class.values(&renderer.today);
+        copy_keys(keys, in_binding.as_ref(), &mut values);
+        let kept = item.repeated_lists().map(|(_, list)| list.kept_key());
+        values.extend(kept.filter_map(|key| Some((key.clone(), in_binding.as_ref()?.note(&key)?.to_owned()))));
+        let variables = today.with_recorded(&values);
+        let is_known = |input: &Input| match variables.keys_of(input) {
             [Some(value), _] | [_, Some(value)] => input.allows(value),
+            [None, None] => false,
         };
-        let bad = renderer.bad_inputs(item);
-        bad.is_empty() || (item.applies(valid, renderer.guarded) == Holds::Yes && bad.into_iter().all(is_known))
+        let fits = renderer.bad_inputs(item).into_iter().all(is_known)
+            && self.unreadable_lists().all(|holders| self.has_recorded(holders))
+            && item.applies(&variables, renderer.guarded) == Holds::Yes;
+        if fits { object::make(item, renderer.kinds, &variables, Some(today)) } else { Made::default() }
     }
 
-    /// Whether the hash in the inventory proves that the object is from this item and the recorded keys.
-    fn gave_the_object(&self, updated: &Made) -> bool {
-        let as_recorded =
-            self.recorded.and_then(|recorded| object::make(self.item, self.renderer.kinds, &recorded, None).object);
-        as_recorded.iter().chain(&updated.object).any(self.renderer.is_applied)
+    fn fallback(&self, updated: &Made, has_old_keys: bool) -> Fallback<RenderedObject> {
+        let Self { renderer, item, today, in_binding } = self;
+        let is_role_binding = is_role_binding(item.gvk());
+        let reads_bad_value = !renderer.bad_inputs(item).is_empty() || self.unreadable_lists().next().is_some();
+        if updated.object.is_some() && !(is_role_binding && reads_bad_value) {
+            // A role binding has lost the subjects whose keys are missing.
+            return Fallback::Updated { has_old_keys: has_old_keys && !is_role_binding };
+        }
+        // The recorded role could make admins of new subjects (rule 2).
+        let object_name = self.name().or_else(|| self.recorded_name()).or_else(|| name(item, today));
+        let Some(object_name) = object_name.filter(|_| is_role_binding) else { return Fallback::Frozen };
+        let is_recorded = self.unreadable_lists().all(|holders| self.has_recorded(holders));
+        let subjects = access::named_subjects(item, today, in_binding.as_ref()).filter(|_| is_recorded);
+        let keeps_all = subjects.is_none();
+        let named = object::of_subjects(item, renderer.kinds, &object_name, subjects.unwrap_or_default(), today);
+        Fallback::SubjectsOnly { named, keeps_all }
     }
 
     /// Whether a key that decides about the item has changed to a bad value. It has not if only its declaration has.
     fn condition_became_bad(&self) -> bool {
-        let Self { renderer, item, today, valid, .. } = self;
+        let Self { renderer, item, today, .. } = self;
         item.applies(today, renderer.guarded) == Holds::Undecided
-            && item.condition_inputs().any(|input| input.is_bad(today) && today.keys_of(input) != valid.keys_of(input))
+            && item
+                .condition_inputs()
+                .any(|input| input.is_bad(today) && self.has_changed(&Operand::Input(input.clone())))
+    }
+
+    /// Whether a key in the role or the rules of the item has changed.
+    fn have_changed_role(&self) -> bool {
+        self.have_changed_in(trust::granting(self.item).filter(|leaf| access::subject_of(&leaf.path).is_none()))
+    }
+
+    /// Whether a subject lacks its key, and the grant has no other subject or cannot be named without that key.
+    fn have_taken_last_subject(&self, granted: Option<&RenderedObject>) -> bool {
+        let names_others = |grant: &RenderedObject| {
+            grant.manifest["subjects"][0].is_object() && name(self.item, &self.today).as_ref() == Some(&grant.name)
+        };
+        !access::unnamed_subjects(self.item, &self.today).is_empty() && !granted.is_some_and(names_others)
+    }
+
+    fn have_changed_in<'l>(&self, leaves: impl Iterator<Item = &'l Leaf>) -> bool {
+        leaves.flat_map(|leaf| leaf.template.single_operands()).any(|operand| self.has_changed(operand))
+    }
+
+    /// Whether a key has another value than the binding has recorded. A value that the latest revision allows does not count, because it
+    /// is only early.
+    fn has_changed(&self, operand: &Operand) -> bool {
+        let Self { renderer, item, today, in_binding: Some(recorded) } = self else { return false };
+        // That the binding lacks a key means nothing if the binding was lost, or the item reads the key only since an edit.
+        let is_complete = || self.recorded_name().is_some_and(|name| (renderer.has_recorded_all)(item.gvk(), &name));
+        let is_early = |input: &Input| {
+            today.keys_of(input) != [None, None] && renderer.latest.is_some_and(|latest| latest.allows(input, today))
+        };
+        let differs = match operand.input() {
+            Some(input) if input.is_bad(today) => today.keys_of(input) != recorded.keys_of(input) && !is_early(input),
+            _ => {
+                let [is, was] = [today, recorded].map(|variables| operand.value(&|key| variables.get(key)));
+                was.is_some() && is != was
+            }
+        };
+        differs && (self.has_recorded(operand.variables()) || is_complete())
     }
 
     /// The name of the object today. One that is made from a bad value is unknown.
@@ -239,28 +332,9 @@ impl FailedItem<'_> {
         let is_bad = template.is_some_and(|template| template.inputs().any(|input| input.is_bad(&self.today)));
         if is_bad { None } else { name(self.item, &self.today) }
     }
-}
 
-/// Whether this is a role binding whose role a bad value leaves open. It is never applied, and only says which subjects may stay.
-pub(crate) fn has_undecided_role(manifest: &Value) -> bool {
-    manifest.get("roleRef") == Some(&Value::Null)
-        && manifest["apiVersion"].as_str().is_some_and(|version| version.starts_with(RBAC_GROUP))
-}
-
-/// Several items can be that of one role binding. If it is not known which, a subject stays while one of them names it.
-fn merge_undecided_role_bindings(withheld: &mut [Withheld]) {
-    for at in 0..withheld.len() {
-        let Some(object) = withheld[at].last.take_if(|object| has_undecided_role(&object.manifest)) else { continue };
-        let mut others = withheld.iter_mut().filter(|other| !other.withdrawn).filter_map(|other| other.last.as_mut());
-        match others.find(|other| other.identity == object.identity) {
-            Some(other) if has_undecided_role(&other.manifest) => {
-                let lists =
-                    [&*other, &object].into_iter().filter_map(|binding| binding.manifest["subjects"].as_array());
-                other.manifest["subjects"] = lists.flatten().cloned().collect();
-            }
-            Some(_) => {}
-            None => withheld[at].last = Some(object),
-        }
+    fn recorded_name(&self) -> Option<String> {
+        name(self.item, self.in_binding.as_ref()?)
     }
 }
 
@@ -278,7 +352,7 @@ fn withhold_rejected(object: RenderedObject, rejection: Rejection) -> Withheld {
 
 /// Gives these keys the values that they have in `from`, and removes those that it lacks.
 fn copy_keys<'k>(keys: impl IntoIterator<Item = &'k Variable>, from: Option<&Variables<'_>>, to: &mut Values) {
-    for key in keys {
+    for key in keys.into_iter().filter(|key| key.key().is_some()) {
         match from.and_then(|from| from.get(key)) {
             Some(value) => to.insert(key.to_string(), value.to_owned()),
             None => to.remove(&key.to_string()),

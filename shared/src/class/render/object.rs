@@ -1,9 +1,11 @@
 //! Makes one object of an item: fills in its templates, and repeats the marked elements of its lists (class.md C76).
 
-use serde_json::Value;
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
 
 use super::RenderedObject;
-use super::access::{bad_label, bad_peer, refused_range, subject_of};
+use super::access::{bad_label, bad_peer, refused_range, subject_of, unnamed_subjects};
 use super::cilium;
 use super::emptied::EmptyRules;
 use crate::class::budget::{self, MAX_OBJECT_BYTES};
@@ -11,7 +13,7 @@ use crate::class::finding::{Finding, Reason};
 use crate::class::path::{FieldPath, Step};
 use crate::class::rank::Rank;
 use crate::class::rights::RBAC_GROUP;
-use crate::class::template::{EvaluateError, Template};
+use crate::class::template::{EvaluateError, Template, Variable};
 use crate::class::variables::Variables;
 use crate::class::{
     CompiledItem, Leaf, Repeat, annotations, bad_name, list, placement, repeat, schema, too_large, trust,
@@ -19,7 +21,7 @@ use crate::class::{
 use crate::identity::ObjectIdentity;
 use crate::kinds::{Kinds, Scope};
 use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
-use crate::text::excerpt;
+use crate::text::{excerpt, first_few};
 use crate::validity::is_dns_subdomain;
 
 /// The result for one object.
@@ -39,7 +41,7 @@ pub(super) struct Made {
 /// Renders an item with these values.
 ///
 /// With `today`, it makes the best of an item that gives access and has failed: the lists are today's if they can be read, and a label
-/// or an annotation that cannot be rendered is left out. So is a subject whose key is missing or has changed.
+/// or an annotation that cannot be rendered is left out. So is a subject whose key is missing.
 pub(super) fn make(
     item: &CompiledItem<'_>,
     kinds: &dyn Kinds,
@@ -51,8 +53,7 @@ pub(super) fn make(
     let empty_rules = EmptyRules::of(item, &manifest);
     let mut filler = Filler { item, kinds, left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
     let is_fixed = |leaf: &&Leaf| item.repeats().iter().all(|repeat| leaf.path.below(&repeat.path).is_none());
-    let withdrawn = today.map(|today| trust::withdrawn(item, today, Some(variables))).unwrap_or_default();
-    let unnamed: Vec<&[Step]> = withdrawn.into_iter().filter_map(subject_of).collect();
+    let unnamed = today.map(|today| unnamed_subjects(item, today)).unwrap_or_default();
     let is_named = |path: &FieldPath| subject_of(path).is_none_or(|subject| !unnamed.contains(&subject));
     for subject in &unnamed {
         filler.empty_rules.take(&mut manifest, subject);
@@ -86,6 +87,19 @@ pub(super) fn make(
     made
 }
 
+/// A role binding that has only its name and these subjects.
+pub(super) fn of_subjects(
+    item: &CompiledItem<'_>,
+    kinds: &dyn Kinds,
+    name: &str,
+    subjects: Vec<Value>,
+    variables: &Variables<'_>,
+) -> RenderedObject {
+    let mut manifest = json!({ "metadata": { "name": name } });
+    manifest["subjects"] = subjects.into();
+    place(item, kinds.scope(item.gvk()), manifest, item.target().as_deref().unwrap_or(variables.namespace()))
+}
+
 struct Filler<'a> {
     item: &'a CompiledItem<'a>,
     kinds: &'a dyn Kinds,
@@ -113,6 +127,7 @@ impl Filler<'_> {
                     let text = value.as_str().unwrap_or_default();
                     self.left = Some(left - text.len());
                     findings.extend(trust::system_name(self.item, leaf, text));
+                    findings.extend(refused_label(self.item, leaf, text));
                     // The path is always found: it comes from this manifest, and templates do not contain each other.
                     if let Some(place) = Step::find_mut(&leaf.path.steps()[depth..], part) {
                         *place = value;
@@ -156,7 +171,7 @@ impl Filler<'_> {
             && must_not_be_empty()
             && item.is_plain_elsewhere(variables.namespace())
         {
-            // The item has failed for that. Its other lists must still follow their keys.
+            // This empty list made the item fail, so keep its last elements. Its other lists must still follow their keys.
             elements = list.last_given(variables);
             self.made.kept_lists.push((list.kept_key(), Value::from(elements.clone()).to_string()));
         }
@@ -237,6 +252,18 @@ fn bad_subject(subject: &Value) -> Option<String> {
         "User" | "Group" | "ServiceAccount" => Some(format!("{} is not a valid name for a {kind}", excerpt(name))),
         _ => Some(format!("{} is not a kind of subject", excerpt(kind))),
     }
+}
+
+/// Reports a label of the object that the API server would refuse, and names the keys that it is made from.
+fn refused_label(item: &CompiledItem<'_>, leaf: &Leaf, text: &str) -> Option<Finding> {
+    let why = leaf.path.matches(&["metadata", "labels", "*"]).then(|| bad_label(text)).flatten()?;
+    let keys: BTreeSet<&str> = leaf.template.variables().filter_map(Variable::key).collect();
+    let remedy = if keys.is_empty() {
+        "correct the template".to_owned()
+    } else {
+        format!("correct {} on the namespace, or use an annotation", first_few(keys, ", "))
+    };
+    Some(item.item_ref().error(Reason::RenderFailed, &leaf.path, why, remedy))
 }
 
 fn refused(item: &CompiledItem<'_>, path: &FieldPath, template: &Template, error: &EvaluateError) -> Finding {

@@ -5,7 +5,7 @@ use super::*;
 use crate::class::CompiledClass;
 use crate::class::guarded::GuardedKeys;
 use crate::class::policy::Policy;
-use crate::class::render::{Rendered, RenderedObject};
+use crate::class::render::{Fallback, Rendered, RenderedObject, Renderer};
 use crate::class::variables::Variables;
 use crate::testing::{Blue, group, role_binding, scope, verdict};
 
@@ -41,11 +41,25 @@ fn after(item: Value, states: &[(&str, &str, bool)]) -> Rendered {
     states.iter().fold(Rendered::default(), |last, (admins, robots, has_note)| {
         let last = Variables::recorded("blue", "u-1", &last.values, "standard");
         let blue = Blue::annotated([(ADMINS, *admins), (ROBOTS, *robots), (if *has_note { "note" } else { "x" }, "")]);
-        class.render_under(&Policy::default(), &blue.variables(), Some(&last), &scope, &GuardedKeys::default())
+        let steps = Renderer {
+            class: &class,
+            policy: &Policy::default(),
+            kinds: &scope,
+            guarded: &GuardedKeys::default(),
+            today: blue.variables(),
+            keys_in_binding: Some(last),
+            has_recorded_all: &|_, _| true,
+            latest: None,
+        };
+        let (mut rendered, fallbacks) = steps.render(Some(&last));
+        if let Some(Fallback::SubjectsOnly { named, .. }) = fallbacks.into_values().next() {
+            rendered.withheld[0].last = Some(named);
+        }
+        rendered
     })
 }
 
-/// The object that is applied, or else the one that the existing object follows.
+/// The object that is applied, or else the one that the existing object follows or is limited to.
 fn current(rendered: &Rendered) -> &RenderedObject {
     rendered.objects.first().or_else(|| rendered.withheld[0].last.as_ref()).unwrap()
 }

@@ -103,6 +103,10 @@ impl Situation {
             Intent::Leave(namespace, departure) if self.awaited_successor().is_some() => {
                 Intent::Depart(namespace, departure)
             }
+            Intent::Hold(namespace, Reason::ClassInvalid, invalid) => match &self.waiting_switch {
+                Some(switch) => Intent::Hold(namespace, Reason::RenderFailed, switch.message.clone()),
+                None => Intent::Hold(namespace, Reason::ClassInvalid, invalid),
+            },
             intent => intent,
         };
         let Intent::Converge(goal) = &intent else { return intent };

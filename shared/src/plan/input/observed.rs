@@ -15,7 +15,7 @@ use crate::{
         Adoption, BindingStatus, Drift, FieldId, Host, NamespaceClassBinding, NamespaceMetadata, OnDelete, OptOutDelay,
         Revision, v1alpha1::ClassSpec,
     },
-    class::{IncludedKeys, ItemSettings, finding::Finding, rank::Rank, render::gives_access},
+    class::{IncludedKeys, ItemSettings, finding::Finding, rank::Rank},
     config::NamespaceFinalizer,
     identity::{GroupKind, ObjectIdentity},
     names,
@@ -317,14 +317,6 @@ impl Waiting {
     /// Whether it has the kind and the name of this object.
     pub fn is_named(&self, object: &ObjectIdentity) -> bool {
         self.kind.is(&object.group, &object.kind) && self.name.as_ref() == Some(&object.name)
-    }
-
-    /// What its object is updated to, if that may give access. Otherwise a tenant could keep access by removing a label.
-    pub(crate) fn follows(&self) -> Option<&Desired> {
-        if self.reason != Reason::RenderFailed || self.withdrawn {
-            return None;
-        }
-        self.last.as_ref().filter(|last| gives_access(&self.kind.group, &self.kind.kind) || last.is_elsewhere())
     }
 
     /// The failure for the status of the binding.

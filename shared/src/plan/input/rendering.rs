@@ -14,6 +14,7 @@ use crate::{
         rank::Rank,
         render::{Rendered, RenderedObject},
     },
+    identity::ObjectIdentity,
     kinds::Scope,
     names,
     plan::marks::{self, Owner},
@@ -37,6 +38,8 @@ pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rend
         let denied = object.denial(policy);
         let (kind, name, place) = (object.gvk.group_kind(), object.name.clone(), object.scope);
         let gvk = object.gvk.clone();
+        // Its hash shows whether an object that cannot be reached is still right.
+        let unreachable = (place == Scope::Unreachable).then(|| in_namespace(object.clone(), owner.namespace));
         let desired = marked(object, owner);
         let (reason, message) = match (denied, desired) {
             (None, Some(desired)) if Host::of(&desired.identity) == Some(Host::ServiceAccount) => {
@@ -60,7 +63,8 @@ pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rend
             }
             (None, None) => (Reason::KindUnreachable, format!("{} {name}: {UNREACHABLE}", gvk.kind)),
         };
-        all.waiting.push(waits(kind, Some(name), reason, message));
+        let last = unreachable.and_then(|object| marked(object, owner));
+        all.waiting.push(Waiting { last, ..waits(kind, Some(name), reason, message) });
     }
     for mut item in withheld {
         let denial = item.last.as_ref().and_then(|last| last.denial(policy));
@@ -80,12 +84,20 @@ pub fn as_last_applied(rendered: Rendered, owner: &Owner<'_>) -> Vec<Desired> {
     rendered.objects.into_iter().filter_map(|object| marked(object, owner)).collect()
 }
 
+/// The object as it is if its kind is namespaced.
+fn in_namespace(mut object: RenderedObject, home: &str) -> RenderedObject {
+    let namespace = object.manifest["metadata"]["namespace"].as_str().unwrap_or(home).to_owned();
+    object.identity = Some(ObjectIdentity::new(&object.gvk.group_kind(), Some(&namespace), &object.name));
+    object.manifest["metadata"]["namespace"] = namespace.into();
+    object
+}
+
 fn waits(kind: crate::identity::GroupKind, name: Option<String>, reason: Reason, message: String) -> Waiting {
     Waiting { kind, name, reason, message, withdrawn: false, last: None }
 }
 
 /// The object with our marks, or nothing if it is unknown whether its kind is namespaced.
-fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desired> {
+pub(crate) fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desired> {
     let identity = object.identity?;
     let mut manifest = object.manifest;
     if identity.group.is_empty() && identity.kind == "Secret" {

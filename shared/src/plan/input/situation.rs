@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use crate::api::{BindingStatus, FieldId};
 use crate::class::inputs::BadValue;
+use crate::class::render::Fallbacks;
 use crate::class::render::elsewhere::Lists;
 use crate::identity::ObjectIdentity;
-use crate::plan::{Exceptions, Intent, NamespaceState, ObjectRef, Observed, Rendering};
+use crate::plan::{Desired, Exceptions, Intent, NamespaceState, ObjectRef, Observed, Rendering};
 
 /// The observed state of a namespace, and what follows for its recorded objects from the rest of the cluster.
 #[derive(Clone, Debug)]
@@ -47,6 +48,29 @@ pub struct Situation {
     pub(crate) failed_items: Vec<String>,
     /// The keys that do not fit the inputs of the class (class.md C121).
     pub(crate) bad_values: Vec<BadValue>,
+    /// About the items of the class, or else of the revision in `own_access`.
+    pub(crate) items: ItemFacts,
+    pub(crate) waiting_switch: Option<WaitingSwitch>,
+    /// Whether the namespace has the label that enforces a Pod Security level.
+    pub(crate) has_pod_security: bool,
+}
+
+/// What the renderer says about items, beside their [`Rendering`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ItemFacts {
+    pub(crate) fallbacks: Fallbacks<Desired>,
+    /// The objects that give access and whose items fail, as far as their names are known.
+    pub(crate) failed_access: Vec<ObjectRef>,
+    /// The keys of the inputs that each object is made from, for messages.
+    pub(crate) inputs: BTreeMap<ObjectIdentity, String>,
+}
+
+/// A switch to a class whose inputs are not valid yet. The namespace keeps its revision meanwhile (class.md C50, rule 4).
+#[derive(Clone, Debug)]
+pub(crate) struct WaitingSwitch {
+    pub(crate) message: String,
+    /// Whether a guardrail of the new class cannot be rendered.
+    pub(crate) lacks_guardrail: bool,
 }
 
 /// The class that takes over a selected namespace after its class is deleted (class.md C66).
@@ -77,6 +101,9 @@ impl From<Observed> for Situation {
             successor: None,
             failed_items: Vec::new(),
             bad_values: Vec::new(),
+            items: ItemFacts::default(),
+            waiting_switch: None,
+            has_pod_security: false,
         }
     }
 }

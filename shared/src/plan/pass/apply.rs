@@ -7,7 +7,7 @@ use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::role_binding::{is_role_binding, role_of};
 use crate::plan::record::object::{Hashes, ObjectRecord, State};
-use crate::plan::{ClassState, Cluster, Desired, Fate, Intent, ObjectRef, Outcome, Refusal, Repair, Step, Waiting};
+use crate::plan::{ClassState, Cluster, Desired, Fate, Intent, ObjectRef, Outcome, Refusal, Repair, Step};
 use crate::reason::Reason;
 use object::{Applied, Findings};
 
@@ -66,14 +66,20 @@ pub(super) fn objects<'a, C>(pass: &Pass<'a, C>, rank: Rank) -> Vec<&'a Desired>
     let (mut all, following, mut last): (Vec<&Desired>, Vec<&Desired>, Vec<&Desired>) =
         match (intent, &observed.requested) {
             (Intent::Converge(_), Some((_, ClassState::Accepted(_, rendering)))) => {
-                let waiting = rendering.waiting.iter().filter(|item| !item.withdrawn);
-                let last = waiting.clone().filter_map(|item| item.last.as_ref());
-                (rendering.desired.iter().collect(), waiting.filter_map(Waiting::follows).collect(), last.collect())
+                let kept =
+                    rendering.waiting.iter().filter(|item| !item.withdrawn && item.reason != Reason::KindUnreachable);
+                let following = situation.items.updated(rendering).chain(situation.items.limited());
+                (
+                    rendering.desired.iter().collect(),
+                    following.collect(),
+                    kept.filter_map(|item| item.last.as_ref()).collect(),
+                )
             }
             (Intent::Hold(..) | Intent::Depart(..), _) if observed.allows_writes(intent) => {
                 let own = situation.own_access.iter();
-                let following =
-                    own.flat_map(|own| own.desired.iter().chain(own.waiting.iter().filter_map(Waiting::follows)));
+                let following = own.flat_map(|own| {
+                    own.desired.iter().chain(situation.items.updated(own)).chain(situation.items.limited())
+                });
                 (Vec::new(), following.collect(), observed.protected.iter().collect())
             }
             _ => return Vec::new(),
@@ -108,15 +114,14 @@ fn record_success<C>(pass: &mut Pass<'_, C>, desired: &Desired, uid: String, fie
 }
 
 fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal, findings: Findings) {
-    let is_outdated = pass.records.object(&desired.identity).is_some_and(|ObjectRecord { state, .. }| {
-        state.uid().is_some() && state.hashes().is_none_or(|applied| applied.manifest != desired.hash)
-    });
-    let was_refused = !matches!(refusal.reason, Reason::AdmissionChanged | Reason::NotOwned);
-    let gives_access = desired.rank() == Rank::Grant || Rank::is_network_policy(&desired.identity.group_kind());
-    if findings.holders.is_some() || (is_outdated && was_refused && gives_access) {
-        pass.progress.note_remaining_access(&desired.identity, findings.holders, &refusal);
+    let (object, Refusal { reason, mut message }) = (&desired.identity, refusal);
+    pass.holders.extend(findings.holders.map(|holders| (object.clone(), holders)));
+    pass.progress.report.deleted.extend(findings.was_deleted.then(|| object.clone()));
+    if let (Reason::InvalidManifest | Reason::AdmissionDenied, Some(keys)) =
+        (reason, pass.situation.items.inputs.get(object))
+    {
+        message = format!("{message}; its item reads {keys}");
     }
-    let Refusal { reason, message } = refusal;
     if let Some(state) = pass.records.object_mut(&desired.identity).map(|record| &mut record.state) {
         let has_uid = state.uid().is_some();
         // The object is ours. Each retry looks whether admission still changes it. One from a backup needs its UID, or its removal

@@ -1,6 +1,7 @@
 //! Writes the binding: ahead of the changes that need a record, and at the end.
 
 use super::{Pass, Stop};
+use crate::plan::access::remaining;
 use crate::plan::status::binding::{self as status, End};
 use crate::plan::{Cluster, Intent, NamespaceState, Outcome, Step};
 
@@ -33,7 +34,8 @@ pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<()
     if is_over {
         return delete(pass).await;
     }
-    let end = End { progress, records: &pass.records, is_switching: pass.has_label_of_other_class() };
+    let remaining_access = &remaining::decide(&pass.outcome());
+    let end = End { progress, records: &pass.records, remaining_access, is_switching: pass.has_label_of_other_class() };
     let step = match (status::settled(observed, end), progress.binding.as_deref()) {
         (None, _) => return Ok(()),
         (Some(result), Some(stored)) if result == *stored || status::only_repeats(stored, &result) => return Ok(()),

@@ -4,11 +4,10 @@ use serde_json::Value;
 
 use super::look::read_one;
 use super::{Pass, Stop};
-use crate::api::LostElement;
 use crate::identity::ObjectIdentity;
 use crate::plan::record::object::ObjectRecord;
 use crate::plan::record::rules::Obstacles;
-use crate::plan::{Cluster, Failure, Fate, Intent, Refusal};
+use crate::plan::{Cluster, Fate};
 use crate::reason::Reason;
 
 /// Keeps the objects whose successors could not be created: one with the same name in another target, or one of the same kind in
@@ -36,7 +35,7 @@ pub(super) fn keep_if_successor_failed<C>(pass: &mut Pass<'_, C>) {
     }
 }
 
-/// Reads the objects whose lists have lost elements, and reports those that still have them. A successful apply proves nothing, because
+/// Reads the objects whose lists have lost elements, and forgets the elements that are gone. A successful apply proves nothing, because
 /// under `drift: Ignore` it leaves out the lists that others have changed.
 pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let situation = pass.situation;
@@ -52,7 +51,6 @@ pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Re
         let live = match read_one(pass, record.reference()).await? {
             Ok(live) => live.map(|live| live.whole).unwrap_or_default(),
             Err(refusal) => {
-                pass.progress.note_remaining_access(identity, None, &refusal);
                 pass.fail(Some(identity), refusal.reason, refusal.message);
                 continue;
             }
@@ -64,35 +62,13 @@ pub(super) async fn check_lost_elements(pass: &mut Pass<'_, impl Cluster>) -> Re
         let wanted = rendered.map(|desired| &*desired.manifest).or(lists).unwrap_or(&Value::Null);
         let remaining: Vec<_> =
             record.extras.lost.iter().filter(|element| element.remains(&live, wanted)).cloned().collect();
-        if !remaining.is_empty() {
-            report(pass, &record, &remaining);
+        if !remaining.is_empty() && !pass.outcome().explains(&record) {
+            let message = "another client has changed a list, so the class cannot remove an element from it";
+            pass.fail(Some(identity), Reason::ApplyConflict, message.to_owned());
         }
         if let Some(record) = pass.records.object_mut(identity) {
             record.extras.lost = remaining;
         }
     }
     Ok(())
-}
-
-fn report<C>(pass: &mut Pass<'_, C>, record: &ObjectRecord, remaining: &[LostElement]) {
-    let object = &record.identity;
-    let of_object = pass.progress.report.failures.iter().find(|failure| failure.object.as_ref() == Some(object));
-    let of_item =
-        pass.situation.access(pass.intent()).and_then(|class| class.waiting.iter().find(|item| item.may_give(object)));
-    let why = match (of_object, of_item, pass.intent()) {
-        (Some(Failure { reason, message, .. }), ..) | (None, None, Intent::Hold(_, reason, message)) => {
-            Refusal { reason: *reason, message: message.clone() }
-        }
-        (None, Some(item), _) => Refusal { reason: item.reason, message: item.message.clone() },
-        (None, None, _) if record.lifecycle.is_stale => Refusal {
-            reason: Reason::ApplyFailed,
-            message: format!("it is kept, because {}", record.lifecycle.decision.reason()),
-        },
-        (None, None, _) => {
-            let message = "another client has changed a list, so the class cannot remove an element from it".to_owned();
-            pass.fail(Some(object), Reason::ApplyConflict, message.clone());
-            Refusal { reason: Reason::ApplyConflict, message }
-        }
-    };
-    pass.progress.note_remaining_elements(object, remaining, &why);
 }

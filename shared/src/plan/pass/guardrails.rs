@@ -1,12 +1,15 @@
-//! Whether the guardrails of a namespace work. Three things wait for that: the removal of old guardrails, the first grants of some
-//! namespaces, and the label that admits pods.
+//! Whether the guardrails of a namespace work. Three things wait for that: the removal of old guardrails, the first grants, and
+//! the label that admits pods.
 
 use super::look::{is_quota, read_one};
 use super::{Pass, Stop, apply};
+use crate::api::Adoption;
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
+use crate::plan::access::first;
+use crate::plan::input::exceptions::{names_object, released};
 use crate::plan::record::rules::Obstacles;
-use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Ownership, Refusal, Waiting};
+use crate::plan::{Cluster, Desired, Failure, LiveObject, ObjectRef, Ownership, Waiting};
 use crate::reason::Reason;
 
 /// What a pass knows about the guardrails.
@@ -37,65 +40,42 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
         pass.meet(Obstacles { guardrail_failed, ..pass.obstacles.clone() });
         pass.records.set_removal_begun(true);
     }
-    note_kept_policies(pass);
 }
 
-/// An old network policy that a failure keeps follows no key. So it can allow traffic that the keys no longer do (class.md C50, C121).
-fn note_kept_policies<C>(pass: &mut Pass<'_, C>) {
-    let situation = pass.situation;
-    let waiting = pass.intent().rendering().map_or(&[][..], |rendering| &rendering.waiting);
-    // The next pass knows only the new keys.
-    let was_reported = situation.observed.status().is_some_and(|status| status.remaining_access().is_some());
-    let why = match (situation.bad_values.first(), waiting.first(), pass.progress.report.failures.first()) {
-        (Some(bad), ..) => Refusal { reason: Reason::RenderFailed, message: bad.to_string() },
-        (_, Some(Waiting { reason, message, .. }), _) | (.., Some(Failure { reason, message, .. }))
-            if situation.has_changed_keys || was_reported =>
-        {
-            Refusal { reason: *reason, message: message.clone() }
-        }
-        _ => return,
-    };
-    let is_unserved = |object| waiting.iter().any(|item| item.reason == Reason::KindNotFound && item.is_named(object));
-    let kept = pass.records.objects.iter().filter(|object| {
-        object.state.was_created()
-            && Rank::is_network_policy(&object.identity.group_kind())
-            && (object.lifecycle.decision.is_held_back() || is_unserved(&object.identity))
-    });
-    for object in kept.collect::<Vec<_>>() {
-        pass.progress.note_remaining_access(&object.identity, None, &why);
-    }
-}
-
-/// Whether grants may be applied. The first grants wait for valid inputs (class.md C121), and in some namespaces until the guardrails
-/// work (C79).
+/// Whether grants may be applied. The first grants wait for valid inputs and for the guardrails (class.md C50), and in some namespaces
+/// until these work (C79).
 pub(super) async fn allow_access(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, Stop> {
-    let has_bad_values = !pass.situation.bad_values.is_empty();
-    let is_first_access = (pass.situation.guardrails_first || has_bad_values)
-        && pass.intent().rendering().is_some()
-        && !apply::objects(pass, Rank::Grant).is_empty()
-        && !pass.records.objects.iter().any(|object| object.rank() == Rank::Grant && object.state.uid().is_some());
-    let until = if is_first_access && has_bad_values && !has_unconfirmed_grant(pass).await? {
-        "all inputs are valid"
-    } else if is_first_access && pass.situation.guardrails_first && !work(pass).await? {
-        "the guardrails work"
-    } else {
+    let has_grant = pass.records.objects.iter().any(|it| it.rank() == Rank::Grant && it.state.uid().is_some());
+    let Some(class) = pass.intent().rendering().filter(|_| !has_grant) else { return Ok(true) };
+    if apply::objects(pass, Rank::Grant).is_empty() {
         return Ok(true);
-    };
+    }
+    let mut until = first::awaited(pass.situation, class, &pass.records, &pass.progress.report.failures);
+    if until.is_none() && pass.situation.guardrails_first && !work(pass).await? {
+        until = Some("the guardrails work".to_owned());
+    }
+    let Some(until) = until else { return Ok(true) };
+    if has_unconfirmed_grant(pass).await? {
+        return Ok(true);
+    }
     pass.fail(None, Reason::Applying, format!("roles and role bindings wait until {until}"));
     Ok(false)
 }
 
-/// Whether the namespace has a grant whose UID the binding lacks: after a crash or a restore, or while the grant is created again.
-/// Waiting would keep a removed group in it, or lock the team out.
+/// Whether the namespace has a grant whose UID the binding lacks: after a crash or a restore, while the grant is created again, or before
+/// it is adopted. Waiting would keep a removed group in it, or lock the team out.
 async fn has_unconfirmed_grant(pass: &mut Pass<'_, impl Cluster>) -> Result<bool, Stop> {
+    let observed = &pass.situation.observed;
     let grants: Vec<_> = pass.records.objects.iter().filter(|object| object.rank() == Rank::Grant).cloned().collect();
     for grant in grants {
         if grant.extras.awaits_role || grant.state.hashes().is_some() {
             return Ok(true);
         }
-        if let Ok(Some(live)) = read_one(pass, grant.reference()).await?
-            && live.ownership(&grant.identity, &pass.situation.observed.name, "") == Ownership::Ours
-        {
+        let Ok(Some(live)) = read_one(pass, grant.reference()).await? else { continue };
+        let mut desired = pass.intent().rendering().into_iter().flat_map(|class| &class.desired);
+        let is_taken = desired.any(|it| it.identity == grant.identity && it.settings.adoption == Adoption::Adopt)
+            || released(observed.status()).any(|entry| names_object(entry, &grant.identity));
+        if is_taken || live.ownership(&grant.identity, &observed.name, "") == Ownership::Ours {
             return Ok(true);
         }
     }

@@ -2,9 +2,6 @@
 
 use super::{Pass, Stop};
 use crate::api::Host;
-use crate::class::rank::Rank;
-use crate::class::render::has_undecided_role;
-use crate::class::rights::RBAC_GROUP;
 use crate::identity::ObjectIdentity;
 use crate::plan::live::host;
 use crate::plan::live::role_binding::is_role_binding;
@@ -27,47 +24,30 @@ pub(super) async fn read(pass: &mut Pass<'_, impl Cluster>) -> Result<Found, Sto
     let hosts: Vec<_> =
         Host::ALL.into_iter().filter(is_needed).map(|host| host::object(host, &observed.name)).collect();
     let (unrecorded, mut found) = (unrecorded(situation, intent), Found::new());
-    for object in hosts.iter().chain(&unrecorded).chain(&unconfirmed(observed, intent)) {
+    let lost = of_lost_binding(situation, intent);
+    for object in hosts.iter().chain(&unrecorded).chain(&unconfirmed(observed, intent)).chain(lost.iter().copied()) {
         found.insert(object.identity.clone(), read_one(pass, object.clone()).await?);
     }
-    for ObjectRef { identity, .. } in &unrecorded {
-        if matches!(&found[identity], Ok(Some(live)) if live.ownership(identity, &observed.name, "") == Ownership::Ours)
-        {
-            let message =
-                "it has the operator's marks, but is not in the class; it is kept, because it may be restored data";
-            if Rank::of(&identity.group, &identity.kind) == Rank::Grant {
-                let why = Refusal { reason: Reason::Unrecorded, message: message.to_owned() };
-                pass.progress.note_remaining_access(identity, None, &why);
-            }
-            pass.fail(Some(identity), Reason::Unrecorded, message.to_owned());
-        }
+    let is_ours = |ObjectRef { identity, .. }: &ObjectRef| matches!(&found[identity], Ok(Some(live)) if live.ownership(identity, &observed.name, "") == Ownership::Ours);
+    for object in unrecorded.iter().filter(|object| is_ours(object)) {
+        let message =
+            "it has the operator's marks, but is not in the class; it is kept, because it may be restored data";
+        pass.fail(Some(&object.identity), Reason::Unrecorded, message.to_owned());
     }
-    note_lost_binding(pass).await?;
-    note_stuck_access(pass);
+    pass.progress.report.lost |= observed.binding.is_none() && lost.into_iter().any(is_ours);
     pass.progress.report.failures.extend(known_problems(situation, pass.intent()));
     Ok(found)
 }
 
-/// A pass usually learns that the binding was lost when it applies an object that exists (class.md C45). A bad value can fail every
-/// item, and the grants would then stay unnoticed.
-async fn note_lost_binding(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
-    let Situation { observed, bad_values, .. } = pass.situation;
-    if observed.binding.is_some() || bad_values.is_empty() {
-        return Ok(());
-    }
-    let failed = pass.intent().rendering().into_iter().flat_map(|class| &class.waiting);
-    let failed = failed.filter(|item| item.kind.is(RBAC_GROUP, "RoleBinding"));
-    let grants: Vec<_> = failed
-        .filter_map(|item| Some(ObjectIdentity::new(&item.kind, Some(&observed.name), item.name.as_ref()?)))
-        .collect();
-    for identity in grants {
-        if let Ok(Some(live)) =
-            read_one(pass, ObjectRef { identity: identity.clone(), version: "v1".to_owned() }).await?
-        {
-            pass.progress.report.lost |= live.ownership(&identity, &observed.name, "") == Ownership::Ours;
-        }
-    }
-    Ok(())
+/// The objects of failed items that may exist although the binding lacks them (class.md C45). A pass usually finds an object when it
+/// applies it. These are not applied, so the access that they give would stay unnoticed.
+fn of_lost_binding<'s>(situation: &'s Situation, intent: &Intent) -> Vec<&'s ObjectRef> {
+    let is_lost = |object: &&ObjectRef| {
+        !situation.exceptions.covers_object(&object.identity)
+            && (situation.observed.binding.is_none()
+                || situation.unrecorded.iter().any(|it| it.identity == object.identity))
+    };
+    situation.items.failed_access.iter().filter(|_| intent.rendering().is_some()).filter(is_lost).collect()
 }
 
 /// The objects that an interrupted pass may have created, and that the class no longer has. Those that exist count for the pace
@@ -77,31 +57,6 @@ fn unconfirmed(observed: &Observed, intent: &Intent) -> Vec<ObjectRef> {
     let inventory = observed.status().into_iter().flat_map(|status| &status.inventory);
     let records = inventory.filter(|entry| !entry.was_created()).map(ObjectRecord::read);
     records.filter(|record| !class.has(&record.identity)).map(|record| record.reference()).collect()
-}
-
-/// Reports the network policies that exist and cannot be rendered, so that they no longer follow their lists (class.md C50). A bad
-/// value can leave a grant in that state too (C121).
-fn note_stuck_access<C>(pass: &mut Pass<'_, C>) {
-    let situation = pass.situation;
-    let Some(access) = situation.access(pass.intent()).filter(|access| !access.waiting.is_empty()) else { return };
-    let mut stuck = Vec::new();
-    for entry in
-        situation.observed.status().into_iter().flat_map(|status| &status.inventory).filter(|entry| entry.has_uid())
-    {
-        let record = ObjectRecord::read(entry);
-        let is_kept_grant =
-            record.rank() == Rank::Grant && !situation.bad_values.is_empty() && !access.no_longer_gives(&record);
-        let items = || access.waiting.iter().filter(|item| item.is_named(&record.identity));
-        if (is_kept_grant || Rank::is_network_policy(&entry.group_kind()))
-            && items().all(|item| item.follows().is_none_or(|object| has_undecided_role(&object.manifest)))
-            && let Some(item) = items().find(|item| item.reason == Reason::RenderFailed)
-        {
-            stuck.push((entry.identity(), Refusal { reason: item.reason, message: item.message.clone() }));
-        }
-    }
-    for (object, why) in stuck {
-        pass.progress.note_remaining_access(&object, None, &why);
-    }
 }
 
 /// Whether only the namespace's field managers can tell a restored label `nsclass.io/protected` from a lost binding.

@@ -51,6 +51,11 @@ pub(super) async fn remove_unearned_label(pass: &mut Pass<'_, impl Cluster>, fou
     let is_unearned = match pass.intent() {
         Intent::Renew(_) => true,
         Intent::Hold(_, Reason::ClassInvalid | Reason::InventoryTooLarge, _) if observed.is_switching() => true,
+        Intent::Hold(_, Reason::RenderFailed, _)
+            if pass.situation.waiting_switch.iter().any(|it| it.lacks_guardrail) =>
+        {
+            true
+        }
         intent => label_is_in_doubt(observed, intent) && is_from_others(),
     };
     if is_unearned { set_label(pass, false).await } else { Ok(()) }

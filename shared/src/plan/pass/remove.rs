@@ -5,10 +5,10 @@ use serde_json::Value;
 
 use super::{Pass, Stop};
 use crate::class::rank::Rank;
+use crate::plan::access::condition::Holders;
 use crate::plan::live::role_binding::{is_role_binding, subjects};
 use crate::plan::record::object::ObjectRecord;
 use crate::plan::record::rules::Obstacles;
-use crate::plan::status::access::Holders;
 use crate::plan::{Cluster, Fate, LiveObject, Outcome, Ownership, Refusal, Step};
 use crate::reason::Reason;
 
@@ -58,9 +58,7 @@ async fn remove(pass: &mut Pass<'_, impl Cluster>, record: &ObjectRecord) -> Res
     if let Err(refusal) = remove_live(pass, record, &mut is_deleted, &mut holders).await? {
         // One that only waits for finalizers is empty by now.
         let still_grants = record.is_grant_to_delete() && refusal.reason != Reason::DeleteBlocked;
-        if still_grants {
-            pass.progress.note_remaining_access(identity, holders, &refusal);
-        }
+        pass.holders.extend(holders.map(|holders| (identity.clone(), holders)));
         pass.fail(Some(identity), refusal.reason, refusal.message);
         return Ok(still_grants);
     }

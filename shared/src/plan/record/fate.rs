@@ -22,6 +22,22 @@ pub enum Fate {
 pub struct Decision {
     pub(super) fate: Fate,
     pub(super) reason: &'static str,
+    pub(super) awaited: Option<Awaited>,
+}
+
+/// What something that has left its class is kept for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Awaited {
+    KnownKinds,
+    NewGuardrails,
+    NewObject,
+}
+
+impl Awaited {
+    /// The decision to keep it until then.
+    pub(super) const fn because(self, reason: &'static str) -> Decision {
+        Decision { fate: Fate::Keep, reason, awaited: Some(self) }
+    }
 }
 
 impl Decision {
@@ -34,9 +50,18 @@ impl Decision {
     pub fn reason(self) -> &'static str {
         self.reason
     }
+
+    /// Whether it has left its class, and stays only until something else can be applied.
+    pub fn is_held_back(self) -> bool {
+        self.awaited.is_some()
+    }
 }
 
 impl Fate {
+    pub(super) const fn because(self, reason: &'static str) -> Decision {
+        Decision { fate: self, reason, awaited: None }
+    }
+
     /// Whether the pass takes it out of the binding.
     pub fn leaves(self) -> bool {
         matches!(self, Self::Release | Self::DeleteNow | Self::DeleteInTurn)

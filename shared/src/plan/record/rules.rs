@@ -4,11 +4,12 @@
 //! which checks just before a deletion that the object still has our marks and the recorded UID.
 //!
 //! One deletion is not decided here, because the class still has the object: `pass/apply/object.rs` replaces an object in which
-//! an immutable field must change. For a role binding, `access.rs` decides that.
+//! an immutable field must change. For a role binding, `access/table.rs` decides that.
 
 use wildmatch::WildMatch;
 
 use super::Records;
+use super::fate::Awaited::{KnownKinds, NewGuardrails, NewObject};
 use super::fate::{Decision, Fate};
 use super::field::FieldRecord;
 use super::lifecycle::Lifecycle;
@@ -20,40 +21,38 @@ use crate::plan::{Intent, Rendering, Situation, Waiting};
 use crate::text::first_few;
 use Fate::{DeleteInTurn, DeleteNow, Keep, Release, Wait};
 
-/// A condition, the fate if it holds, and the reason for people.
-type Rule = (fn(&Case<'_>) -> bool, Fate, &'static str);
+/// A condition, and the decision if it holds.
+type Rule = (fn(&Case<'_>) -> bool, Decision);
 
 /// The first rule that applies decides. So only what stands below `waits_for_turn` can wait.
 const RULES: &[Rule] = &[
-    (goes_with_its_namespace, Keep, "Kubernetes deletes it with its namespace"),
-    (writes_are_stopped, Keep, "the operator writes nothing in this namespace now"),
-    (is_exception, Release, "it is an exception"),
-    (is_withdrawn_but_orphaned, Release, "the namespace no longer asks for this access, and its item says Orphan"),
-    (is_withdrawn, DeleteNow, "the namespace no longer asks for this access"),
-    (waits_to_leave, Keep, "the namespace is leaving its class, and the time for that has not come"),
-    (class_is_not_applied, Keep, "no class can be applied now"),
-    (is_in_class, Keep, "its class has it"),
-    (item_cannot_be_applied, Keep, "it may belong to an item that cannot be applied now"),
-    (successor_is_unknown, Keep, UNKNOWN_KIND),
-    (is_default_account, Release, "the service account default is never deleted"),
-    (is_not_replaced_yet, Keep, NEW_OBJECT),
-    (waits_for_turn, Wait, "many namespaces are losing objects, and this one waits for its turn"),
-    (replacement_is_missing, Keep, NEW_GUARDRAILS),
-    (is_grant_of_deleted_namespace, DeleteNow, "its namespace is deleted"),
-    (was_found, Release, "it was there before its class"),
-    (is_orphaned_volume_claim, Release, "it holds data, and its item has no nsclass.io/on-delete: Delete"),
-    (is_orphaned, Release, "onDelete: Orphan applies to it, or a class copies it"),
-    (namespace_is_deleted, DeleteNow, "its namespace is deleted"),
-    (guards_remaining_access, Keep, "guardrails stay until the old grants are gone"),
-    (class_is_deleted, DeleteInTurn, "its class is deleted"),
-    (namespace_leaves_class, DeleteInTurn, "the namespace has no class any more"),
-    (|_| true, DeleteInTurn, "the class of the namespace does not have it"),
+    (goes_with_its_namespace, Keep.because("Kubernetes deletes it with its namespace")),
+    (writes_are_stopped, Keep.because("the operator writes nothing in this namespace now")),
+    (is_exception, Release.because("it is an exception")),
+    (
+        is_withdrawn_but_orphaned,
+        Release.because("the namespace no longer asks for this access, and its item says Orphan"),
+    ),
+    (is_withdrawn, DeleteNow.because("the namespace no longer asks for this access")),
+    (waits_to_leave, Keep.because("the namespace is leaving its class, and the time for that has not come")),
+    (class_is_not_applied, Keep.because("no class can be applied now")),
+    (is_in_class, Keep.because("its class has it")),
+    (item_cannot_be_applied, Keep.because("it may belong to an item that cannot be applied now")),
+    (successor_is_unknown, KnownKinds.because("it may be replaced by an item of an unknown kind")),
+    (is_default_account, Release.because("the service account default is never deleted")),
+    (is_not_replaced_yet, NewObject.because("the object that may replace it could not be created")),
+    (waits_for_turn, Wait.because("many namespaces are losing objects, and this one waits for its turn")),
+    (replacement_is_missing, NewGuardrails.because("old guardrails stay until the new ones are applied")),
+    (is_grant_of_deleted_namespace, DeleteNow.because("its namespace is deleted")),
+    (was_found, Release.because("it was there before its class")),
+    (is_orphaned_volume_claim, Release.because("it holds data, and its item has no nsclass.io/on-delete: Delete")),
+    (is_orphaned, Release.because("onDelete: Orphan applies to it, or a class copies it")),
+    (namespace_is_deleted, DeleteNow.because("its namespace is deleted")),
+    (guards_remaining_access, Keep.because("guardrails stay until the old grants are gone")),
+    (class_is_deleted, DeleteInTurn.because("its class is deleted")),
+    (namespace_leaves_class, DeleteInTurn.because("the namespace has no class any more")),
+    (|_| true, DeleteInTurn.because("the class of the namespace does not have it")),
 ];
-
-/// The reasons for which the binding names what it keeps.
-pub(super) const UNKNOWN_KIND: &str = "it may be replaced by an item of an unknown kind";
-const NEW_OBJECT: &str = "the object that may replace it could not be created";
-const NEW_GUARDRAILS: &str = "old guardrails stay until the new ones are applied";
 
 /// What a pass finds out on its way that holds removals back. It decides all fates again when one of these changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -74,7 +73,7 @@ impl Records {
         let decide = |record: Recorded<'_>| {
             let case = Case { record, situation, intent, obstacles };
             let rule = RULES.iter().find(|(applies, ..)| applies(&case));
-            rule.map_or_else(Decision::default, |&(_, fate, reason)| Decision { fate, reason })
+            rule.map_or_else(Decision::default, |(_, decision)| *decision)
         };
         for object in &mut self.objects {
             object.lifecycle.decision = decide(Recorded::Object(object));
@@ -86,29 +85,22 @@ impl Records {
 
     /// What stays although the class does not have it, in phrases for the binding.
     pub(crate) fn kept(&self) -> Vec<String> {
-        let phrase = |(reason, words)| {
-            let objects = self.objects.iter().filter(|it| it.lifecycle.decision.reason == reason);
-            let fields = self.fields.iter().filter(|it| it.lifecycle.decision.reason == reason);
+        let phrase = |(awaited, words)| {
+            let objects = self.objects.iter().filter(|it| it.lifecycle.decision.awaited == Some(awaited));
+            let fields = self.fields.iter().filter(|it| it.lifecycle.decision.awaited == Some(awaited));
             let names: Vec<String> =
                 objects.map(|it| it.identity.readable()).chain(fields.map(FieldRecord::readable)).collect();
             (!names.is_empty()).then(|| format!("{words}: {}", first_few(names, ", ")))
         };
         let announced = [
-            (UNKNOWN_KIND, "kept until all kinds of the class are known, or until you run nsclass allow-removals"),
-            (NEW_GUARDRAILS, "old guardrails are kept until the new ones are applied"),
+            (KnownKinds, "kept until all kinds of the class are known, or until you run nsclass allow-removals"),
+            (NewGuardrails, "old guardrails are kept until the new ones are applied"),
             (
-                NEW_OBJECT,
+                NewObject,
                 "kept, and following no key, until the new object is applied or you run nsclass allow-removals",
             ),
         ];
         announced.into_iter().filter_map(phrase).collect()
-    }
-}
-
-impl Decision {
-    /// Whether it has left its class, and stays only until something else can be applied.
-    pub fn is_held_back(self) -> bool {
-        [UNKNOWN_KIND, NEW_GUARDRAILS, NEW_OBJECT].contains(&self.reason)
     }
 }
 
@@ -152,7 +144,7 @@ fn is_withdrawn_but_orphaned(case: &Case<'_>) -> bool {
     is_withdrawn(case) && is_orphaned(case)
 }
 
-/// `access.rs` says when a grant is.
+/// `access/table.rs` decides whether a grant is withdrawn.
 fn is_withdrawn(case: &Case<'_>) -> bool {
     matches!(case.record, Recorded::Object(object) if object.is_withdrawn)
 }
@@ -238,7 +230,7 @@ pub(crate) enum Recorded<'a> {
 impl<'a> Recorded<'a> {
     /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the class.
     ///
-    /// `access.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation; else `Orphan` for what is
+    /// `access/table.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation; else `Orphan` for what is
     /// [spared](crate::plan::Situation::spared); else the annotation of the item, or what the class said when the object left it.
     pub(crate) fn on_delete(self, of_class: OnDelete) -> OnDelete {
         match self.lifecycle().retention.rule() {
@@ -298,7 +290,7 @@ impl Rendering {
 }
 
 /// Whether an unknown kind can be that of a grant with a typo.
-pub(super) fn resembles(kind: &GroupKind, grant: &ObjectIdentity) -> bool {
+pub(crate) fn resembles(kind: &GroupKind, grant: &ObjectIdentity) -> bool {
     kind.group == grant.group || kind.kind.eq_ignore_ascii_case(&grant.kind)
 }
 
@@ -316,7 +308,7 @@ mod tests {
 
     #[test]
     fn a_rule_that_deletes_in_turn_stands_below_the_one_that_waits() {
-        let first = |fate| RULES.iter().position(|rule| rule.1 == fate).unwrap();
+        let first = |fate| RULES.iter().position(|rule| rule.1.fate == fate).unwrap();
         assert!(first(Wait) < first(DeleteInTurn));
     }
 }

@@ -1,14 +1,14 @@
 //! Brings the records up to date before a pass sends its first write.
 
 use super::Records;
-use super::access::{Access, Case};
 use super::compare::{self, Found, Hosts};
-use super::fate::Fate;
+use super::fate::{Awaited, Fate};
 use super::lifecycle::{Lifecycle, Removal, Retention};
 use super::object::{ObjectRecord, State};
-use super::rules::{Obstacles, Recorded, UNKNOWN_KIND};
+use super::rules::{Obstacles, Recorded};
 use crate::api::{Host, OnDelete};
 use crate::class::rank::Rank;
+use crate::identity::ObjectIdentity;
 use crate::plan::{Convergence, Intent, Observed, Ownership, Situation};
 use crate::reason::Reason;
 
@@ -18,7 +18,7 @@ impl Records {
         let observed = &situation.observed;
         let mut records = Self::read(observed, intent);
         records.forget_deleted_namespace(intent);
-        records.note_found(found, &observed.name);
+        records.note_found(found, situation);
         let hosts = compare::with_hosts(&mut records.fields, observed, intent, found);
         records.note_exceptions(situation, intent);
         if !matches!(intent, Intent::Rebuild(..)) {
@@ -47,7 +47,7 @@ impl Records {
     /// Lets a removal wait that has become large through a failure.
     pub(crate) fn wait_after_all(&mut self, situation: &Situation, intent: &Intent, obstacles: &Obstacles) {
         for object in self.objects.iter_mut().filter(|object| object.lifecycle.fate() == Fate::DeleteInTurn) {
-            object.is_withdrawn |= Case::Delayed(object).decide() == Access::Hurry;
+            object.note_delay();
         }
         self.set_removal_begun(false);
         self.decide(situation, intent, obstacles);
@@ -62,7 +62,10 @@ impl Records {
         // If the namespace returns to its class, only the old values show which of the grants that it kept are withdrawn.
         let keeps_all = matches!(intent, Intent::Depart(_, departure) if departure.on_delete == OnDelete::Orphan);
         if keeps_all
-            || self.objects.iter().any(|it| it.leaves_as_it_is(situation, intent) && access.no_longer_gives(it))
+            || self
+                .objects
+                .iter()
+                .any(|it| it.leaves_as_it_is(situation, intent) && access.no_longer_gives(it, &situation.items))
         {
             return;
         }
@@ -86,13 +89,21 @@ impl Records {
         }
     }
 
-    /// Records the UIDs of the objects that an interrupted pass has created.
-    fn note_found(&mut self, found: &Found, home: &str) {
+    /// Records the objects of ours that were found: those that an interrupted pass has created, and those of a lost binding.
+    fn note_found(&mut self, found: &Found, situation: &Situation) {
+        let home = &situation.observed.name;
+        let state_of = |object: &ObjectIdentity| match found.get(object) {
+            Some(Ok(Some(live))) if live.ownership(object, home, "") == Ownership::Ours => {
+                Some(State::Unverified { uid: live.uid.clone() })
+            }
+            _ => None,
+        };
         for object in self.objects.iter_mut().filter(|object| object.state == State::Reserved) {
-            if let Some(Ok(Some(live))) = found.get(&object.identity)
-                && live.ownership(&object.identity, home, "") == Ownership::Ours
-            {
-                object.state = State::Unverified { uid: live.uid.clone() };
+            object.state = state_of(&object.identity).unwrap_or(State::Reserved);
+        }
+        for object in &situation.items.failed_access {
+            if let (None, Some(state)) = (self.object(&object.identity), state_of(&object.identity)) {
+                self.objects.push(ObjectRecord { state, ..ObjectRecord::new(object, home) });
             }
         }
     }
@@ -181,9 +192,9 @@ impl Records {
                 lifecycle.removal = Removal::Waiting(bound.to_owned());
             }
         };
-        // What stays for an item that cannot be applied is not the new class's yet, so `Orphan` of the old one still holds.
+        // An object that is kept for a failed item still follows `Orphan` of the old class.
         let inherits_orphan = |it: &Lifecycle| goal.departing == OnDelete::Orphan && it.retention.rule().is_none();
-        let has_left = |it: &Lifecycle| it.fate() != Fate::Keep || it.decision.reason == UNKNOWN_KIND;
+        let has_left = |it: &Lifecycle| it.fate() != Fate::Keep || it.decision.awaited == Some(Awaited::KnownKinds);
         let is_decided = |it: &Lifecycle| it.is_stale && (has_left(it) || inherits_orphan(it));
         for object in self.objects.iter_mut().filter(|it| is_decided(&it.lifecycle) && !it.lifecycle.is_exception) {
             let rule = Recorded::Object(object).on_delete(goal.departing);

@@ -2,11 +2,12 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::{access, report, set, waiting};
+use super::{report, set, waiting};
 use crate::api::conditions::{ACCESS_REMAINS, IN_SCOPE, READY};
 use crate::api::{
     Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, Revision, get_condition,
 };
+use crate::plan::access::condition::{self, Remaining};
 use crate::plan::input::intent::departure;
 use crate::plan::record::Records;
 use crate::plan::{Convergence, Departure, Failure, Intent, NamespaceState, Observed, Progress, Successor};
@@ -60,6 +61,7 @@ pub(crate) fn with_records(
 pub(crate) struct End<'a> {
     pub(crate) progress: &'a Progress,
     pub(crate) records: &'a Records,
+    pub(crate) remaining_access: &'a [Remaining],
     /// Whether the namespace still has the label `nsclass.io/protected` for the guardrails of another class.
     pub(crate) is_switching: bool,
 }
@@ -86,7 +88,7 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     note_intent(status, observed, end.progress);
     note_ready(status, &binding.spec.class_name, observed, end);
     note_scope(observed, status);
-    access::note(status, observed, end.progress);
+    note_access(status, observed, end);
     waiting::note(&mut binding, end.records, *turn, observed.now);
     Some(binding)
 }
@@ -105,7 +107,7 @@ fn given_up(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceCla
     // The objects are no longer checked.
     set(status, READY, None, Reason::OutOfScope.as_str(), message, observed.now);
     waiting::clear(status);
-    access::clear(status);
+    status.conditions.retain(|condition| condition.type_ != ACCESS_REMAINS);
     binding
 }
 
@@ -115,6 +117,23 @@ fn adopted(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceClas
     binding.spec.instance.clone_from(&observed.instance);
     note_scope(observed, binding.status.get_or_insert_default());
     binding
+}
+
+/// `AccessRemains` stays as it is while the pass may not write, because that ends no access.
+fn note_access(status: &mut BindingStatus, observed: &Observed, End { progress, remaining_access, .. }: End<'_>) {
+    let intent = &progress.intent;
+    if let Some(first) = remaining_access.first() {
+        set(
+            status,
+            ACCESS_REMAINS,
+            Some(true),
+            first.reason.as_str(),
+            condition::message(remaining_access),
+            observed.now,
+        );
+    } else if observed.allows_writes(intent) || matches!(intent, Intent::Terminate(_) | Intent::Renew(_)) {
+        status.conditions.retain(|condition| condition.type_ != ACCESS_REMAINS);
+    }
 }
 
 fn note_scope(observed: &Observed, status: &mut BindingStatus) {

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use super::access::Remaining;
 use crate::api::{BindingStatus, NamespaceClassBinding};
 use crate::identity::ObjectIdentity;
 use crate::plan::record::Records;
@@ -26,7 +25,6 @@ pub struct Progress {
     pub(crate) has_deleted: bool,
     /// The class that the objects of a deleted one wait for.
     pub(crate) successor: Option<Successor>,
-    pub(super) remaining_access: Vec<Remaining>,
     now: Timestamp,
     is_aborted: bool,
     decisions: BTreeMap<ObjectIdentity, Decision>,
@@ -54,7 +52,6 @@ impl Progress {
             has_deleted: false,
             successor: situation.awaited_successor().cloned(),
             now: situation.observed.now,
-            remaining_access: Vec::new(),
             is_aborted: false,
             decisions: BTreeMap::new(),
         }

@@ -192,7 +192,7 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
     let has_quota =
         after.object(Item::Quota).is_some_and(|quota| quota["spec"]["hard"] == json!({ "pods": pods, "cpu": cpu }));
     let follows_list = after.subjects(Item::Grant) == admins;
-    // The limit of C121: if it is not known which item gave the grant, groups only leave.
+    // While its item reads a bad value, groups only leave (C50).
     let is_named = |group: &str| admins.as_ref().is_some_and(|admins| admins.contains(group));
     let [had, has] = [before, after].map(|world| world.subjects(Item::Grant).unwrap_or_default());
     let is_reduced =
@@ -261,15 +261,15 @@ fn c121_a_bad_value_gives_no_access_and_removes_no_guardrail_in_every_history() 
 }
 
 #[test]
-fn c121_a_grant_keeps_its_role_and_follows_its_list_when_its_default_is_taken_away() {
+fn c121_a_grant_keeps_its_role_and_groups_only_leave_when_its_default_is_taken_away() {
     let mut world = World::new();
     for event in
         [annotate("admins", "a,b"), Event::Declare(Size { default: None, ..Size::FIRST }), annotate("admins", "b,c")]
     {
         world.play(event, None);
     }
-    assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b,c")));
-    assert!(!world.says("AccessRemains", "True"));
+    assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b")));
+    assert!(world.says("AccessRemains", "RoleBinding team"));
 }
 
 #[test]
@@ -301,19 +301,21 @@ fn c121_a_value_that_an_edit_or_a_switch_renames_gives_no_other_role_and_locks_n
         }
         world.play(Event::Declare(renamed), None);
         world.play(annotate("admins", "b,c"), None);
-        assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b")));
+        // The switch waits, and the old revision allows the value.
+        let subjects = if is_switch { "b,c" } else { "b" };
+        assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some(subjects)));
         assert!(world.says("AccessRemains", "RoleBinding team"));
     }
 }
 
 #[test]
-fn c121_a_grant_follows_its_list_under_a_stricter_enum() {
+fn c121_groups_only_leave_under_a_stricter_enum() {
     let mut world = World::new();
     let stricter = Event::Declare(Size { allows_tiny: false, ..Size::FIRST });
     for event in [annotate("admins", "a,b"), annotate("size", "tiny"), stricter, annotate("admins", "b,c")] {
         world.play(event, None);
     }
-    assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("admin"), Some("b,c")));
+    assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("admin"), Some("b")));
 }
 
 #[test]

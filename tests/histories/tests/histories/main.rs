@@ -1,6 +1,7 @@
 //! The tests that use the API server in memory. They are one program, which is linked once.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "helpers of tests fail as tests do")]
 
+mod access;
 mod changed_keys;
 mod crashes;
 mod inputs;

@@ -225,37 +225,45 @@ async fn c50_a_network_policy_that_cannot_follow_its_lists_is_reported() -> Resu
 }
 
 #[tokio::test]
-async fn c50_a_network_policy_that_a_typo_keeps_is_reported_once_a_key_changes() -> Result<()> {
+async fn c50_a_network_policy_that_a_typo_keeps_is_reported() -> Result<()> {
     let world = open("c50-kept").await?;
     let peer = json!({ "nsclass.io/for-each": TEAMS, "podSelector": { "matchLabels": { "team": "{{ .Item }}" } } });
     let policy = item(POLICY, "in", json!({ "spec": { "podSelector": {}, "ingress": [{ "from": [peer] }] } }));
     let right = items(&[crew("view"), policy]);
-    for (field, typo, reason, teams) in [
-        ("kind", json!("NetworkPolcy"), "KindNotFound", "a"),
-        ("apiVersion", json!("networking.k8s.io/v2"), "KindNotFound", "b"),
+    for (field, typo, reason) in [
+        ("kind", json!("NetworkPolcy"), "KindNotFound"),
+        ("apiVersion", json!("networking.k8s.io/v2"), "KindNotFound"),
         (
             "metadata",
             json!({ "name": "new", "labels": { "a": "{{ .Namespace.Labels.var.nsclass.io/none }}" } }),
             "RenderFailed",
-            "c",
         ),
     ] {
         follows(&world, "pay", &world.class("std", right.clone()).await?).await?;
+        remains(&world, &[]).await?;
         let mut wrong = right.clone();
         wrong["resources"][1][field] = typo;
-        world.class("std", wrong.clone()).await?;
+        world.class("std", wrong).await?;
         world.not_ready("pay", reason).await?;
-        remains(&world, &[]).await?;
-        annotate(&world, "pay", TEAMS, teams).await?;
-        remains(&world, &["NetworkPolicy in may still give access"]).await?;
-
-        // Two more passes, so that the first has surely written its result.
-        for pass in ["one", "two"] {
-            wrong["resources"][0]["metadata"]["labels"] = json!({ "pass": pass });
-            world.class("std", wrong.clone()).await?;
-            Object(&world, "pay", GRANT, "crew").has("/metadata/labels/pass", json!(pass)).await?;
-        }
         remains(&world, &["NetworkPolicy in may still give access"]).await?;
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn c50_a_switch_waits_for_valid_inputs_and_a_group_leaves_meanwhile() -> Result<()> {
+    let (world, key) = (open("c50-switch").await?, "var.nsclass.io/size");
+    // It has none of the kinds of the old class.
+    let mut next = items(&[item(super::MAP, "size", json!({ "data": { "size": "{{ .Inputs.size }}" } }))]);
+    next["inputs"] = json!({ "size": { "enum": ["small"], "required": true } });
+    world.class("next", next).await?;
+    world.join("pay", "next").await?;
+    says(&world.not_ready("pay", "RenderFailed").await?, &["waits for valid inputs", key])?;
+    annotate(&world, "pay", TEAMS, "stays").await?;
+    let grant = Object(&world, "pay", GRANT, "crew");
+    grant.has("/subjects", groups(&["stays"])).await?;
+    remains(&world, &["RoleBinding crew may still give access", "waits for valid inputs"]).await?;
+    annotate(&world, "pay", key, "small").await?;
+    grant.goes().await?;
+    remains(&world, &[]).await
 }

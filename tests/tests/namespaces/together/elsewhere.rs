@@ -252,7 +252,7 @@ async fn c126_a_removed_group_in_a_list_of_another_manager_is_reported_until_it_
 }
 
 #[tokio::test]
-async fn c126_an_object_that_is_kept_after_a_mistyped_edit_reports_the_groups_that_it_should_lose() -> Result<()> {
+async fn c126_an_object_that_is_kept_after_a_mistyped_edit_is_reported() -> Result<()> {
     let cp = ControlPlane::exclusive().await?;
     let (world, _operator) = open(&cp, "c126-kept").await?;
     with_lists(&cp, &world, "Repair").await?;
@@ -263,7 +263,7 @@ async fn c126_an_object_that_is_kept_after_a_mistyped_edit_reports_the_groups_th
     world.class("std", items(&[moved, crew("view")])).await?;
     says(&world.not_ready("pay", "RenderFailed").await?, &["allow-removals: AppProject team"])?;
     annotate(&world, "pay", TEAMS, "a,b,c").await?;
-    remains(&world, Some(r#"still has "d" in spec.roles[].groups. Cause: it is kept"#)).await?;
+    remains(&world, Some("AppProject team may still give access that its class does not. Cause: it is kept")).await?;
 
     world.class("std", items(&[in_hub(&world, item(PROJECT, "team", spec)), crew("view")])).await?;
     Object(&world, "hub", PROJECT, "team").has("/spec/roles/0/groups", json!(["a", "b", "c"])).await?;

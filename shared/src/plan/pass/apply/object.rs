@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 
 use crate::api::{Adoption, Drift, Immutable};
 use crate::class::rank::Rank;
-use crate::class::render::has_undecided_role;
+use crate::class::render::Fallback;
 use crate::names::{ADOPT_FOR_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION};
+use crate::plan::access::condition::Holders;
 use crate::plan::input::exceptions::{names_object, released};
 use crate::plan::live::role_binding::is_role_binding;
 use crate::plan::live::{drift, fields};
 use crate::plan::pass::{Pass, Stop, binding};
 use crate::plan::record::object::State;
-use crate::plan::status::access::Holders;
 use crate::plan::{Cluster, Desired, Inspected, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
 use crate::reason::Reason;
 
@@ -47,6 +47,8 @@ pub(super) struct Findings {
     pub(super) was_ours: bool,
     /// It was changed, although its update has failed.
     pub(super) was_reduced: bool,
+    /// It was deleted, so that it can be created again.
+    pub(super) was_deleted: bool,
     /// The UID for which an update was sent.
     pub(super) updated_uid: Option<String>,
     /// Who keeps a role that the manifest does not give them, after a role binding was read for that.
@@ -328,7 +330,9 @@ impl<C: Cluster> Object<'_, '_, C> {
 
     /// Sends the deletion. Returns how to go on.
     async fn delete(&mut self, live: &LiveObject) -> Result<Break, Stop> {
-        Ok(match self.pass.send(Step::Delete { object: self.desired.reference(), uid: live.uid.clone() }).await? {
+        let outcome = self.pass.send(Step::Delete { object: self.desired.reference(), uid: live.uid.clone() }).await?;
+        self.findings.was_deleted |= matches!(outcome, Outcome::Read(None) | Outcome::DeleteAccepted);
+        Ok(match outcome {
             Outcome::Read(None) => Break::Retry(Attempt::Create),
             Outcome::DeleteAccepted | Outcome::PreconditionFailed => Break::Retry(Attempt::Read),
             other => Break::Fail(other.into_refusal()),
@@ -430,12 +434,16 @@ impl<C: Cluster> Object<'_, '_, C> {
     fn own_refusal(&self) -> Option<Refusal> {
         let (reason, message) = if self.pass.situation.unpermitted.contains(&self.desired.identity) {
             (Reason::ApplyFailed, "policy.permit no longer allows it")
-        } else if has_undecided_role(&self.desired.manifest) {
+        } else if matches!(self.fallback(), Some(Fallback::SubjectsOnly { .. })) {
             (Reason::RenderFailed, "it keeps its role, and gains no subject")
         } else {
             return None;
         };
         Some(Refusal { reason, message: message.into() })
+    }
+
+    fn fallback(&self) -> Option<&Fallback<Desired>> {
+        self.pass.situation.items.fallback(&self.desired.identity)
     }
 
     fn repairs(&self) -> bool {

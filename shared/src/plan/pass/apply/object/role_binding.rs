@@ -1,13 +1,14 @@
-//! The requests for a role binding whose manifest was refused. `record/access.rs` decides which are sent (class.md C50).
+//! The requests for a role binding whose manifest was refused. `access/table.rs` decides which are sent (class.md C50).
 
 use serde_json::{Value, json};
 
 use super::{Attempt, Break, Object};
+use crate::class::render::Fallback;
+use crate::plan::access::condition::Holders;
+use crate::plan::access::table::{Access, Case, FailedUpdate, Role};
 use crate::plan::live::role_binding::{has_other_role, names, role_of, subjects};
 use crate::plan::pass::apply::missing_role;
 use crate::plan::pass::{Stop, binding};
-use crate::plan::record::access::{Access, Case, FailedUpdate, Role};
-use crate::plan::status::access::Holders;
 use crate::plan::{Cluster, LiveObject, Outcome, Refusal, Step, Trial};
 use crate::reason::Reason;
 
@@ -20,7 +21,10 @@ impl<C: Cluster> Object<'_, '_, C> {
             Outcome::Read(Some(_)) if refusal.reason == Reason::ImmutableField => {
                 return Ok(Break::Retry(Attempt::Recreate));
             }
-            _ => return Ok(Break::Fail(refusal)),
+            outcome => {
+                self.findings.holders = (outcome == Outcome::Read(None)).then(Holders::default);
+                return Ok(Break::Fail(refusal));
+            }
         };
         let (manifest, mut role) = (&self.desired.manifest, Role::Same);
         if has_other_role(&live.whole, manifest) {
@@ -29,7 +33,12 @@ impl<C: Cluster> Object<'_, '_, C> {
                 None => (Role::OtherThatWorks, refusal),
             };
         }
-        let (named, mut unnamed): (Vec<_>, Vec<_>) = subjects(&live.whole).iter().partition(|it| names(manifest, it));
+        let (is_limited, keeps_all) = match self.fallback() {
+            Some(Fallback::SubjectsOnly { keeps_all, .. }) => (true, *keeps_all),
+            _ => (false, false),
+        };
+        let (named, mut unnamed): (Vec<_>, Vec<_>) =
+            subjects(&live.whole).iter().partition(|subject| keeps_all || names(manifest, subject));
         let mut update = FailedUpdate { role, named: named.len(), unnamed: unnamed.len(), patch_has_failed: false };
         let is_reported = loop {
             match Case::Failed(update).decide() {
@@ -40,13 +49,17 @@ impl<C: Cluster> Object<'_, '_, C> {
                         (update.role, refusal) = (Role::OtherThatFails, why);
                     }
                     Break::Fail(_) => break true,
-                    next => return Ok(next),
+                    next => {
+                        self.findings.holders = Some(Holders::default());
+                        return Ok(next);
+                    }
                 },
                 access => break access == Access::Report,
             }
         };
-        unnamed.extend(named.iter().filter(|_| role != Role::Same));
-        self.findings.holders = Some(Holders::new(&live.whole, unnamed.into_iter().filter(|_| is_reported)));
+        unnamed.extend(named.iter().filter(|_| role != Role::Same || is_limited));
+        let holders = unnamed.into_iter().filter(|_| is_reported || is_limited);
+        self.findings.holders = Some(Holders::new(&live.whole, holders));
         Ok(Break::Fail(refusal))
     }
 

@@ -1,16 +1,17 @@
-//! When does a group lose access? [`ACCESS`] decides it (class.md C50).
+//! When does a group lose access? [`ACCESS`] decides it (class.md C50, rule 1 and the rules for refused requests).
 //!
 //! The class names subjects, with today's guarded keys of the namespace. While it is invalid, missing or being left, the revision that
 //! the namespace has names them, with today's keys too. A pass asks the table about each recorded object before it writes. It asks again
 //! about a role binding whose update has failed, and after each request that follows from that.
 
-use super::lifecycle::Retention;
-use super::object::ObjectRecord;
-use super::rules::{Recorded, resembles};
 use crate::api::OnDelete;
 use crate::class::rank::Rank;
+use crate::class::render::Fallback;
 use crate::identity::GroupKind;
-use crate::plan::{Intent, Rendering, Situation, Waiting};
+use crate::plan::record::lifecycle::Retention;
+use crate::plan::record::object::ObjectRecord;
+use crate::plan::record::rules::{Recorded, resembles};
+use crate::plan::{Intent, ItemFacts, Rendering, Situation};
 use Access::{Delete, Follow, Hold, Hurry, Reduce, Replace, Report, Withdraw};
 
 /// What happens to the access that an object gives.
@@ -42,7 +43,7 @@ const ACCESS: &[Rule] = &[
     (is_on_hold, Hold),
     (keys_no_longer_give_it, Withdraw),
     (may_not_wait_for_its_turn, Hurry),
-    (typo_would_outlast_a_key, Hurry),
+    (mistyped_grant_after_key_change, Hurry),
     // A tenant can make a new object fail, and so make a removal wait. That keeps no grant (class.md C36).
     (|case| matches!(case, Case::Delayed(it) if it.rank() == Rank::Grant), Hurry),
     // After a failed update: a subject that is still named loses nothing.
@@ -111,7 +112,7 @@ fn is_on_hold(case: &Case<'_>) -> bool {
 
 fn keys_no_longer_give_it(case: &Case<'_>) -> bool {
     let Case::Recorded(Grant { record, situation, intent, .. }) = case else { return false };
-    situation.access(intent).is_some_and(|access| access.no_longer_gives(record))
+    situation.access(intent).is_some_and(|access| access.no_longer_gives(record, &situation.items))
 }
 
 /// A grant waits only together with the large removal that it is a part of. It does not after a guarded key has changed, because no
@@ -130,7 +131,7 @@ fn may_not_wait_for_its_turn(case: &Case<'_>) -> bool {
 }
 
 /// An item with a typo in its kind keeps its grant only while the keys stay. In a switch, the new class cannot tell which keys these are.
-fn typo_would_outlast_a_key(case: &Case<'_>) -> bool {
+fn mistyped_grant_after_key_change(case: &Case<'_>) -> bool {
     let Case::Recorded(Grant { record, situation, intent, .. }) = case else { return false };
     let is_mistyped = |class: &Rendering| {
         !class.has(&record.identity) && class.unknown_items().any(|it| it.name.as_ref() == Some(&record.identity.name))
@@ -141,45 +142,47 @@ fn typo_would_outlast_a_key(case: &Case<'_>) -> bool {
         && intent.rendering().is_some_and(is_mistyped)
 }
 
-impl Situation {
-    /// What names the subjects: the class, or else the revision that the namespace has.
-    pub(crate) fn access<'s>(&'s self, intent: &'s Intent) -> Option<&'s Rendering> {
-        match intent {
-            Intent::Hold(..) | Intent::Depart(..) if self.observed.allows_writes(intent) => self.own_access.as_deref(),
-            _ => intent.rendering(),
-        }
-    }
-}
-
 impl Rendering {
     /// Whether the keys of the namespace no longer give this grant, and no update can make it give less.
-    pub(crate) fn no_longer_gives(&self, record: &ObjectRecord) -> bool {
+    pub(crate) fn no_longer_gives(&self, record: &ObjectRecord, items: &ItemFacts) -> bool {
         let object = &record.identity;
         let is_its = |(kind, name): &(GroupKind, String)| {
             let is_its_kind =
                 kind.is(&object.group, &object.kind) || (self.unserved.contains(kind) && resembles(kind, object));
             *name == object.name && is_its_kind
         };
-        let mut updated = self.desired.iter().chain(self.waiting.iter().filter_map(Waiting::follows));
+        let is_revoked = self.revoked.iter().any(is_its) && items.limited().all(|named| named.identity != *object);
         let lacks_key = self.waiting.iter().any(|item| item.withdrawn && item.is_named(object));
         record.rank() == Rank::Grant
-            && (record.is_withdrawn || self.revoked.iter().any(is_its) || (lacks_key && !self.may_still_have(object)))
-            && !updated.any(|desired| desired.identity == *object)
+            && (record.is_withdrawn || is_revoked || (lacks_key && !self.may_still_have(object)))
+            && !self.desired.iter().chain(items.updated(self)).any(|desired| desired.identity == *object)
     }
 }
 
 impl ObjectRecord {
-    /// Records whether it is withdrawn, because the next pass knows only the new keys.
-    pub(super) fn note_access(&mut self, situation: &Situation, intent: &Intent, removal_waits: bool) {
+    /// Stores the withdrawal, because this pass overwrites the old values of the keys.
+    pub(crate) fn note_access(&mut self, situation: &Situation, intent: &Intent, removal_waits: bool) {
         let access = Case::Recorded(Grant { record: self, situation, intent, removal_waits }).decide();
         if access != Hold {
             self.is_withdrawn = access != Follow;
+            // A bad value is not recorded. If it was there before the revision that reads it, no later pass may take it for a change.
+            let fallback = situation.items.fallback(&self.identity).filter(|_| self.rank() == Rank::Grant);
+            let had = situation.observed.status().and_then(|status| status.revision);
+            let is_new_revision = matches!(intent, Intent::Converge(goal) if goal.facts.revision != had);
+            if is_new_revision && matches!(fallback, Some(Fallback::SubjectsOnly { .. } | Fallback::Frozen)) {
+                self.state.doubt();
+            }
         }
         if access == Withdraw && !matches!(self.lifecycle.retention, Retention::Fixed(_)) {
             self.lifecycle.retention = Retention::Fixed(OnDelete::Delete);
         } else if (access == Hurry || !self.is_withdrawn) && situation.spared.contains(&self.identity) {
             self.lifecycle.retention.record(OnDelete::Orphan, situation.observed.bound_class());
         }
+    }
+
+    /// Withdraws a grant whose removal would otherwise begin to wait because of a failure.
+    pub(crate) fn note_delay(&mut self) {
+        self.is_withdrawn |= Case::Delayed(self).decide() == Hurry;
     }
 
     /// Whether the namespace is leaving its class, and keeps this object. A user who takes a namespace out of a class often removes its

@@ -1,0 +1,45 @@
+//! What the objects of failed items follow (class.md C50, rules 2 to 4).
+
+use crate::class::render::{Fallback, gives_access};
+use crate::identity::ObjectIdentity;
+use crate::plan::{Desired, Intent, ItemFacts, Rendering, Situation, Waiting};
+use crate::reason::Reason;
+
+impl Situation {
+    /// What names the subjects: the class, or else the revision that the namespace has.
+    pub(crate) fn access<'s>(&'s self, intent: &'s Intent) -> Option<&'s Rendering> {
+        match intent {
+            Intent::Hold(..) | Intent::Depart(..) if self.observed.allows_writes(intent) => self.own_access.as_deref(),
+            _ => intent.rendering(),
+        }
+    }
+}
+
+impl ItemFacts {
+    /// `None` if the item of the object fits the keys of the namespace, or the object gives no access.
+    pub(crate) fn fallback(&self, object: &ObjectIdentity) -> Option<&Fallback<Desired>> {
+        let mut all = self.fallbacks.iter();
+        all.find(|((kind, name), _)| *name == object.name && kind.is(&object.group, &object.kind)).map(|(_, it)| it)
+    }
+
+    /// The objects that are updated although their items fail. Otherwise a tenant could keep access by removing a label.
+    pub(crate) fn updated<'s>(&'s self, class: &'s Rendering) -> impl Iterator<Item = &'s Desired> {
+        let updated = |item: &'s Waiting| {
+            let last = item.last.as_ref().filter(|_| !item.withdrawn)?;
+            let is_updated = match self.fallback(&last.identity) {
+                Some(fallback) => matches!(fallback, Fallback::Updated { .. }) && item.reason != Reason::GVKDenied,
+                None => item.reason == Reason::RenderFailed,
+            };
+            (is_updated && (gives_access(&item.kind.group, &item.kind.kind) || last.is_elsewhere())).then_some(last)
+        };
+        class.waiting.iter().filter_map(updated)
+    }
+
+    /// The role bindings that can only lose subjects, each with those that may stay.
+    pub(crate) fn limited(&self) -> impl Iterator<Item = &Desired> {
+        self.fallbacks.values().filter_map(|fallback| match fallback {
+            Fallback::SubjectsOnly { named, .. } => Some(named),
+            Fallback::Updated { .. } | Fallback::Frozen => None,
+        })
+    }
+}
