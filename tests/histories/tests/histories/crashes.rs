@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::one_namespace::{Event, World};
+use crate::one_namespace::{Event, GRANTS, RESTRICTION, World};
 use nsclass_shared::{
     api::OnDelete,
     plan::{Outcome, Requeue, Step},
@@ -141,7 +141,7 @@ proptest! {
         prop_assert!(!protected_after(vec![Event::Later]));
     }
 
-    /// A failed item does not affect other items, except that old guardrails are kept until the new ones are applied.
+    /// A failed item does not affect other items, except that old guardrails and the first grants wait for new guardrails.
     #[test]
     fn c36_a_failed_item_does_not_affect_others(
         before in btree_set(0_usize..6, 1..6), after in btree_set(0_usize..6, 1..6), failing in btree_set(0_usize..6, 1..4),
@@ -158,8 +158,11 @@ proptest! {
         };
         let (sound, failed) = (run(BTreeSet::new()), run(failing.clone()));
         for item in (0..6).filter(|item| !failing.contains(item)) {
-            let is_kept_restriction = item == crate::one_namespace::RESTRICTION && !after.contains(&item);
-            if !is_kept_restriction {
+            let is_kept_restriction = item == RESTRICTION && !after.contains(&item);
+            let lacks_guardrail = after.contains(&RESTRICTION) && failed.content_of(RESTRICTION).is_none();
+            if lacks_guardrail && GRANTS.contains(&item) && !GRANTS.iter().any(|grant| before.contains(grant)) {
+                prop_assert_eq!(failed.content_of(item), None, "item {}", item);
+            } else if !is_kept_restriction {
                 prop_assert_eq!(sound.content_of(item), failed.content_of(item), "item {}", item);
             }
         }

@@ -36,6 +36,9 @@ const POOL: [(&str, &str, bool, &str); 6] = [
 /// The guardrail among the items.
 pub(crate) const RESTRICTION: usize = 0;
 
+/// All grants among the items.
+pub(crate) const GRANTS: [usize; 2] = [3, GRANT];
+
 /// The cluster-scoped grant among the items.
 pub(crate) const GRANT: usize = 4;
 
