@@ -2,6 +2,7 @@
 
 use crate::class::render::{Fallback, gives_access};
 use crate::identity::ObjectIdentity;
+use crate::plan::record::Records;
 use crate::plan::{Desired, Intent, ItemFacts, Rendering, Situation, Waiting};
 use crate::reason::Reason;
 
@@ -33,6 +34,13 @@ impl ItemFacts {
             (is_updated && (gives_access(&item.kind.group, &item.kind.kind) || last.is_elsewhere())).then_some(last)
         };
         class.waiting.iter().filter_map(updated)
+    }
+
+    /// Whether the object of a failed item is applied as its class and today's guarded keys say.
+    pub(crate) fn is_up_to_date(&self, object: &Desired, records: &Records) -> bool {
+        let applied = records.object(&object.identity).and_then(|record| record.state.hashes());
+        matches!(self.fallback(&object.identity), Some(Fallback::Updated { has_old_keys: false }))
+            && applied.is_some_and(|hashes| hashes.manifest == object.hash)
     }
 
     /// The role bindings that can only lose subjects, each with those that may stay.

@@ -32,10 +32,15 @@ pub(super) fn keep_old_if_new_failed<C>(pass: &mut Pass<'_, C>) {
     let is_missing =
         |item: &Waiting| if is_guardrail(item) { !pass.has_label } else { Rank::resembles_guardrail(&item.kind.kind) };
     let is_blocked = |item: &Waiting| is_guardrail(item) && !rendering.unserved.contains(&item.kind);
-    let guardrail_failed =
-        pass.progress.report.failures.iter().any(has_failed) || rendering.waiting.iter().any(is_blocked);
-    pass.guardrails.are_lacking |=
-        guardrail_failed || rendering.lacks_key(None) || rendering.unknown_items().any(is_missing);
+    // Otherwise a tenant could keep a removed policy by removing a label that another policy reads (class.md C50, rule 3).
+    let is_applied =
+        |item: &Waiting| item.last.as_ref().is_some_and(|last| pass.situation.items.is_up_to_date(last, &pass.records));
+    let was_refused = pass.progress.report.failures.iter().any(has_failed);
+    let guardrail_failed = was_refused || rendering.waiting.iter().any(|item| is_blocked(item) && !is_applied(item));
+    pass.guardrails.are_lacking |= was_refused
+        || rendering.waiting.iter().any(is_blocked)
+        || rendering.lacks_key(None)
+        || rendering.unknown_items().any(is_missing);
     if guardrail_failed {
         pass.meet(Obstacles { guardrail_failed, ..pass.obstacles.clone() });
         pass.records.set_removal_begun(true);

@@ -62,6 +62,7 @@ fn c50_peers_follow_their_keys_or_are_reported() {
         (&[Set("peers", Some(UNREADABLE))], "in", "old p q alert"),
         (&[Set("env", Some("Dev"))], "open", "all alert"),
         (&[Set("cpu", Some("lots")), Set("env", Some("prod"))], "open", "all alert"),
+        (&[no_app, Set("env", Some("prod"))], "open", ""),
         (&[Set("apps", None)], "isolate-db", "db alert"),
         (&[Set("apps", None), Set("apps", Some(""))], "isolate-db", ""),
     ]);
