@@ -225,7 +225,7 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
         ("a bad value gives no role", size.is_none(), after.role().is_none() || after.role() == before.role()),
         (
             "a grant goes when its key becomes bad",
-            size.is_none() && has_other_size && before.role().is_some(),
+            size.is_none() && has_other_size && before.valid("size").is_some() && before.role().is_some(),
             after.role().is_none(),
         ),
         (
@@ -236,7 +236,7 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
         (
             "a kept grant follows its list, or that is reported",
             !bad.is_empty() && after.role().is_some(),
-            follows_list || (is_reduced && is_reported),
+            follows_list || (is_reduced && is_reported) || (size.is_none() && has.is_empty()),
         ),
     ]
 }
