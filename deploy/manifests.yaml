@@ -1489,6 +1489,11 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - description: The cause and the remedy
+      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      name: Message
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -1573,6 +1578,11 @@ spec:
                   removal has begun.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
+              leftInstance:
+                description: 'Set while the namespace is out of scope: the instance
+                  of the operator whose scope it has left.'
+                maxLength: 63
+                type: string
               objects:
                 default: 0
                 description: The number of objects in the inventory.
@@ -1715,6 +1725,11 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - description: Namespaces that have left the scope with this class
+      jsonPath: .status.outOfScope
+      name: Out-of-scope
+      priority: 1
+      type: integer
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -2237,6 +2252,13 @@ spec:
                   it is lower than that of the class, the last edit has not been processed
                   yet.
                 format: int64
+                type: integer
+              outOfScope:
+                description: How many namespaces have left the operator's scope with
+                  this class, if any. They keep their objects, are not updated, and
+                  do not count in `namespaces`.
+                format: int32
+                minimum: 0
                 type: integer
               promotion:
                 description: A request of `nsclass rollout promote`. The controller

@@ -7,6 +7,7 @@ mod operator;
 mod policies;
 pub(crate) mod report;
 mod rights;
+mod scope;
 pub(crate) mod wait;
 mod webhook;
 
@@ -32,7 +33,9 @@ chart, and what an earlier installation has left.
 After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your
 permissions and those of the controller, that a controller leads, that the API server reaches the
 webhook, and the webhook's certificate. If write-back has its own Deployment, it checks that too.
-It warns of managed objects whose namespace no longer exists, which a restore can bring back.
+It warns of managed objects whose namespace no longer exists, which a restore can bring back, and
+of namespaces that have left the scope. It fails if some have left and the scope selects none, or if
+the configuration is invalid.
 
 It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
 
@@ -106,6 +109,7 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     }
     report.add(subject.controller_leads().await)?;
     let config = config.context("cannot read the operator's configuration")?;
+    report.add(subject.scope_has_namespaces().await)?;
     report.add(subject.controller_has_rights(&config, chart).await)?;
     if let Some(account) = &writer {
         report.add(subject.writer_has_rights(account).await)?;

@@ -10,20 +10,22 @@ mod objects;
 mod print;
 mod verdicts;
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
+use kube::api::DynamicObject;
 
 use crate::cluster::block_on;
 use crate::connection::connect;
 use crate::output::Output;
-use crate::preview::classes::Classes;
+use crate::preview::classes::{Classes, Environment};
 use crate::preview::items;
 use crate::preview::reader::{Operator, Reader};
-use crate::words;
+use crate::{leader, words};
 pub(crate) use explanation::Explanation;
-pub(crate) use look::look;
+use look::{Seen, look};
 use objects::fields;
 pub(crate) use verdicts::{Explained, Verdict};
 
@@ -35,6 +37,7 @@ Examples:
   nsclass explain -n payments netpol/allow-dns        # the same
 
 The command only reads, with your own permissions, and says which permission would show more.
+To tell the state, it needs get on the namespace, on its binding, and on its classes.
 An object is marked ok if it follows its class now, !! if it fails, -- if it is kept or differs from
 its class, and ?? if that is unknown.
 
@@ -78,29 +81,56 @@ pub(crate) fn run(command: &Explain, out: &mut Output) -> Result<ExitCode> {
     block_on(explain(command, out))
 }
 
+/// The explanation for the dashboard.
+pub(crate) async fn of_namespace(mut reader: Reader, operator: &Operator, name: &str) -> Result<Explanation> {
+    let (seen, stored, environment) = read(&mut reader, operator, name).await?;
+    Ok(seen.explain(&Classes::new(&stored, &environment), &mut reader))
+}
+
+async fn read(
+    reader: &mut Reader,
+    operator: &Operator,
+    name: &str,
+) -> Result<(Seen, BTreeMap<String, DynamicObject>, Environment)> {
+    reader.lacking_rights = Some(Vec::new());
+    let (seen, classes) = look(reader, name).await?;
+    let environment = reader.environment(operator, classes.values()).await?;
+    Ok((seen, classes, environment))
+}
+
 async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
     let mut reader = Reader::new(connect().await?);
     let (namespace, object) = command.subject(reader.client.default_namespace())?;
-    let (seen, stored) = look(&reader, &namespace).await?;
-    let environment = reader.environment(&command.operator, stored.values()).await?;
+    let (seen, stored, environment) = read(&mut reader, &command.operator, &namespace).await?;
     let classes = Classes::new(&stored, &environment);
     if let Some(object) = object {
         let found = objects::called(&reader, &seen.objects, object).await;
         let found = found.with_context(|| {
+            let (word, name) = object.split_once('/').unwrap_or_default();
+            let mut skipped = seen.skipped(&classes).into_iter();
+            if let Some(item) =
+                skipped.find(|item| item.name == name && words::means(word, [&item.kind.group, &item.kind.kind, ""]))
+            {
+                return format!("namespace {} has no {} {name}: {}", seen.name, item.kind.kind, item.why);
+            }
             let hint = objects::like(&seen.objects, object).map(|it| format!("; did you mean {it}?"));
             format!("no object {object} of a class was found in namespace {}{}", seen.name, hint.unwrap_or_default())
         })?;
         fields(found, seen.namespace.as_ref(), seen.binding.as_deref(), &classes, out)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let is_complete = seen.missing.is_empty();
-    let mut explanation = seen.explain(&classes);
+    let (is_complete, installation) = (seen.is_complete, &command.operator.installation);
+    let is_elsewhere =
+        seen.binding.as_ref().is_some_and(|it| !["", &installation.instance].contains(&&*it.spec.instance));
+    let mut explanation = seen.explain(&classes, &mut reader);
+    if !is_elsewhere && let Some(absence) = leader::absence(&reader.client, installation).await {
+        explanation.notes.insert(0, absence);
+    }
     if let Some(class) = explanation.class_name.as_ref().filter(|_| explanation.has_wrong_item()) {
         let parts = stored.iter().filter(|(name, _)| classes.has_part(class, &[(*name).clone()].into()));
         let parts = parts.map(|(name, class)| (name.clone(), class.clone())).collect();
         items::check(&reader.client, &*environment.kinds, &parts, &parts, &mut explanation.notes).await;
     }
-    explanation.notes.append(&mut reader.notes);
     print::print(&explanation, out)?;
     out.data(&explanation.data(is_complete))?;
     Ok(ExitCode::from(u8::from(!(is_complete && explanation.is_fine()))))

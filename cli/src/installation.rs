@@ -22,10 +22,22 @@ pub(crate) struct Installation {
 impl Installation {
     /// Its configuration, and the `ConfigMap` that holds it.
     pub(crate) async fn configuration(&self, client: &Client) -> kube::Result<Option<(Config, ConfigMap)>> {
+        let mut readable =
+            self.configurations(client).await?.into_iter().filter_map(|(config, map)| Some((config.ok()?, map)));
+        Ok(readable.find(|(config, _)| config.instance == self.instance))
+    }
+
+    /// All configurations in the operator's namespace, or why they cannot be parsed.
+    pub(crate) async fn configurations(
+        &self,
+        client: &Client,
+    ) -> kube::Result<Vec<(Result<Config, String>, ConfigMap)>> {
         let api: Api<ConfigMap> = Api::namespaced(client.clone(), &self.operator_namespace);
         let maps = api.list(&ListParams::default().labels("app.kubernetes.io/name=nsclass")).await?;
-        let parse = |map: ConfigMap| Some((Config::parse(map.data.as_ref()?.get(CONFIG_KEY)?).ok()?, map));
-        Ok(maps.into_iter().filter_map(parse).find(|(config, _)| config.instance == self.instance))
+        let parse = |map: ConfigMap| {
+            Some((Config::parse(map.data.as_ref()?.get(CONFIG_KEY)?).map_err(|error| error.to_string()), map))
+        };
+        Ok(maps.into_iter().filter_map(parse).collect())
     }
 
     /// The configuration to assume if the cluster has none.

@@ -19,6 +19,7 @@ mod import;
 mod input;
 mod installation;
 mod kuberc;
+mod leader;
 mod licence;
 mod managers;
 mod output;

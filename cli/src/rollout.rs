@@ -15,13 +15,16 @@ use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{NamespaceClassBinding, Revision, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{FullClassStatus, NamespaceClassBinding, Revision, v1alpha1::NamespaceClass};
 use nsclass_shared::names::REVISION_LABEL;
+use nsclass_shared::rollout::left_scope_note;
 use nsclass_shared::text::url_segment;
+use nsclass_shared::wanted::Catalog;
 use serde_json::{Value, json};
 
 use crate::cluster::block_on;
 use crate::connection::connect;
+use crate::installation::Installation;
 use crate::output::{Output, Style};
 use crate::pages;
 
@@ -29,13 +32,18 @@ use crate::pages;
 pub(crate) enum Rollout {
     /// Show how far the last edit has come, and wait until all namespaces have it
     #[command(after_help = "\
-It also waits for the namespaces of the classes that include this one.
+It also waits for the namespaces of the classes that include this one. It does not wait for namespaces
+that have left the scope, and does not succeed while no controller leads.
 
 Exit code 0: all namespaces have it, or it is on its way and --watch is false; 1: namespaces fail, the
-class is suspended or not accepted, the rollout is halted, or the time is over; 2: an error.")]
+class is suspended or not accepted, the rollout is halted, no controller leads, or the time is over;
+2: an error.")]
     Status {
         #[command(flatten)]
         class: Class,
+        /// The instance of the operator that must have a leader
+        #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
+        instance: String,
         /// Whether to wait until the rollout is over
         #[arg(short, long, default_value_t = true, action = clap::ArgAction::Set, value_name = "BOOL")]
         #[arg(num_args = 0..=1, default_missing_value = "true")]
@@ -105,7 +113,11 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
     block_on(async {
         let client = connect().await?;
         match command {
-            Rollout::Status { class, watch, timeout } => status::run(&client, &class.name, *watch, *timeout, out).await,
+            Rollout::Status { class, instance, watch, timeout } => {
+                let installation =
+                    Installation { instance: instance.clone(), operator_namespace: class.operator_namespace.clone() };
+                status::run(&client, &class.name, &installation, *watch, *timeout, out).await
+            }
             Rollout::History { class, revision } => history(&client, class, *revision, out).await,
             Rollout::Pause(class) | Rollout::Resume(class) => {
                 let done = pause(&client, &class.name, matches!(command, Rollout::Pause(_)), out).await;
@@ -146,6 +158,11 @@ pub(crate) async fn revisions(client: &Client, home: &str, class: &str) -> Resul
 /// The specs of a revision, by class.
 pub(crate) fn specs(revision: &ControllerRevision) -> BTreeMap<String, Value> {
     revision.data.as_ref().and_then(|data| serde_json::from_value(data.0.clone()).ok()).unwrap_or_default()
+}
+
+/// What to add to a sentence about all namespaces of a class.
+fn left_scope(status: &FullClassStatus) -> String {
+    left_scope_note(status.out_of_scope.unwrap_or_default() as usize)
 }
 
 async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut Output) -> Result<ExitCode> {
@@ -229,6 +246,10 @@ async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> R
     }
     out.data(&json!({ "class": name, "paused": paused }))?;
     out.line(format!("NamespaceClass {name} {word}"))?;
+    let known = including::Known::with_includes(client, name).await.ok().filter(|_| !paused);
+    if let Some(part) = known.and_then(|known| known.suspended_part(name)) {
+        out.line(format!("Its rollout still takes no step until you run nsclass resume {part}"))?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 

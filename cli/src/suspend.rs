@@ -6,16 +6,20 @@ use anyhow::Result;
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject, Patch};
-use kube::{Api, Client};
+use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::v1alpha1::NamespaceClass;
-use nsclass_shared::names::SUSPEND_ANNOTATION;
-use nsclass_shared::text::url_segment;
+use nsclass_shared::names::{CLASS_LABEL, SUSPEND_ANNOTATION};
+use nsclass_shared::plan::is_suspended;
+use nsclass_shared::text::{counted, url_segment};
+use nsclass_shared::wanted::{Catalog, class_of};
 use serde_json::json;
 
 use crate::cluster::block_on;
 use crate::connection::connect;
+use crate::explain::claims::members;
 use crate::managers::by_hand;
 use crate::output::{Output, Style};
+use crate::rollout::including::Known;
 use crate::{errors, escape, words};
 
 #[derive(Debug, ClapArgs)]
@@ -45,16 +49,29 @@ pub(crate) fn run(target: &Target, suspends: bool, out: &mut Output) -> Result<E
         None => (ApiResource::erase::<Namespace>(&()), "namespace"),
     };
     let names: Vec<&String> = target.class.iter().chain(&target.namespace).collect();
-    let results = block_on(async { Ok(annotate(connect().await?, &resource, &names, suspends).await) })?;
+    let results = block_on(async {
+        let (client, mut results) = (connect().await?, Vec::new());
+        for name in &names {
+            let result = annotate(&client, &resource, name, suspends).await;
+            let holds =
+                if suspends || result.is_err() { Vec::new() } else { what_still_holds(&client, target, name).await };
+            results.push(result.map(|is_changed| (is_changed, holds)));
+        }
+        Ok(results)
+    })?;
     let mut done = Vec::new();
     for (name, result) in names.iter().zip(results) {
         let what = format!("{kind} {}", escape::one_line(name));
         match result {
-            Ok(()) => {
-                out.line(format!(
-                    "{what} is {}",
-                    if suspends { "suspended" } else { "no longer marked as suspended" }
-                ))?;
+            Ok((is_changed, holds)) => {
+                let state = match (suspends, is_changed) {
+                    (true, true) => "is suspended",
+                    (true, false) => "is suspended already; nothing was changed",
+                    (false, true) => "is no longer marked as suspended",
+                    (false, false) => "was not marked as suspended; nothing was changed",
+                };
+                out.line(format!("{what} {state}"))?;
+                holds.iter().try_for_each(|hold| out.line(format!("{}: {hold}", out.paint(Style::Warning, "Note"))))?;
                 done.push(name);
             }
             Err(error) => {
@@ -66,12 +83,38 @@ pub(crate) fn run(target: &Target, suspends: bool, out: &mut Output) -> Result<E
     Ok(if done.len() == names.len() { ExitCode::SUCCESS } else { ExitCode::from(2) })
 }
 
-async fn annotate(client: Client, resource: &ApiResource, names: &[&String], suspends: bool) -> Vec<kube::Result<()>> {
+/// Returns whether that has changed anything, as far as the user may read the object.
+async fn annotate(client: &Client, resource: &ApiResource, name: &str, suspends: bool) -> kube::Result<bool> {
     let patch =
         Patch::Merge(json!({ "metadata": { "annotations": { SUSPEND_ANNOTATION: suspends.then_some("true") } } }));
-    let (api, mut results) = (Api::<DynamicObject>::all_with(client, resource), Vec::new());
-    for name in names {
-        results.push(api.patch_metadata(&url_segment(name), &by_hand(), &patch).await.map(drop));
+    let (api, name) = (Api::<DynamicObject>::all_with(client.clone(), resource), url_segment(name));
+    let before = api.get_metadata(&name).await.ok();
+    api.patch_metadata(&name, &by_hand(), &patch).await?;
+    Ok(before.is_none_or(|before| is_suspended(before.annotations()) != suspends))
+}
+
+/// The other suspensions that stop this class or namespace. It is only advice, so errors are ignored.
+async fn what_still_holds(client: &Client, target: &Target, name: &str) -> Vec<String> {
+    let (mut holds, mut class) = (Vec::new(), target.class.clone());
+    if class.is_some() {
+        let namespaces = members(client, &format!("{CLASS_LABEL}={name}")).await.unwrap_or_default();
+        let suspended: Vec<_> =
+            namespaces.iter().filter(|it| is_suspended(it.annotations())).map(ResourceExt::name_any).collect();
+        if !suspended.is_empty() {
+            let count = counted(suspended.len(), "namespace");
+            holds.push(format!(
+                "still suspended: {count} of it; run nsclass resume --namespace {}",
+                suspended.join(",")
+            ));
+        }
+    } else if let Ok(namespace) = Api::<Namespace>::all(client.clone()).get_metadata(&url_segment(name)).await {
+        class = class_of(&namespace).map(str::to_owned);
     }
-    results
+    if let Some(class) = class
+        && let Some(part) =
+            Known::with_includes(client, &class).await.ok().and_then(|known| known.suspended_part(&class))
+    {
+        holds.push(format!("nothing is written while NamespaceClass {part} is suspended; run nsclass resume {part}"));
+    }
+    holds
 }

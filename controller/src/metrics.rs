@@ -159,6 +159,16 @@ impl Metrics {
         self.registry.register(Box::new(gauge.clone())).map(|()| gauge)
     }
 
+    /// The same for the gauge of bindings that this instance manages, or has managed until recently.
+    pub(crate) fn add_scope_bindings(&self) -> prometheus::Result<IntGaugeVec> {
+        let gauge = gauges(
+            "nsclass_scope_bindings",
+            "Bindings of this instance, by state: managed, or left if the namespace has left the scope within a day.",
+            &["state"],
+        )?;
+        self.registry.register(Box::new(gauge.clone())).map(|()| gauge)
+    }
+
     fn register(&self) -> prometheus::Result<()> {
         let all: [Box<dyn Collector>; 20] = [
             Box::new(self.passes.clone()),

@@ -36,6 +36,11 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Message
+      description: The cause and the remedy
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      priority: 1
     selectableFields:
     - jsonPath: .spec.className
     schema:
@@ -124,6 +129,10 @@ spec:
                   begun.
                 maxItems: 300
                 x-kubernetes-preserve-unknown-fields: true
+              leftInstance:
+                description: "Set while the namespace is out of scope: the instance of the operator whose scope it has left."
+                type: string
+                maxLength: 63
               objects:
                 description: The number of objects in the inventory.
                 type: integer

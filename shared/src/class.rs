@@ -35,6 +35,7 @@ pub mod selection;
 mod settings;
 mod shared_name;
 mod size;
+pub mod skipped;
 pub mod template;
 mod trust;
 pub mod validate;

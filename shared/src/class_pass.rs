@@ -21,7 +21,7 @@ use crate::api::{
 };
 use crate::class::CompiledClass;
 use crate::class::selection::Selecting;
-use crate::class_pass::status::{ClassNow, FinalizerChange, FinalizerFacts, NamespaceSummary, updated_status};
+use crate::class_pass::status::{ClassNow, Details, FinalizerChange, FinalizerFacts, NamespaceSummary, status_with};
 use crate::config::Settings;
 use crate::kinds::Kinds;
 use crate::plan::pace::Waits;
@@ -205,11 +205,12 @@ impl<'a> ClassPass<'a> {
             is_rolled_out: progress.is_none() && usage.namespaces.iter().any(|it| it.revision == Some(latest.revision)),
         };
         let holds_until = if let Wait::Holding(until) = wait { Some(until) } else { None };
+        let suspended = caches.catalog.suspended_part(name);
         let state = ClassNow {
             name,
             generation: class.metadata.generation.unwrap_or_default(),
             accepted,
-            suspended: caches.catalog.suspended_part(name).is_some(),
+            suspended: suspended.is_some(),
             removals: leader.removals,
             selection: usage::selection(caches.scope, name, leader),
             rollout: (standing.state.clone(), wait),
@@ -219,12 +220,15 @@ impl<'a> ClassPass<'a> {
         let unlabelled = if is_accepted { self.unlabelled(&state) } else { Vec::new() };
         let awaits_labels = !unlabelled.is_empty();
         let namespaces = [usage.namespaces.clone(), unlabelled].concat();
-        let mut basic = updated_status(before.as_deref(), &state, &namespaces, remark.as_deref(), now);
+        let details = Details { remark: remark.as_deref(), suspended: suspended.as_deref() };
+        let mut basic = status_with(before.as_deref(), &state, &namespaces, details, now);
         basic.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
         basic.conditions.extend(messages.canaries_healthy());
         basic.halted_by = Some(standing.halted_by).filter(|names| !names.is_empty());
         let rollout_record = Some(standing.record).filter(|record| *record != RolloutRecord::default());
-        let status = FullClassStatus { basic, rollout_record, promotion: standing.promotion };
+        let left = usage.namespaces.iter().filter(|namespace| namespace.has_left_scope()).count();
+        let out_of_scope = u32::try_from(left).ok().filter(|left| *left > 0);
+        let status = FullClassStatus { basic, out_of_scope, rollout_record, promotion: standing.promotion };
         // The counts of an earlier release can be equal and still lack `total` or `bound`.
         let is_stored = before.as_ref() == Some(&status)
             && class.data["status"]["namespaces"] == serde_json::json!(status.namespaces);
@@ -285,8 +289,9 @@ impl<'a> ClassPass<'a> {
 
     /// All instances write the status of a class, but only the one that manages the canaries can read their objects.
     fn is_step_of_other_instance(&self, leader: &Leader) -> bool {
-        self.canaries().next().is_some()
-            && self.canaries().all(|canary| self.caches.scope.verdict(&canary.namespace) != Verdict::InScope)
+        let managed = || self.canaries().filter(|canary| !canary.has_left_scope());
+        managed().next().is_some()
+            && managed().all(|canary| self.caches.scope.verdict(&canary.namespace) != Verdict::InScope)
             && self.class_in_canary_step(&self.stored_rollout(leader).state).is_some()
     }
 

@@ -8,7 +8,7 @@ mod gvk;
 use std::cmp::Ordering;
 use std::fmt;
 
-pub use gvk::{GroupKind, GroupResource, Gvk, GvkError};
+pub use gvk::{GroupKind, GroupResource, Gvk, GvkError, is_built_in};
 
 use crate::text;
 

@@ -2,9 +2,12 @@
 //! `Ready` of bindings, [`Remark`]s to all other conditions of classes and bindings. The write-back kinds have their own
 //! reasons in the crate `writeback`.
 
+mod by_kind;
+mod hint;
 mod remark;
 mod vocabulary;
 
+pub use hint::Hint;
 pub use remark::Remark;
 pub use vocabulary::vocabulary;
 
@@ -43,7 +46,7 @@ vocabulary! {
         ApplyConflict,
         /// The API server rejects the manifest as invalid.
         InvalidManifest,
-        /// The class changes an immutable field.
+        /// The object differs from its class in a field that cannot be changed.
         ImmutableField,
         /// The controller lacks an RBAC permission.
         Forbidden,
@@ -97,7 +100,7 @@ impl Reason {
         )
     }
 
-    /// What to do about it.
+    /// What to do about it, for an object of any kind. See [`Self::remedy_for`].
     pub fn remedy(self) -> &'static str {
         match self {
             Self::BindingRecorded | Self::Applying => "nothing to do",
@@ -121,24 +124,23 @@ impl Reason {
             }
             Self::SourceNotFound => "create that object; it is copied as soon as it exists",
             Self::Drifted => "stop the other client, undo its change, or set drift: Ignore on the class",
-            Self::NotOwned => "rename the item, delete the existing object, or set adoption: Adopt on the class",
+            Self::NotOwned => "rename the item, or set adoption: Adopt on the class",
             Self::Unrecorded => {
-                "delete the object, add it to the class, or keep it by removing its labels and annotations under nsclass.io/"
+                "add the object to the class, or keep it by removing its labels and annotations under nsclass.io/"
             }
             Self::ApplyConflict => {
                 "remove the field from the other manager's configuration, or let the class take it over: with drift: Repair, \
                  or with adoption: Adopt for namespaceMetadata and the ServiceAccount default"
             }
-            Self::InvalidManifest => "correct the item, or upgrade the CRD of its kind",
+            Self::InvalidManifest => "correct the item, or the keys that it reads",
             Self::ImmutableField => {
-                "delete the object, or set immutable: Recreate on the class to let the \
-                 operator recreate it"
+                "give the item the value that the object has, or add the object to the namespace's annotation nsclass.io/except"
             }
             Self::Forbidden => {
                 "grant the controller's ServiceAccount the missing permission; nsclass rbac-check prints a \
                  ClusterRole for it"
             }
-            Self::QuotaExceeded => "raise the quota, or delete objects that use it",
+            Self::QuotaExceeded => "raise the quota",
             Self::AdmissionDenied => {
                 "change the item so that the webhook or policy accepts it, or exempt the namespace"
             }
@@ -146,17 +148,14 @@ impl Reason {
                 "exempt the object from the mutating webhook or policy, or put its value into the class"
             }
             Self::ApplyFailed | Self::DeleteFailed => "wait for the next retry; if it keeps failing, fix the cause",
-            Self::DeleteBlocked => {
-                "wait for the controllers behind these finalizers, or remove the finalizers if \
-                                    those controllers no longer exist"
-            }
+            Self::DeleteBlocked => "wait for the controllers behind these finalizers",
             Self::InventoryCorrupted => "nothing is deleted; the operator's log says what cannot be read",
             Self::InventoryTooLarge => "make the class smaller, or change it in two steps",
             Self::NamespaceTerminating => "nothing to do; the binding is deleted with the namespace",
             Self::OutOfScope => "change the namespace's labels or the scope so that the scope selects the namespace",
             Self::OtherInstance => "exclude the namespace from the scope of one of the two instances",
             Self::Suspended => {
-                "run nsclass resume, or remove the annotation nsclass.io/suspend from the manifest that has it"
+                "run the command in the message, or remove the annotation nsclass.io/suspend from the manifest that has it"
             }
             Self::LicenceRequired => {
                 "create a Secret with a valid licence and the label nsclass.io/licence in the operator's namespace; \

@@ -60,6 +60,15 @@ pub fn promote_command(class: &str, revision: Revision) -> String {
     format!("nsclass rollout promote {class} --revision {revision}")
 }
 
+/// What to add to a sentence about all namespaces of a class, if so many have left the scope.
+pub fn left_scope_note(count: usize) -> String {
+    match count {
+        0 => String::new(),
+        1 => "; 1 namespace has left the scope, and is not updated".to_owned(),
+        _ => format!("; {count} namespaces have left the scope, and are not updated"),
+    }
+}
+
 /// The place of a namespace in the order of the class. It differs between classes, so that not always the same namespaces
 /// come first.
 fn place(class: &str, namespace: &str) -> u32 {

@@ -13,6 +13,7 @@ mod label;
 mod own;
 mod parsed;
 mod records;
+mod slips;
 mod snapshot;
 mod version;
 
@@ -211,6 +212,9 @@ impl<'a> Wanted<'a> {
             (situation.own_access, items) = (access.map(Arc::new), of_own.unwrap_or_default());
         }
         (situation.items, situation.waiting_switch) = (items, waiting_switch);
+        if let Some(((class, _), namespace)) = self.requested.as_ref().zip(subject.namespace) {
+            situation.slips = slips::of(catalog, settings, class, namespace);
+        }
         let stays = subject.namespace.filter(|_| self.left.is_none());
         situation.successor = stays.and_then(|namespace| label::successor(catalog, settings, namespace));
         situation

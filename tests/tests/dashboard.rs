@@ -7,7 +7,9 @@ use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use nsclass_testkit::browser::key;
-use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, eventually, http_get, http_send};
+use nsclass_testkit::{
+    ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually, http_get, http_send, nsclass, says,
+};
 use serde_json::json;
 
 use stage::{Dashboard, Stage, webhook_endpoint};
@@ -51,20 +53,42 @@ async fn c100_without_permissions_it_says_what_is_missing() -> Result<()> {
         .await?;
     let (_, page) = http_get(tenant.listens, &format!("{}/", tenant.root)).await?;
     ensure!(!page.contains("icon ready"), "something is green: {page}");
+    let (_, page) = http_get(tenant.listens, &format!("{}/namespaces/payments", tenant.root)).await?;
+    ensure!(!page.contains("callout") && page.matches("permission").count() == 1, "{page}");
     Ok(())
 }
 
 #[tokio::test]
-async fn c105_the_overview_says_when_the_operator_is_down_and_counts_namespaces_without_a_binding() -> Result<()> {
+async fn c75_c105_the_views_say_when_the_operator_is_down_and_count_suspended_and_unbound_namespaces() -> Result<()> {
     let cp = ControlPlane::exclusive().await?;
     let operator = Operator::start(&cp, OperatorOptions::default()).await?;
     webhook_endpoint(&cp, true).await?;
     let dashboard = Dashboard::start(&cp, &Identity::Admin).await?;
     dashboard.says("/", &[" leads</span>", "has ready endpoints", "0 namespaces"]).await?;
 
+    let world = World::new(&cp, "c105");
+    let about = json!({ "team": "{{ .Namespace.Labels.var.nsclass.io/team | default \"none\" }}" });
+    let item = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": about });
+    world.class("std", json!({ "resources": [item] })).await?;
+    world.namespace("slip").of_class("std").annotation("var.nsclass.io/team", "blue").create().await?;
+    world.namespace("held").of_class("std").annotation("nsclass.io/suspend", "true").create().await?;
+    let (class, slip) =
+        (world.name("std"), "does not read the annotation var.nsclass.io/team; did you mean the label?");
+    dashboard.says(&format!("/classes/{class}"), &["1</strong> failing, 1 of them suspended", slip]).await?;
+    dashboard.says("/", &["Mistyped keys", slip]).await?;
+    nsclass(&cp, &["resume", "-n", &world.name("held")]).await?;
+    eventually("the class is rolled out", async || nsclass(&cp, &["rollout", "status", &class]).await).await?;
+
     drop(operator);
     webhook_endpoint(&cp, false).await?;
     dashboard.says("/", &["no controller leads", "has no ready endpoint"]).await?;
+    for (arguments, code) in
+        [(["rollout", "status", &class, "--watch=false"], 1), (["explain", &world.name("slip"), "-o", "text"], 0)]
+    {
+        let command =
+            Program::named("nsclass").args(arguments).env("KUBECONFIG", cp.kubeconfig("no-leader", &Identity::Admin)?);
+        says(&command.exits_with(code).await?, &["no controller leads"])?;
+    }
     for name in ["late", "kube-public"] {
         let metadata = json!({ "name": name, "labels": { "nsclass.io/name": "team" } });
         cp.apply_yaml(&json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata }).to_string()).await?;

@@ -119,7 +119,7 @@ async fn write(command: &Create, Place { claims, name, .. }: &Place, out: &Outpu
         let ttl = old.spec.ttl.map_or("no ttl".to_owned(), |ttl| format!("ttl {ttl}"));
         ensure!(
             is_unused(&old),
-            "its claim has class {} and {ttl}; the class cannot change, and a ttl cannot be added or removed; pass these, choose another name, or run nsclass claim delete first",
+            "its claim has class {} and {ttl}; the class cannot change, and a ttl cannot be added or removed; pass these, choose another name, or delete the claim first",
             old.spec.class_name
         );
         // The old claim has no use. It stays if the new one would be refused.

@@ -12,8 +12,8 @@ pub(super) struct Advice {
     pub(super) command: Option<String>,
 }
 
-/// For the reason of a binding's condition `Ready`.
-pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option<Advice> {
+/// For the reason and the message of a binding's condition `Ready`.
+pub(super) fn of_namespace(reason: &str, message: &str, class: &str, namespace: &str) -> Option<Advice> {
     if reason == NO_BINDING {
         return Some(Advice {
             meaning: "The namespace has a class label and no binding, so it has not got its objects.",
@@ -54,7 +54,7 @@ pub(super) fn of_namespace(reason: &str, class: &str, namespace: &str) -> Option
         | Reason::InventoryCorrupted
         | Reason::Suspended => Some(format!("nsclass explain {namespace}")),
     };
-    Some(Advice { meaning: reason.meaning(), remedy: reason.remedy(), command })
+    Some(Advice { meaning: reason.meaning(), remedy: reason.remedy_in(message), command })
 }
 
 /// For the reason of a class's condition, if it needs attention. With [`State::Waiting`], it can be intended.

@@ -72,6 +72,8 @@ pub(super) struct Namespace {
     pub(super) class: String,
     /// The message of its condition `Ready`.
     pub(super) message: String,
+    /// That of its condition `MistypedKeys`.
+    pub(super) slips: Option<String>,
     pub(super) removal: Option<Timestamp>,
     /// The number of the change that it is from.
     change: u64,
@@ -247,8 +249,18 @@ impl Namespace {
             state,
             class: labels.get(CLASS_LABEL).cloned().unwrap_or_default(),
             message: String::new(),
+            slips: None,
             removal: None,
             change: 0,
+        }
+    }
+
+    /// Its state on the page of its class. As in `kubectl get nsc`, it fails if `Ready` is false, also if it is suspended.
+    pub(super) fn state_in_class(&self) -> State {
+        match (self.summary.ready, self.state) {
+            (Some(false), State::Waiting) => State::Failing,
+            (None, State::Failing) => State::Waiting,
+            (_, state) => state,
         }
     }
 
@@ -268,7 +280,7 @@ impl Namespace {
                 let reason = Reason::InventoryCorrupted.to_string();
                 let summary = NamespaceSummary { namespace: name, reason, ..NamespaceSummary::default() };
                 let message = format!("its NamespaceClassBinding cannot be read: {error}");
-                return Self { summary, state: State::Failing, class, message, removal: None, change };
+                return Self { summary, state: State::Failing, class, message, slips: None, removal: None, change };
             }
         };
         let (summary, removal) = (NamespaceSummary::of(&binding), binding.leaves_at());
@@ -287,6 +299,7 @@ impl Namespace {
             message: get_condition(&status.conditions, conditions::READY)
                 .map(|ready| ready.message.clone())
                 .unwrap_or_default(),
+            slips: get_condition(&status.conditions, conditions::MISTYPED_KEYS).map(|slips| slips.message.clone()),
             class: if is_leaving { binding.spec.class_name } else { status.requested_class },
             removal,
             summary,

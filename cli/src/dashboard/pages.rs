@@ -131,7 +131,8 @@ impl View<'_> {
                     }
                     main data-changes={ (self.root) "/changes?" (query) } {
                         (operator::operator(&self.cluster.processes, up.is_none()))
-                        (self.trouble())
+                        // The page of a namespace reads what it needs by name.
+                        @if namespace.is_none() { (self.trouble()) }
                         @if let Some((path, name)) = up { nav { a rel="up" href=(path) { "← " (name) } } }
                         (content)
                     }

@@ -38,8 +38,7 @@ use super::cluster::Cluster;
 use super::operator::Probe;
 use super::pages::{self, Filter, Page, View};
 use crate::explain::claims::members;
-use crate::explain::{Explanation, look};
-use crate::preview::classes::Classes;
+use crate::explain::{Explanation, of_namespace};
 use crate::preview::reader::{Operator, Reader};
 use crate::rollout::revisions;
 
@@ -166,16 +165,7 @@ impl App {
     /// Explains a namespace, as `nsclass explain` does.
     async fn explain(self: Arc<Self>, name: String) -> Result<Explanation> {
         // The futures of the command cannot move between threads.
-        let explain = move || {
-            Handle::current().block_on(async {
-                let mut reader = self.reader.clone();
-                let (seen, classes) = look(&reader, &name).await?;
-                let environment = reader.environment(&self.operator, classes.values()).await?;
-                let mut explanation = seen.explain(&Classes::new(&classes, &environment));
-                explanation.notes.append(&mut reader.notes);
-                Ok(explanation)
-            })
-        };
+        let explain = move || Handle::current().block_on(of_namespace(self.reader.clone(), &self.operator, &name));
         spawn_blocking(explain).await?
     }
 }

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::api::conditions;
+use nsclass_shared::reason::Reason;
 use nsclass_shared::text::before_remedy;
 
 use super::advice::{self, Advice};
@@ -17,6 +18,14 @@ impl Counts {
     pub(super) fn of<'c>(namespaces: impl Iterator<Item = &'c Namespace>) -> Self {
         let mut counts = Self::default();
         namespaces.for_each(|namespace| counts.0[namespace.state as usize] += 1);
+        counts
+    }
+
+    /// The same as a class counts them. It has the number of failing ones in its status.
+    pub(super) fn of_class<'c>(class: &Class, namespaces: impl Iterator<Item = &'c Namespace>) -> Self {
+        let mut counts = Self::default();
+        namespaces.for_each(|namespace| counts.0[namespace.state_in_class() as usize] += 1);
+        counts.0[State::Failing as usize] = class.status.namespaces.failing as usize;
         counts
     }
 
@@ -40,7 +49,8 @@ pub(super) struct Group<'c> {
 
 impl Group<'_> {
     pub(super) fn advice(&self) -> Option<Advice> {
-        advice::of_namespace(self.reason, self.class, &self.namespaces[0].summary.namespace)
+        let first = self.namespaces[0];
+        advice::of_namespace(self.reason, &first.message, self.class, &first.summary.namespace)
     }
 }
 
@@ -48,10 +58,14 @@ impl Group<'_> {
 pub(super) fn groups<'c>(namespaces: impl Iterator<Item = &'c Namespace>) -> Vec<Group<'c>> {
     let mut groups: BTreeMap<_, Vec<&Namespace>> = BTreeMap::new();
     for namespace in namespaces {
-        let key = (namespace.state, namespace.class.as_str(), namespace.summary.reason.as_str());
+        let reason = namespace.summary.reason.as_str();
+        // The remedy depends on the kind of the object.
+        let remedy =
+            Reason::ALL.iter().find(|known| known.as_str() == reason).map(|known| known.remedy_in(&namespace.message));
+        let key = (namespace.state, namespace.class.as_str(), reason, remedy);
         groups.entry(key).or_default().push(namespace);
     }
-    let group = |((state, class, reason), namespaces)| Group { state, class, reason, namespaces };
+    let group = |((state, class, reason, _), namespaces)| Group { state, class, reason, namespaces };
     let mut groups: Vec<Group<'_>> = groups.into_iter().map(group).collect();
     groups.sort_by_key(|group| (group.state, Reverse(group.namespaces.len())));
     groups

@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::objects::Found;
+use super::verdicts::Explained;
 use crate::preview::grant::Grant;
 
 /// What some objects say.
@@ -14,6 +15,8 @@ pub(crate) struct Table<T> {
     pub(crate) entries: Vec<Entry<T>>,
     /// The objects or kinds that the user cannot read.
     pub(crate) unknown: Vec<String>,
+    /// The objects that the class has, and that fail or wait.
+    absent: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -59,11 +62,11 @@ impl Row for Quota {
     }
 }
 
-pub(super) fn access(objects: &[Found], unlisted: &[GroupKind]) -> Table<Grant> {
-    Table::of(objects, unlisted, is_role_binding, Grant::all_in)
+pub(super) fn access(objects: &[Found], explained: &[Explained], unlisted: &[GroupKind]) -> Table<Grant> {
+    Table::of(objects, explained, unlisted, is_role_binding, Grant::all_in)
 }
 
-pub(super) fn quotas(objects: &[Found], unlisted: &[GroupKind]) -> Table<Quota> {
+pub(super) fn quotas(objects: &[Found], explained: &[Explained], unlisted: &[GroupKind]) -> Table<Quota> {
     let limits = |quota: &Value| {
         let limit = |(resource, hard): (&String, &Value)| Quota {
             resource: resource.clone(),
@@ -72,18 +75,30 @@ pub(super) fn quotas(objects: &[Found], unlisted: &[GroupKind]) -> Table<Quota> 
         };
         quota["spec"]["hard"].as_object().into_iter().flatten().map(limit).collect()
     };
-    Table::of(objects, unlisted, |object| object.group_kind().is("", "ResourceQuota"), limits)
+    Table::of(objects, explained, unlisted, |object| object.group_kind().is("", "ResourceQuota"), limits)
 }
 
 impl<T: Row> Table<T> {
     fn of(
         objects: &[Found],
+        explained: &[Explained],
         unlisted: &[GroupKind],
         is_wanted: fn(&ObjectIdentity) -> bool,
         rows: fn(&Value) -> Vec<T>,
     ) -> Self {
         let kinds = unlisted.iter().filter(|kind| is_wanted(&ObjectIdentity::new(kind, None, "")));
-        let mut table = Self { entries: Vec::new(), unknown: kinds.map(|kind| format!("{}s", kind.kind)).collect() };
+        let may_exist = |object: &ObjectIdentity| {
+            objects
+                .iter()
+                .any(|found| found.object.identity == *object && (found.content().is_some() || found.is_unreadable()))
+        };
+        let absent =
+            explained.iter().filter(|it| is_wanted(&it.identity) && !it.is_leaving && !may_exist(&it.identity));
+        let mut table = Self {
+            entries: Vec::new(),
+            unknown: kinds.map(|kind| format!("{}s", kind.kind)).collect(),
+            absent: absent.map(|object| object.identity.readable()).collect(),
+        };
         for found in objects.iter().filter(|found| is_wanted(&found.object.identity)) {
             let object = found.object.identity.readable();
             match found.content() {
@@ -99,9 +114,10 @@ impl<T: Row> Table<T> {
 
     /// Why the table is empty or not complete.
     pub(crate) fn remark(&self) -> Option<String> {
-        if self.unknown.is_empty() {
-            return self.entries.is_empty().then(|| T::NONE.to_owned());
-        }
-        Some(format!("unknown: you cannot read {}", self.unknown.join(", ")))
+        let parts =
+            [("not there, because it fails or waits:", &self.absent), ("unknown: you cannot read", &self.unknown)];
+        let parts = parts.iter().filter(|(_, objects)| !objects.is_empty());
+        let parts: Vec<_> = parts.map(|(words, objects)| format!("{words} {}", objects.join(", "))).collect();
+        if parts.is_empty() { self.entries.is_empty().then(|| T::NONE.to_owned()) } else { Some(parts.join("; ")) }
     }
 }

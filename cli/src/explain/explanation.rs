@@ -5,8 +5,9 @@ use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt;
 use nsclass_shared::api::conditions;
-use nsclass_shared::api::{Exception, Revision, get_condition};
+use nsclass_shared::api::{Exception, InventoryEntry, Revision, get_condition};
 use nsclass_shared::class::inputs::InputValue;
+use nsclass_shared::class::skipped::Skipped;
 use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
@@ -24,6 +25,7 @@ use crate::preview::classes::{Classes, class_of};
 use crate::preview::existing::ExistingObjects;
 use crate::preview::grant::Grant;
 use crate::preview::keys::variables;
+use crate::preview::reader::Reader;
 use crate::preview::simulation::Simulation;
 
 /// Why a namespace has its objects, and what is wrong with them.
@@ -44,6 +46,8 @@ pub(crate) struct Explanation {
     pub(crate) access: Table<Grant>,
     pub(crate) quotas: Table<Quota>,
     pub(crate) objects: Vec<Explained>,
+    /// The items of its class that give it no object.
+    pub(crate) skipped: Vec<Skipped>,
     pub(crate) exceptions: Vec<Exception>,
     /// What the operator could not do now.
     pub(crate) failures: Vec<Failure>,
@@ -53,6 +57,8 @@ pub(crate) struct Explanation {
     is_unbound: bool,
     /// What else to know.
     pub(crate) notes: Vec<String>,
+    /// One sentence about the rights that would show more.
+    pub(crate) lacking_rights: Option<String>,
 }
 
 impl Explanation {
@@ -65,10 +71,10 @@ impl Explanation {
                 "state": verdict, "remarks": remarks,
             })
         };
-        let failure = |Failure { object, reason, message }: &Failure| {
+        let failure = |failure @ Failure { object, reason, message }: &Failure| {
             json!({
                 "object": object.as_ref().map(ObjectIdentity::readable), "reason": reason.as_str(),
-                "message": message, "remedy": reason.remedy(),
+                "message": message, "remedy": failure.remedy(),
             })
         };
         let input = |InputValue { name, class, description, value, source, bad, .. }: &InputValue| {
@@ -77,9 +83,12 @@ impl Explanation {
                 "problem": bad.as_ref().map(ToString::to_string),
             })
         };
+        let skipped = |Skipped { kind, name, why, .. }: &Skipped| json!({ "group": kind.group, "kind": kind.kind, "name": name, "reason": why });
+        let notes: Vec<_> = self.notes.iter().chain(&self.lacking_rights).collect();
         json!({
+            "skipped": self.skipped.iter().map(skipped).collect::<Value>(),
             "namespace": self.name, "class": self.class_name, "complete": is_complete, "ready": self.ready,
-            "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": self.notes,
+            "revision": self.revision.map(|(revision, _)| revision), "removalTime": self.removal, "notes": notes,
             "halt": self.halt, "claims": self.claims, "exceptions": self.exceptions, "access": self.access, "quotas": self.quotas,
             "inputs": self.inputs.iter().map(input).collect::<Value>(),
             "objects": self.objects.iter().map(object).collect::<Value>(),
@@ -120,8 +129,37 @@ impl Explanation {
 }
 
 impl Seen {
-    /// Compares what there is with what the operator would do now, if it ran.
-    pub(crate) fn explain(self, classes: &Classes<'_>) -> Explanation {
+    /// The items of its class that give the namespace no object.
+    pub(super) fn skipped(&self, classes: &Classes<'_>) -> Vec<Skipped> {
+        let Some((class, namespace)) = self.namespace.as_ref().and_then(|it| Some((class_of(it)?, it))) else {
+            return Vec::new();
+        };
+        let (version, guarded) =
+            (classes.version(class, namespace, self.binding.as_deref()), &classes.rules().settings.guarded);
+        version.class().map(|class| class.skipped_items(&variables(namespace, class), guarded)).unwrap_or_default()
+    }
+
+    /// What the operator would do now, if the user may read enough to tell.
+    fn simulation<'n>(
+        &self,
+        labelled: &'n WatchedNamespace,
+        classes: &Classes<'_>,
+        reader: &Reader,
+    ) -> Option<Simulation<'n>> {
+        let has_revision = !self.is_earlier || class_of(labelled).is_some_and(|class| classes.has_history(class));
+        let run = || classes.simulation(labelled, self.binding.as_ref()).run(&ExistingObjects::new());
+        // With other settings than the operator's, an item can seem to fail. The binding knows better.
+        let is_ready = self.binding.as_ref().is_some_and(|binding| NamespaceSummary::of(binding).ready == Some(true));
+        (self.is_complete && has_revision)
+            .then(run)
+            .filter(|it| !(reader.assumes_settings && is_ready) || it.failures.is_empty())
+    }
+
+    /// Compares what there is with what the operator would do now, if it ran. It takes the notes of the reader.
+    pub(super) fn explain(self, classes: &Classes<'_>, reader: &mut Reader) -> Explanation {
+        let skipped = self.skipped(classes);
+        let labelled = self.namespace.as_ref().map(|namespace| classes.labelled(namespace).into_owned());
+        let simulation = labelled.as_ref().and_then(|namespace| self.simulation(namespace, classes, reader));
         let Self {
             name,
             namespace,
@@ -133,20 +171,15 @@ impl Seen {
             events,
             is_earlier,
             halt,
-            missing,
+            is_complete,
+            mut lacking_rights,
         } = self;
-        let labelled = namespace.as_ref().map(|namespace| classes.labelled(namespace));
-        let is_known = |it: &&WatchedNamespace| {
-            missing.is_empty() && (!is_earlier || class_of(it).is_some_and(|it| classes.has_history(it)))
-        };
-        let simulation = labelled
-            .as_deref()
-            .filter(is_known)
-            .map(|it| classes.simulation(it, binding.as_ref()).run(&ExistingObjects::new()));
         let is_known = simulation.is_some();
         let exact = simulation.as_ref().map(Simulation::exact_objects).unwrap_or_default();
         let next = simulation.as_ref().and_then(|simulation| simulation.binding()).or(binding.as_ref());
         let exceptions = next.and_then(|it| it.status.as_ref()).map(|it| it.exceptions.clone()).unwrap_or_default();
+        let planned = next.iter().flat_map(|it| &it.status).flat_map(|status| &status.inventory);
+        let planned: Vec<_> = planned.map(InventoryEntry::identity).collect();
         let (changes, failures, waiting, decisions) =
             simulation.map(|it| (it.changes, it.failures, it.waiting, it.decisions)).unwrap_or_default();
         let requested = namespace.as_ref().and_then(|it| Some((class_of(it)?, it)));
@@ -160,9 +193,9 @@ impl Seen {
             let part = parts.get(object).filter(|_| is_requested);
             part.map_or(class.or(requested.map(|(class, _)| class)).unwrap_or_default(), String::as_str).to_owned()
         };
-        let seen = namespace.as_ref().filter(|_| missing.is_empty());
+        let seen = namespace.as_ref().filter(|_| is_complete);
         let unbound = seen.filter(|_| binding.is_none()).and_then(|it| causes::unbound(it, classes));
-        let mut notes: Vec<String> = missing.iter().chain(&unbound).cloned().collect();
+        let mut notes: Vec<String> = unbound.iter().cloned().collect();
         let remaining = binding.as_ref().and_then(|it| it.status.as_ref()?.remaining_access());
         notes.extend(remaining.into_iter().flat_map(str::lines).map(str::to_owned));
         notes.extend(seen.into_iter().flat_map(|it| causes::typos(it, binding.as_deref(), classes)));
@@ -195,7 +228,9 @@ impl Seen {
             }
             objects.push(evidence.existing(found, from(identity, found.class()), difference));
         }
-        objects.extend(evidence.absent(&found, |object| from(object, None)));
+        objects.extend(evidence.absent(&found, &planned, |object| from(object, None)));
+        notes.append(&mut reader.notes);
+        lacking_rights.extend(reader.lacking_rights.take().unwrap_or_default());
         let in_effect: Vec<_> = found.into_iter().chain(excepted).collect();
         Explanation {
             name,
@@ -206,9 +241,10 @@ impl Seen {
             halt,
             removal: binding.as_ref().and_then(|it| Some(it.leaves_at()?).max(status?.waits_until())),
             inputs: inputs.unwrap_or_default(),
-            access: entitlements::access(&in_effect, &unlisted),
-            quotas: entitlements::quotas(&in_effect, &unlisted),
+            access: entitlements::access(&in_effect, &objects, &unlisted),
+            quotas: entitlements::quotas(&in_effect, &objects, &unlisted),
             objects,
+            skipped,
             exceptions,
             failures,
             events,
@@ -219,6 +255,8 @@ impl Seen {
             ),
             is_unbound: unbound.is_some(),
             notes,
+            lacking_rights: (!lacking_rights.is_empty())
+                .then(|| format!("you see more with the permission to {}", lacking_rights.join(", to "))),
         }
     }
 }

@@ -1,13 +1,13 @@
 //! Reads what the user may see of a namespace.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::{Event, Namespace};
 use kube::Api;
-use kube::api::{DynamicObject, ListParams};
-use nsclass_shared::api::{ClassStatus, NamespaceClassBinding};
+use kube::api::{ApiResource, DynamicObject, ListParams};
+use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::claims::Home;
 use nsclass_shared::identity::GroupKind;
 use nsclass_shared::names::REPORTING_CONTROLLER;
@@ -22,7 +22,7 @@ use crate::preview::reader::Reader;
 const MAX_EVENTS: usize = 5;
 
 /// What the user may see.
-pub(crate) struct Seen {
+pub(super) struct Seen {
     pub(super) name: String,
     pub(super) namespace: Option<WatchedNamespace>,
     pub(super) binding: Option<Arc<NamespaceClassBinding>>,
@@ -36,25 +36,41 @@ pub(crate) struct Seen {
     pub(super) is_earlier: bool,
     /// Why it halts the rollout of its class, if it does.
     pub(super) halt: Option<String>,
-    /// Which permissions would show more.
-    pub(super) missing: Vec<String>,
+    /// Whether the user may read the namespace, its binding and its classes.
+    pub(super) is_complete: bool,
+    /// The rights that would show more.
+    pub(super) lacking_rights: Vec<String>,
 }
 
-/// Reads a namespace, and all classes.
-pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<String, DynamicObject>)> {
+/// Reads a namespace, and all classes, or else its own ones.
+pub(super) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<String, DynamicObject>)> {
     let mut missing = Vec::new();
     let api: Api<Namespace> = Api::all(reader.client.clone());
-    let namespace = allowed(api.get_metadata(&url_segment(name)).await, &mut missing, "get namespaces")?;
+    let answer = api.get_metadata(&url_segment(name)).await;
+    // The refusal names the user, who may not be the one that was meant.
+    let why =
+        if let Err(kube::Error::Api(status)) = &answer { format!(" ({})", status.message) } else { String::new() };
+    let namespace = allowed(answer, &mut missing, &format!("get namespace {name}{why}"))?;
     let api: Api<NamespaceClassBinding> = Api::all(reader.client.clone());
     let binding =
-        allowed(api.get_opt(&url_segment(name)).await, &mut missing, "get namespaceclassbindings.nsclass.io")?;
+        allowed(api.get_opt(&url_segment(name)).await, &mut missing, &format!("get namespaceclassbinding {name}"))?;
     let classes = match reader.classes().await {
         Ok(classes) => classes,
         Err(error) => {
-            let error = error.downcast::<kube::Error>()?;
-            allowed(Err(error), &mut missing, "list namespaceclasses.nsclass.io")?.unwrap_or_default()
+            let bound = binding.iter().flatten().map(|binding| binding.spec.class_name.as_str());
+            let own: Vec<_> =
+                namespace.iter().filter_map(class_of).chain(bound).filter(|name| !name.is_empty()).collect();
+            // Without a class, only the list shows whether a selector gives the namespace one.
+            let mut unlisted = Vec::new();
+            allowed::<()>(
+                Err(error.downcast()?),
+                if own.is_empty() { &mut missing } else { &mut unlisted },
+                "list namespaceclasses",
+            )?;
+            classes_by_name(reader, &own, &mut missing).await?
         }
     };
+    let is_complete = missing.is_empty();
     let (objects, unlisted) = match &binding {
         Some(Some(binding)) => (objects::recorded(reader, binding).await?, Vec::new()),
         Some(None) => (Vec::new(), Vec::new()),
@@ -67,13 +83,13 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
     excepted.retain(|found| objects.iter().all(|other| other.object.identity != found.object.identity));
     let home = match super::claims::read(&reader.client, namespace.as_ref()).await {
         Ok(home) => home,
-        Err(error) => allowed(Err(error.downcast()?), &mut missing, "list namespaces and namespaceclaims.nsclass.io")?,
+        Err(error) => allowed(Err(error.downcast()?), &mut missing, "list namespaces and namespaceclaims")?,
     };
-    // For tenants, the last event in their namespace takes the place of the binding.
-    let events = if binding.is_some() {
-        events(reader, name, "default", MAX_EVENTS).await
-    } else {
-        events(reader, name, name, 1).await
+    // Tenants see only the last event in their namespace. It takes the place of a binding that they may not read.
+    let of_admins = if binding.is_some() { events(reader, name, "default", MAX_EVENTS).await } else { None };
+    let events = match of_admins {
+        Some(events) => events,
+        None => events(reader, name, name, 1).await.unwrap_or_default(),
     };
     let is_earlier =
         namespace.as_ref().zip(binding.as_ref().and_then(Option::as_ref)).is_some_and(|(namespace, binding)| {
@@ -98,10 +114,38 @@ pub(crate) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
             events,
             is_earlier,
             halt,
-            missing,
+            is_complete,
+            lacking_rights: missing,
         },
         classes,
     ))
+}
+
+/// These classes and those that they include, as far as they exist and the user may read them.
+async fn classes_by_name(
+    reader: &Reader,
+    names: &[&str],
+    missing: &mut Vec<String>,
+) -> Result<BTreeMap<String, DynamicObject>> {
+    let api = Api::<DynamicObject>::all_with(reader.client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
+    let (mut classes, mut asked) = (BTreeMap::new(), BTreeSet::new());
+    let mut next: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
+    while let Some(name) = next.pop() {
+        if asked.insert(name.clone())
+            && let Some(Some(class)) =
+                allowed(api.get_opt(&url_segment(&name)).await, missing, &format!("get namespaceclass {name}"))?
+        {
+            next.extend(
+                class.data["spec"]["includes"]
+                    .as_array()
+                    .into_iter()
+                    .flatten()
+                    .filter_map(|part| part.as_str().map(str::to_owned)),
+            );
+            classes.insert(name, class);
+        }
+    }
+    Ok(classes)
 }
 
 /// The answer, or nothing if the user lacks a permission, which is noted.
@@ -109,24 +153,23 @@ fn allowed<T>(answer: kube::Result<T>, missing: &mut Vec<String>, right: &str) -
     match answer {
         Ok(answer) => Ok(Some(answer)),
         Err(kube::Error::Api(status)) if status.code == 403 => {
-            missing.push(format!("with the permission to {right}, you see more"));
+            missing.push(right.to_owned());
             Ok(None)
         }
         Err(error) => Err(error.into()),
     }
 }
 
-/// The last events of the operator about the namespace.
-async fn events(reader: &Reader, namespace: &str, stored_in: &str, most: usize) -> Vec<Event> {
+/// The last events of the operator about the namespace, if they can be read.
+async fn events(reader: &Reader, namespace: &str, stored_in: &str, most: usize) -> Option<Vec<Event>> {
     let api: Api<Event> = Api::namespaced(reader.client.clone(), stored_in);
     let about = format!("involvedObject.kind=Namespace,involvedObject.name={namespace}");
-    // Events are only additional information.
-    let found = api.list(&ListParams::default().fields(&about)).await.map(|events| events.items).unwrap_or_default();
+    let found = api.list(&ListParams::default().fields(&about)).await.ok()?;
     let mut events: Vec<Event> =
         found.into_iter().filter(|event| event.reporting_component.as_deref() == Some(REPORTING_CONTROLLER)).collect();
     events.sort_by_key(|event| {
         let repeated = event.series.as_ref().and_then(|series| series.last_observed_time.as_ref());
         repeated.or(event.event_time.as_ref()).map(|time| time.0)
     });
-    events.split_off(events.len().saturating_sub(most))
+    Some(events.split_off(events.len().saturating_sub(most)))
 }

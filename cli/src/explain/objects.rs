@@ -47,6 +47,8 @@ pub(super) struct Found {
 enum Missing {
     Kind,
     Object,
+    /// The user lacks the right, which says nothing about the object.
+    Forbidden,
     Unreadable(String),
 }
 
@@ -55,6 +57,7 @@ impl fmt::Display for Missing {
         match self {
             Self::Kind => f.write_str("the API server does not serve its kind"),
             Self::Object => f.write_str("it does not exist"),
+            Self::Forbidden => f.write_str("you may not read it"),
             Self::Unreadable(why) => write!(f, "it cannot be read: {why}"),
         }
     }
@@ -101,6 +104,7 @@ async fn read(reader: &Reader, object: ObjectRef, entry: Option<InventoryEntry>)
             match with_managers(&reader.client, &api, &object.identity.name).await {
                 Ok(found) => Ok(with_content(&found)),
                 Err(kube::Error::Api(status)) if status.code == 404 => Err(Missing::Object),
+                Err(kube::Error::Api(status)) if status.code == 403 => Err(Missing::Forbidden),
                 Err(error) => Err(Missing::Unreadable(sentence(&error))),
             }
         }
@@ -176,7 +180,7 @@ impl Found {
     }
 
     pub(super) fn is_unreadable(&self) -> bool {
-        matches!(self.live, Err(Missing::Unreadable(_)))
+        matches!(self.live, Err(Missing::Forbidden | Missing::Unreadable(_)))
     }
 
     /// The paths, and never the values, in which it differs from its manifest.
@@ -205,6 +209,7 @@ impl Found {
     ) -> Vec<String> {
         let mut states = Vec::new();
         match &self.live {
+            Err(Missing::Forbidden) => {}
             Err(why) => states.push(why.to_string()),
             Ok(live) => {
                 if live.deleting_since.is_some() {

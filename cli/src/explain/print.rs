@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use nsclass_shared::class::inputs::InputValue;
+use nsclass_shared::class::skipped::Skipped;
 use nsclass_shared::plan::failure_message;
 
 use super::entitlements::{Entry, Row, Table};
@@ -19,9 +20,10 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
         out.line(format!("Class: {class}"))?;
     }
     if let Some((revision, is_earlier)) = revision {
-        let until =
-            ", an earlier one, until the rollout of the class reaches this namespace (see nsclass rollout status)";
-        out.line(format!("Revision: {revision}{}", if *is_earlier { until } else { "" }))?;
+        let until = explanation.class_name.as_ref().filter(|_| *is_earlier).map(|class| {
+            format!(", an earlier one, until the rollout of the class reaches this namespace (see nsclass rollout status {class})")
+        });
+        out.line(format!("Revision: {revision}{}", until.unwrap_or_default()))?;
     }
     // If the failures are all that the binding says, they have their own lines below, each with its remedy.
     let message =
@@ -76,7 +78,7 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
             (event.reason.as_deref().unwrap_or_default(), event.message.as_deref().unwrap_or_default());
         out.line(format!("  {reason}: {}", one_line(message)))?;
     }
-    for note in notes {
+    for note in notes.iter().chain(&explanation.lacking_rights) {
         out.line(format!("\n{}: {}", out.paint(Style::Warning, "Note"), one_line(note)))?;
     }
     Ok(())
@@ -109,11 +111,17 @@ fn objects(explanation: &Explanation, said: &str, out: &mut Output) -> Result<()
             out.line(format!("       {}", one_line(state)))?;
         }
     }
+    if !explanation.skipped.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Items that are left out")))?;
+    }
+    for Skipped { kind, name, why, .. } in &explanation.skipped {
+        out.line(format!("  {}", one_line(&format!("{} {name}: {why}", kind.kind))))?;
+    }
     let mut lines = Vec::new();
     let mut remedies = BTreeSet::new();
     for failure in &explanation.failures {
         let phrase = failure.phrase();
-        let remedy = failure.reason.remedy();
+        let remedy = failure.remedy();
         let needs_remedy = !said.contains(remedy) && remedies.insert(remedy);
         if !said.contains(&phrase) {
             lines.push(format!("  {}", one_line(&phrase)));

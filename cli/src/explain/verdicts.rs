@@ -65,6 +65,7 @@ impl Evidence<'_> {
         let held = self.is_held.then(|| "the operator does not update it now".to_owned());
         let mut remarks: Vec<String> = failure.clone().or(kept).or(held).into_iter().chain(difference).collect();
         let verdict = if found.is_unreadable() && failure.is_none() {
+            remarks.extend(faults.is_empty().then(|| "you may not read it".to_owned()));
             Verdict::Unknown
         } else if failure.is_some() || !faults.is_empty() {
             Verdict::Failing
@@ -89,14 +90,23 @@ impl Evidence<'_> {
         }
     }
 
-    /// What the class has and the binding does not record, also the items that cannot be rendered.
-    pub(super) fn absent(&self, found: &[Found], class_of: impl Fn(&ObjectIdentity) -> String) -> Vec<Explained> {
+    /// What the class has and the binding does not record, also the items that cannot be rendered. `planned` is the next inventory.
+    pub(super) fn absent(
+        &self,
+        found: &[Found],
+        planned: &[ObjectIdentity],
+        class_of: impl Fn(&ObjectIdentity) -> String,
+    ) -> Vec<Explained> {
         let recorded = || found.iter().map(|found| &found.object.identity);
         let items = self.waiting.iter().filter(|item| !recorded().any(|object| item.is_named(object))).map(|item| {
             let name = item.name.as_deref().unwrap_or("(name unknown)");
             (ObjectIdentity::new(&item.kind, Some(self.namespace), name), fails(item.reason.as_str()))
         });
-        let objects = self.changes.keys().chain(self.failures.iter().filter_map(|failure| failure.object.as_ref()));
+        let objects = self
+            .changes
+            .keys()
+            .chain(planned)
+            .chain(self.failures.iter().filter_map(|failure| failure.object.as_ref()));
         let objects = objects
             .filter(|object| !recorded().any(|other| other == *object))
             .map(|object| (object.clone(), self.failure(object).unwrap_or_else(|| "not applied yet".to_owned())));

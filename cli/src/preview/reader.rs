@@ -46,13 +46,26 @@ pub(crate) struct Reader {
     pub(crate) client: Client,
     pub(crate) kinds: ServedKinds,
     pub(crate) notes: Vec<String>,
+    /// If this is set, it gets the rights that the user lacks, in place of a note for each.
+    pub(crate) lacking_rights: Option<Vec<String>>,
+    /// Whether the operator's configuration could not be read, so that the defaults stand in for it.
+    pub(crate) assumes_settings: bool,
     /// Whether to read the data of objects that classes copy.
     pub(crate) with_data: bool,
 }
 
 impl Reader {
     pub(crate) fn new(client: Client) -> Self {
-        Self { kinds: ServedKinds::new(client.clone()), client, notes: Vec::new(), with_data: false }
+        let kinds = ServedKinds::new(client.clone());
+        Self { kinds, client, notes: Vec::new(), lacking_rights: None, assumes_settings: false, with_data: false }
+    }
+
+    /// Notes what is assumed because of an error, or else the right that would help.
+    fn assume(&mut self, error: &kube::Error, right: String, note: String) {
+        match (&mut self.lacking_rights, error) {
+            (Some(rights), kube::Error::Api(status)) if status.code == 403 => rights.push(right),
+            _ => self.notes.push(note),
+        }
     }
 
     /// Lists the namespaces, or only one.
@@ -155,7 +168,10 @@ impl Reader {
                 Ok(list) => drop(all.insert(class, list.into_iter().filter_map(specs).collect())),
                 Err(error) => {
                     let why = sentence(&error);
-                    self.notes.push(format!("all namespaces of NamespaceClass {class} are assumed to have its latest revision, because the earlier ones cannot be read: {why}"));
+                    let note = format!(
+                        "all namespaces of NamespaceClass {class} are assumed to have its latest revision, because the earlier ones cannot be read: {why}"
+                    );
+                    self.assume(&error, format!("list controllerrevisions in {home}"), note);
                 }
             }
         }
@@ -177,8 +193,8 @@ impl Reader {
                 return Err((Reason::SourceNotFound, format!("{source} does not exist")));
             }
             Err(error) => {
-                self.notes
-                    .push(format!("{source} is assumed to exist, because it cannot be read: {}", sentence(&error)));
+                let note = format!("{source} is assumed to exist, because it cannot be read: {}", sentence(&error));
+                self.assume(&error, format!("get {source}"), note);
                 (String::new(), String::new(), Value::Null)
             }
         };
@@ -192,15 +208,19 @@ impl Reader {
             return input::settings(path);
         }
         let Installation { instance, operator_namespace: home } = installation;
-        let why = match installation.configuration(&self.client).await {
+        let note = |why: String| format!("default settings are assumed, because {why}. Pass --config with its file");
+        match installation.configuration(&self.client).await {
             Ok(Some((config, _))) => match config.settings() {
                 Ok(settings) => return Ok(settings),
-                Err(error) => format!("the operator's configuration is invalid: {error}"),
+                Err(error) => self.notes.push(note(format!("the operator's configuration is invalid: {error}"))),
             },
-            Ok(None) => format!("namespace {home} has no configuration of instance {instance}"),
-            Err(error) => format!("the operator's configuration cannot be read: {}", sentence(&error)),
-        };
-        self.notes.push(format!("default settings are assumed, because {why}. Pass --config with its file"));
+            Ok(None) => self.notes.push(note(format!("namespace {home} has no configuration of instance {instance}"))),
+            Err(error) => {
+                let note = note(format!("the operator's configuration cannot be read: {}", sentence(&error)));
+                self.assume(&error, format!("list configmaps in {home}"), note);
+                self.assumes_settings = true;
+            }
+        }
         Ok(installation.defaults().settings()?)
     }
 }

@@ -28,7 +28,7 @@ pub(crate) async fn warn(client: &Client, name: &str, out: &Output) {
 }
 
 /// The class, those that include it, and all that these include.
-pub(super) struct Known(BTreeMap<String, Arc<DynamicObject>>);
+pub(crate) struct Known(BTreeMap<String, Arc<DynamicObject>>);
 
 impl Known {
     pub(super) async fn list(client: &Client, name: &str, out: &Output) -> Result<Self> {
@@ -52,7 +52,7 @@ impl Known {
     }
 
     /// Only the class and those that it includes.
-    pub(super) async fn with_includes(client: &Client, name: &str) -> Result<Self> {
+    pub(crate) async fn with_includes(client: &Client, name: &str) -> Result<Self> {
         let mut known = Self([(name.to_owned(), Arc::new(class(client, name).await?))].into());
         while let Some(part) = known.included_in(name).into_iter().find(|part| !known.0.contains_key(part)) {
             known.0.insert(part.clone(), Arc::new(class(client, &part).await?));

@@ -31,6 +31,8 @@ pub(super) fn of(status: &ClassStatus, generation: Option<i64>, revision: Option
     let is_underway = condition(conditions::RECONCILING).map_or(step.is_some(), |it| it.status == "True");
     match ready.status.as_str() {
         "True" if step.is_none() => (Progress::Complete, "all namespaces have the latest revision"),
+        // All namespaces have left the scope.
+        "True" if !is_underway => (Progress::Complete, &step.unwrap_or(ready).message),
         "False" if !is_underway => (Progress::Failed, &ready.message),
         _ => (Progress::Underway, &step.unwrap_or(ready).message),
     }

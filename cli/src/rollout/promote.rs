@@ -12,7 +12,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::including::Known;
-use super::{class, classes};
+use super::{class, classes, left_scope};
 use crate::conflict::write_while_unchanged;
 use crate::escape::one_line;
 use crate::output::{Output, Style};
@@ -35,7 +35,8 @@ pub(super) async fn run(
             &json!({ "class": name, "revision": class.data["status"]["revision"], "promoted": false, "passed": [] }),
         )?;
         out.line(format!(
-            "NamespaceClass {name} has no rollout in progress: all its namespaces get the latest revision"
+            "NamespaceClass {name} has no rollout in progress: all its namespaces get the latest revision{}",
+            left_scope(&FullClassStatus::of(&class).unwrap_or_default())
         ))?;
         return Ok(ExitCode::SUCCESS);
     };
@@ -79,7 +80,7 @@ pub(super) async fn run(
         ))?;
     }
     let to = status.rollout.as_ref().map_or_else(|| "all namespaces".to_owned(), |now| format!("step {}", now.step));
-    out.line(format!("NamespaceClass {name}: revision {revision} promoted to {to}"))?;
+    out.line(format!("NamespaceClass {name}: revision {revision} promoted to {to}{}", left_scope(&status)))?;
     Ok(ExitCode::SUCCESS)
 }
 

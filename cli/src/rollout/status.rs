@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use kube::Client;
-use nsclass_shared::api::{ClassStatus, NamespaceCounts};
+use nsclass_shared::api::{FullClassStatus, NamespaceCounts};
 use nsclass_shared::wanted::Catalog;
 use serde::Serialize;
 use serde_json::json;
@@ -14,6 +14,8 @@ use tokio::time::{Instant, sleep};
 use super::including::Known;
 use super::progress::{self, Progress};
 use crate::escape::one_line;
+use crate::installation::Installation;
+use crate::leader;
 use crate::output::{Output, Style};
 
 /// How far the edit has come in the namespaces of one class.
@@ -23,6 +25,8 @@ struct Standing {
     progress: Progress,
     message: String,
     namespaces: NamespaceCounts,
+    #[serde(rename = "outOfScope")]
+    out_of_scope: u32,
     #[serde(skip)]
     line: String,
 }
@@ -30,6 +34,7 @@ struct Standing {
 pub(super) async fn run(
     client: &Client,
     name: &str,
+    installation: &Installation,
     watch: bool,
     timeout: Duration,
     out: &mut Output,
@@ -37,11 +42,19 @@ pub(super) async fn run(
     let (start, mut printed) = (Instant::now(), Vec::new());
     let mut known = Known::list(client, name, out).await?;
     loop {
-        let own = Standing::of(&known, name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
+        let mut own = Standing::of(&known, name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
+        // Without a leader, the status can be out of date.
+        let absence = leader::absence(client, installation).await;
+        if let Some(absence) = absence.clone().filter(|_| own.progress != Progress::Failed) {
+            (own.progress, own.message, own.line) = (Progress::Underway, absence.clone(), absence);
+        } else if let Some(absence) = &absence {
+            own.line = format!("{}; {absence}", own.line);
+        }
         let others = known.including(name).filter_map(|other| Standing::of(&known, other));
         // Until the controller has processed the edit, the number of namespaces can be out of date too.
-        let others: Vec<Standing> =
-            others.filter(|other| other.namespaces.total > 0 || other.progress == Progress::Underway).collect();
+        let others: Vec<Standing> = others
+            .filter(|other| other.namespaces.total + other.out_of_scope > 0 || other.progress == Progress::Underway)
+            .collect();
         let worst = others.iter().chain([&own]).max_by_key(|standing| standing.progress).unwrap_or(&own);
         // That the class itself is done is not the answer while others are not.
         let mut lines: Vec<String> =
@@ -57,6 +70,7 @@ pub(super) async fn run(
         let is_waiting = worst.progress == Progress::Underway && watch;
         if !is_waiting || (!timeout.is_zero() && start.elapsed() > timeout) {
             let mut data = json!({ "class": name, "progress": worst.progress, "message": worst.message, "namespaces": own.namespaces });
+            data["outOfScope"] = json!(own.out_of_scope);
             if !others.is_empty() {
                 data["includedBy"] = json!(others);
             }
@@ -64,7 +78,7 @@ pub(super) async fn run(
             if is_waiting {
                 out.complain(Style::Bad, "error", &format!("the rollout is not over after {timeout:?}"));
             }
-            return Ok(ExitCode::from(u8::from(is_waiting || worst.progress == Progress::Failed)));
+            return Ok(ExitCode::from(u8::from(is_waiting || absence.is_some() || worst.progress == Progress::Failed)));
         }
         sleep(Duration::from_secs(1)).await;
         known.read_again(client).await?;
@@ -74,19 +88,21 @@ pub(super) async fn run(
 impl Standing {
     fn of(known: &Known, name: &str) -> Option<Self> {
         let (class, specs) = (known.get(name)?, known.specs(name));
-        let status = ClassStatus::of(&class).unwrap_or_default();
+        let status = FullClassStatus::of(&class).unwrap_or_default();
         let with_includes =
             (specs.len() > 1 && specs.len() == known.included_in(name).len()).then(|| known.revision(name));
         let (progress, message) = progress::of(&status, class.metadata.generation, with_includes);
         let counts =
             progress::counts(&status).filter(|counts| progress == Progress::Underway && !message.contains(counts));
-        let line = one_line(message) + &counts.map(|counts| format!("; {counts}")).unwrap_or_default();
+        let left = Some(super::left_scope(&status)).filter(|left| !message.contains(left)).unwrap_or_default();
+        let line = one_line(message) + &counts.map(|counts| format!("; {counts}")).unwrap_or_default() + &left;
         Some(Self {
             class: name.to_owned(),
             progress,
-            message: message.to_owned(),
+            message: message.to_owned() + &left,
             line,
             namespaces: status.namespaces,
+            out_of_scope: status.out_of_scope.unwrap_or_default(),
         })
     }
 }

@@ -43,7 +43,9 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
             all.iter().rev().nth(usize::from(is_current))
         }
     };
-    let Some(target) = target else { bail!("NamespaceClass {own} has no such revision; see nsclass rollout history") };
+    let Some(target) = target else {
+        bail!("NamespaceClass {own} has no such revision; see nsclass rollout history {own}")
+    };
     let (wanted, mut is_to_commit) = (specs(target), false);
     read(client, wanted.keys(), &mut live).await?;
     // This is only for the advice, so the undo does not need the right to list classes.
@@ -97,9 +99,10 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
 
 /// Only the revision that last reached all namespaces comes back at once.
 fn goes_in_steps(class: &DynamicObject, revision: Revision) -> bool {
-    let status = ClassStatus::of(class).unwrap_or_default();
-    let completed = status.rollout.map(|progress| progress.previous).or(status.revision);
-    class.data["spec"].get("rollout").is_some() && status.namespaces.total > 0 && completed != Some(revision)
+    let status = FullClassStatus::of(class).unwrap_or_default();
+    let completed = status.rollout.as_ref().map(|progress| progress.previous).or(status.revision);
+    let has_namespaces = status.namespaces.total > 0 || status.out_of_scope.is_some();
+    class.data["spec"].get("rollout").is_some() && has_namespaces && completed != Some(revision)
 }
 
 /// Adds the classes that were not read yet.

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 use nsclass_shared::{
     class_pass::other_instance,
@@ -9,6 +10,7 @@ use nsclass_shared::{
     names,
     scope::{Change, WatchedNamespace},
 };
+use prometheus::IntGaugeVec;
 
 use crate::state::context::{Context, class_of};
 
@@ -53,6 +55,19 @@ pub fn log_empty_selector(settings: &Settings) {
     if settings.config.scope.is_empty_selector() {
         tracing::info!("scope.namespaceSelector is {{}}: every namespace is managed");
     }
+}
+
+/// Updates the gauge of the bindings that this instance manages, and of those that have left its scope within a day (scope.md S36). The
+/// bindings have that time, so a restart changes nothing.
+pub(crate) fn count_managed_and_left(context: &Context, gauge: &IntGaugeVec) {
+    let (settings, since) = (context.settings(), Timestamp::now() - SignedDuration::from_hours(24));
+    let (instance, mut managed, mut left) = (&settings.config.instance, 0, 0);
+    context.bindings.visit(|binding| {
+        managed += i64::from(binding.spec.instance == *instance);
+        left += i64::from(binding.left_scope_at(instance).is_some_and(|at| at > since));
+    });
+    gauge.with_label_values(&["managed"]).set(managed);
+    gauge.with_label_values(&["left"]).set(left);
 }
 
 /// Updates the gauge of namespaces in our scope that another instance manages (scope.md S35).

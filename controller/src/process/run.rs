@@ -284,7 +284,9 @@ async fn write_events(context: Arc<Context>, shutdown: CancellationToken) -> any
 async fn count(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let depth = |depth: usize| i64::try_from(depth).unwrap_or(i64::MAX);
     let access_remains = context.metrics.add_access_remains()?;
+    let scope_bindings = context.metrics.add_scope_bindings()?;
     loop {
+        scope::count_managed_and_left(&context, &scope_bindings);
         let mut remaining = 0;
         context.bindings.visit(|binding| {
             let is_ours = binding.spec.instance == context.settings.load().config.instance;

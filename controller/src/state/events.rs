@@ -280,7 +280,7 @@ fn summary(report: &Report, reason_before: Option<&str>) -> Option<Summary> {
     // They come first, because a long note is cut.
     let deleted = if grants.is_empty() { String::new() } else { format!("deleted {}; ", grants.join(", ")) };
     if let Some(failure) = report.failures.first().filter(|failure| reason_before != Some(failure.reason.as_str())) {
-        let note = with_remedy(&format!("{deleted}{}", failure.phrase()), failure.reason.remedy());
+        let note = with_remedy(&format!("{deleted}{}", failure.phrase()), failure.remedy());
         return Some(summary_of(failure.reason.as_str(), "Apply", true, note));
     }
     if let Some(first) = repairs.first() {

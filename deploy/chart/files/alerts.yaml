@@ -160,6 +160,22 @@ groups:
         kubectl get nscb lists the namespaces with their reasons. The condition Ready of each binding names the object and the
         remedy. All reasons are in docs/reference/conditions.md. kubectl get nsc shows the affected classes.
       runbook_section: docs/reference/alerts.md#nsclassnamespacesfailing
+  - alert: NsclassScopeLost
+    expr: |
+      max by (namespace, app_kubernetes_io_instance) (nsclass_scope_bindings{state="left"}) >= 3
+      > max by (namespace, app_kubernetes_io_instance) (nsclass_scope_bindings{state="managed"})
+    labels:
+      severity: critical
+    annotations:
+      summary: Most namespaces have left the scope.
+      description: >-
+        {{ $value }} namespaces have left the scope of {{ or $labels.app_kubernetes_io_instance "nsclass" }} within a day. Their
+        objects are not updated or repaired, and a group that you remove keeps its role.
+      runbook: >-
+        Look for a typo in the values under scope, and in the labels that the selector reads. nsclass check shows the scope, and
+        kubectl get nscb the namespaces with the reason OutOfScope. If they were meant to leave, silence this alert. It ends a day
+        after they have left.
+      runbook_section: docs/reference/alerts.md#nsclassscopelost
   - alert: NsclassRemovalsWaiting
     expr: max by (namespace, app_kubernetes_io_instance) (nsclass_removals_waiting) > 0
     labels:

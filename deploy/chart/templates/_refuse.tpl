@@ -17,11 +17,18 @@ Refuses values that contradict each other or the state of the cluster. values.sc
 {{- if not (regexMatch "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$" .instance) -}}
 {{- fail (printf "instance: %q is not a DNS label: lower-case letters, digits and dashes, at most 63" .instance) -}}
 {{- end -}}
+{{- $selected := values ((.scope.namespaceSelector | default dict).matchLabels | default dict) | sortAlpha -}}
 {{- range (.scope.namespaceSelector | default dict).matchExpressions -}}
+{{- $selected = concat $selected (.values | default list) -}}
 {{- if and (has .operator (list "In" "NotIn")) (not .values) -}}
 {{- fail (printf "scope: namespaceSelector has operator %s for %q without values; list at least one" .operator .key) -}}
 {{- else if and (has .operator (list "Exists" "DoesNotExist")) .values -}}
 {{- fail (printf "scope: namespaceSelector has values for %q with operator %s; remove them, or use In or NotIn" .key .operator) -}}
+{{- end -}}
+{{- end -}}
+{{- range $selected -}}
+{{- if not (regexMatch "^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$" .) -}}
+{{- fail (printf "scope: namespaceSelector has %q, which no label can have as its value; for several values, use matchExpressions with In" .) -}}
 {{- end -}}
 {{- end -}}
 {{- if not (regexMatch "^(https://[^/?#@]+/?)?$" .webhook.url) -}}

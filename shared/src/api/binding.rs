@@ -64,6 +64,13 @@ pub const MAX_INVENTORY: usize = 300;
         description = "How many objects the inventory records"
     ),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
+    printcolumn(
+        name = "Message",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"Ready\")].message",
+        priority = 1,
+        description = "The cause and the remedy"
+    ),
     selectable = ".spec.className",
     validation = Rule::new("self.metadata.name == self.spec.namespaceName").field_path(".spec.namespaceName").message(
         "must equal metadata.name, because a binding has the name of its namespace; only the controller writes \
@@ -203,6 +210,14 @@ impl NamespaceClassBinding {
     pub fn leaves_at(&self) -> Option<Timestamp> {
         let status = self.status.as_ref().filter(|it| ["", &self.spec.class_name].contains(&&*it.requested_class))?;
         status.objects_go.as_ref().map(|gone| gone.at.0)
+    }
+
+    /// When its namespace left the scope, if no instance manages it now, and it was not another instance's.
+    pub fn left_scope_at(&self, instance: &str) -> Option<Timestamp> {
+        let status =
+            self.status.as_ref().filter(|status| status.left_instance().is_none_or(|left| left == instance))?;
+        let in_scope = super::get_condition(&status.conditions, super::conditions::IN_SCOPE)?;
+        (self.spec.instance.is_empty() && in_scope.status == "False").then_some(in_scope.last_transition_time.0)
     }
 
     /// Whether objects wait to be removed.

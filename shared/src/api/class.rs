@@ -62,6 +62,13 @@ use super::{ClaimRules, Item, NamespaceMetadata, OptOutDelay, Rollout};
         description = "The state of the latest rollout in steps; the condition RolledOut says more"
     ),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
+    printcolumn(
+        name = "Out-of-scope",
+        type_ = "integer",
+        json_path = ".status.outOfScope",
+        priority = 1,
+        description = "Namespaces that have left the scope with this class"
+    ),
     validation = Rule::new("self.metadata.name.size() <= 63").message(
         "metadata.name: must have at most 63 characters, because namespaces name their class in a label; choose a \
          shorter name"

@@ -19,6 +19,11 @@ pub struct FullClassStatus {
     /// The counts, the revision and the conditions.
     #[serde(flatten)]
     pub basic: ClassStatus,
+    /// How many namespaces have left the operator's scope with this class, if any. They keep their objects, are not updated, and do not
+    /// count in `namespaces`.
+    #[serde(default)]
+    #[schemars(with = "Option<i32>", range(min = 0))]
+    pub out_of_scope: Option<u32>,
     /// What the controller remembers about the rollouts of this class.
     #[serde(default)]
     pub rollout_record: Option<RolloutRecord>,
@@ -27,7 +32,7 @@ pub struct FullClassStatus {
     pub promotion: Option<Promotion>,
 }
 
-/// The status of a class, without `rolloutRecord` and `promotion`.
+/// The status of a class, without `outOfScope`, `rolloutRecord` and `promotion`.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct ClassStatus {

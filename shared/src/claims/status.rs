@@ -107,7 +107,7 @@ pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -
 /// A namespace stays in use if its home is over a limit, but its claim says so.
 fn within_limits(ready: Assessment, usage: &Usage) -> Assessment {
     let (budget, others) = (usage.over_budget(), [usage.over_count(), usage.unknown()].concat());
-    let remedy = "delete a namespace with nsclass claim delete, or ask an admin";
+    let remedy = "delete a claim of this home, or ask an admin";
     match (budget.first(), others.first()) {
         _ if ready.status != Some(true) => ready,
         (Some(what), _) => {

@@ -124,7 +124,7 @@ impl Usage {
         let over = |what: String| {
             let stuck =
                 home.finalizers.keys().next().map(|name| format!("; {name} is being deleted{}", stuck(home, name)));
-            let remedy = "delete a namespace with nsclass claim delete, or ask an admin for more";
+            let remedy = "delete another claim of this home, or ask an admin for more";
             ClaimReason::OverBudget.because(format!("{what}{}; {remedy}", stuck.unwrap_or_default()))
         };
         let class = class_of(namespace).unwrap_or_default();

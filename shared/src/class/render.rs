@@ -230,7 +230,7 @@ fn values(items: &[CompiledItem<'_>], variables: &Variables<'_>) -> BTreeMap<Str
 const NAME: [&str; 2] = ["metadata", "name"];
 
 /// The name of the object with these values, if it is valid.
-fn name(item: &CompiledItem<'_>, variables: &Variables<'_>) -> Option<String> {
+pub(super) fn name(item: &CompiledItem<'_>, variables: &Variables<'_>) -> Option<String> {
     let name = match item.leaves().iter().find(|leaf| leaf.path.matches(&NAME)) {
         Some(leaf) => {
             let value = leaf.template.evaluate(MAX_OBJECT_BYTES, |variable| variables.get(variable)).ok()?;

@@ -17,35 +17,10 @@ pub use document::Document;
 use crate::class::CompiledItem;
 use crate::class::finding::{Finding, Reason, Severity};
 use crate::identity::Gvk;
+pub use crate::identity::is_built_in;
 use crate::kinds::Scope;
 use crate::text::distance;
 pub use crate::text::nearest;
-
-/// The groups of Kubernetes itself that end in `.k8s.io`. Others with that ending, such as the Gateway API, are custom.
-const BUILT_IN_GROUPS: [&str; 17] = [
-    "admissionregistration",
-    "apiextensions",
-    "apiregistration",
-    "authentication",
-    "authorization",
-    "certificates",
-    "coordination",
-    "discovery",
-    "events",
-    "flowcontrol.apiserver",
-    "internal.apiserver",
-    "networking",
-    "node",
-    "rbac.authorization",
-    "resource",
-    "scheduling",
-    "storage",
-];
-
-/// Whether a group belongs to Kubernetes itself. The group of a CRD always has a dot.
-pub fn is_built_in(group: &str) -> bool {
-    !group.contains('.') || group.strip_suffix(".k8s.io").is_some_and(|name| BUILT_IN_GROUPS.contains(&name))
-}
 
 /// The schemas of some kinds.
 #[derive(Debug, Clone, Default)]

@@ -13,6 +13,7 @@ use crate::class::shared_name;
 use crate::class::trust;
 use crate::class::{CompiledClass, CompiledItem, ReadClass};
 use crate::kinds::{Kinds, Scope};
+use crate::manifest::Manifest;
 
 impl ReadClass<'_> {
     /// Findings about the settings, then those of [`CompiledClass::validate`] about the items.
@@ -58,6 +59,7 @@ impl CompiledClass<'_> {
             let is_elsewhere = item.target().is_some() && placement::refusal(item, policy).is_none();
             mistakes.extend(shared_name::warn(item, scope, is_elsewhere));
             mistakes.extend(unknown_kind(item, scope));
+            mistakes.extend(job_runs_again(item));
             mistakes.extend(trust::check(item, scope, is_elsewhere, guarded));
             mistakes.extend(trust::system_prefixes(item));
             mistakes.extend(self.mistaken_role(item));
@@ -66,6 +68,16 @@ impl CompiledClass<'_> {
         findings.sort_by_key(|finding| finding.item.as_ref().map(|item| item.index));
         findings
     }
+}
+
+/// Warns about a Job that Kubernetes deletes when it has finished. The repair creates it again.
+fn job_runs_again(item: &CompiledItem<'_>) -> Option<Finding> {
+    const TTL: [&str; 2] = ["spec", "ttlSecondsAfterFinished"];
+    let is_repaired_job = item.gvk().group_kind().is("batch", "Job") && item.settings().drift == Drift::Repair;
+    let message = "the Job will run again each time that Kubernetes has deleted it";
+    (is_repaired_job && item.manifest().is_set(&TTL)).then(|| {
+        item.item_ref().warning(Reason::Drifted, &FieldPath::of(TTL), message, "remove the field, or use a CronJob")
+    })
 }
 
 /// Warns about a kind that is not served. It is misspelt, or its CRD is not installed yet.

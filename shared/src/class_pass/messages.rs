@@ -56,6 +56,16 @@ impl Messages<'_> {
         if let Wait::Halted(failing) = wait {
             return self.halt(failing);
         }
+        if self.standing.state.progress.as_ref().is_some_and(|progress| self.facts.is_stranded(progress.step)) {
+            let left = self.pass.canaries().filter(|canary| canary.has_left_scope()).map(|canary| &canary.namespace);
+            return (!self.facts.have_all_left()).then(|| {
+                let left = first_few(left, ", ");
+                format!(
+                    "no canary can get it, because these have left the scope: {left}. To go on without, run {}",
+                    self.promote()
+                )
+            });
+        }
         if let Some(condition) = self.canaries_healthy() {
             return Some(condition.message + &and_more(self.unhealthy_canaries().count() - 1));
         }
@@ -160,7 +170,8 @@ impl Messages<'_> {
         if !is_ours && items().any(|item| item.source().is_some() || item.gvk().kind == "Secret") {
             return format!("{name} is not ready ({reason}); nsclass explain shows why");
         }
-        let remedy = Reason::ALL.iter().find(|known| known.as_str() == reason).map(|known| known.remedy());
+        let remedy =
+            Reason::ALL.iter().find(|known| known.as_str() == reason).map(|known| known.remedy_in(&not_ready.message));
         let message = before_remedy(&not_ready.message, remedy.unwrap_or_default());
         let cut = message.char_indices().nth(MAX_CAUSE).map_or(message.len(), |(at, _)| at);
         format!("{name} is not ready ({reason}): {}{}", &message[..cut], if cut < message.len() { "…" } else { "" })

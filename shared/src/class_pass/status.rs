@@ -5,11 +5,11 @@ mod health;
 use jiff::Timestamp;
 
 use crate::api::conditions;
-use crate::api::{Assessment, ClassStatus, NamespaceCounts, RolloutProgress, get_condition, set_condition};
+use crate::api::{Assessment, ClassStatus, NamespaceCounts, get_condition, set_condition};
 use crate::plan::pace::Waits;
 use crate::reason::{Reason, Remark};
 pub use crate::rollout::summary::NamespaceSummary;
-use crate::rollout::{RolloutState, Wait};
+use crate::rollout::{RolloutState, Wait, left_scope_note};
 use crate::text::{first_few, with_remedy};
 
 /// The current state of a class, without its namespaces.
@@ -66,9 +66,30 @@ pub fn updated_status(
     remark: Option<&str>,
     now: Timestamp,
 ) -> ClassStatus {
+    status_with(before, class, namespaces, Details { remark, suspended: None }, now)
+}
+
+/// What the messages need beyond [`ClassNow`], which cannot grow.
+#[derive(Clone, Copy)]
+pub(super) struct Details<'a> {
+    pub(super) remark: Option<&'a str>,
+    /// The class that is suspended. It can be an included one.
+    pub(super) suspended: Option<&'a str>,
+}
+
+/// Namespaces that have left the scope are named in the messages, and count nowhere else.
+pub(super) fn status_with(
+    before: Option<&ClassStatus>,
+    class: &ClassNow<'_>,
+    all: &[NamespaceSummary],
+    Details { remark, suspended }: Details<'_>,
+    now: Timestamp,
+) -> ClassStatus {
+    let namespaces: Vec<&NamespaceSummary> = all.iter().filter(|summary| !summary.has_left_scope()).collect();
+    let left = all.len() - namespaces.len();
     let generation = Some(class.generation);
     let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-    let mut failing: Vec<&NamespaceSummary> = namespaces.iter().filter(|n| n.ready == Some(false)).collect();
+    let mut failing: Vec<&NamespaceSummary> = namespaces.iter().copied().filter(|n| n.ready == Some(false)).collect();
     failing.sort_by(|a, b| a.namespace.cmp(&b.namespace));
     let unlicensed: Vec<&NamespaceSummary> =
         failing.iter().copied().filter(|n| n.reason == Reason::LicenceRequired.as_str()).collect();
@@ -76,13 +97,14 @@ pub fn updated_status(
     let mut status = before.cloned().unwrap_or_default();
     status.observed_generation = generation;
     status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
-    let (RolloutState { revision, progress }, wait) = &class.rollout;
+    let (RolloutState { revision, progress }, _) = &class.rollout;
     (status.revision, status.rollout) = (*revision, progress.clone());
     status.namespaces =
         NamespaceCounts { total: count(namespaces.len()), ready: count(ready_ones), failing: count(failing.len()) };
     status.exceptions = namespaces.iter().map(|namespace| namespace.exceptions).sum();
-    let rolled_out = rolled_out(class, progress.as_ref(), wait, remark);
-    let health::Health { ready, reconciling, stalled } = health::of(class, namespaces, &failing, &rolled_out);
+    let usage = health::Usage { namespaces: &namespaces, failing: &failing, left };
+    let rolled_out = rolled_out(class, &usage, remark);
+    let health::Health { ready, reconciling, stalled } = health::of(class, &usage, suspended, &rolled_out);
     // The other conditions are added only when they are first needed. The type can contain the name of the
     // instance, so that instances do not overwrite each other's conditions.
     let conditions = [
@@ -129,25 +151,26 @@ fn selected(selection: Option<&Selection>) -> Assessment {
     Assessment { status: Some(true), reason: Remark::SelectorsOverlap.to_string(), message }
 }
 
-fn rolled_out(
-    class: &ClassNow<'_>,
-    progress: Option<&RolloutProgress>,
-    wait: &Wait,
-    cause: Option<&str>,
-) -> Assessment {
+fn rolled_out(class: &ClassNow<'_>, usage: &health::Usage<'_>, cause: Option<&str>) -> Assessment {
+    let ((RolloutState { progress, .. }, wait), left) = (&class.rollout, left_scope_note(usage.left));
     let remark = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
     let (class, is_suspended) = (class.name, class.suspended);
-    let reached = match progress.map_or(0, |progress| progress.step) {
+    let reached = match progress.as_ref().map_or(0, |progress| progress.step) {
         0 => "the canaries".to_owned(),
         step => format!("the namespaces of step {step}"),
     };
     let (status, reason, message) = match wait {
-        Wait::Over => (true, Remark::RolledOut, format!("all namespaces get the latest revision of the class{remark}")),
+        Wait::Over => {
+            (true, Remark::RolledOut, format!("all namespaces get the latest revision of the class{left}{remark}"))
+        }
         _ if is_suspended => (
             false,
             Remark::RollingOut,
             format!("the rollout has reached {reached}, and waits while the class is suspended"),
         ),
+        Wait::Applying if usage.have_all_left() => {
+            (false, Remark::RollingOut, format!("the rollout takes no step until a namespace is in the scope{left}"))
+        }
         Wait::Applying => (false, Remark::RollingOut, format!("{reached} are getting the latest revision{remark}")),
         Wait::Holding(until) => {
             let until = until.strftime("%Y-%m-%dT%H:%M:%SZ");

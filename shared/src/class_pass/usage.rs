@@ -7,7 +7,7 @@ use kube::ResourceExt;
 use kube::core::DynamicObject;
 
 use super::{Awaited, Caches, Leader};
-use crate::api::{NamespaceClassBinding, conditions, get_condition};
+use crate::api::{BindingSpec, NamespaceClassBinding, conditions, get_condition};
 use crate::class::finding::ItemRef;
 use crate::class::selection::Selecting;
 use crate::class_pass::status::{NamespaceSummary, Selection};
@@ -21,7 +21,7 @@ use crate::wanted::{ParsedClass, class_of, suspension};
 /// The namespaces that use a class, and what their bindings report.
 #[derive(Default)]
 pub(super) struct Usage {
-    /// The namespaces that request the class, whether they have its objects or not.
+    /// The namespaces that request the class, whether they have its objects or not, and those that have left the scope with it.
     pub(super) namespaces: Vec<NamespaceSummary>,
     /// Namespaces in our scope that another instance manages, with the name of that instance.
     pub(super) elsewhere: Vec<(String, String)>,
@@ -94,8 +94,9 @@ impl Usage {
             let name = &binding.spec.namespace_name;
             let asked_for = binding.status.as_ref().map_or("", |status| status.requested_class.as_str());
             let asks = asked_for == class || (asked_for.is_empty() && binding.spec.class_name == class);
-            // If a binding names no instance, the namespace is not managed.
-            if asks && !binding.spec.instance.is_empty() {
+            if asks && has_left_scope(caches, binding) {
+                asking.insert(name.clone(), NamespaceSummary::of(binding).out_of_scope());
+            } else if asks {
                 let mut summary = NamespaceSummary::of(binding);
                 if !deleting && is_outdated(caches, class, binding, &summary) {
                     summary.ready = None;
@@ -128,6 +129,16 @@ impl Usage {
         }
         usage.namespaces = asking.into_values().collect();
         usage
+    }
+}
+
+/// Whether no instance manages the namespace. A new scope counts for all namespaces at once, although their bindings are written one by one.
+fn has_left_scope(Caches { scope, settings, .. }: Caches<'_>, binding: &NamespaceClassBinding) -> bool {
+    let BindingSpec { namespace_name: name, instance, .. } = &binding.spec;
+    if instance.is_empty() {
+        scope.verdict(name) != Verdict::InScope || settings.is_reserved(name)
+    } else {
+        *instance == settings.config.instance && scope.verdict(name) == Verdict::OutOfScope
     }
 }
 

@@ -95,14 +95,12 @@ impl Remark {
             Self::NamespacesFailing => {
                 "see the condition Ready of the bindings of the namespaces that the message names"
             }
-            Self::Suspended => {
-                "run nsclass resume, or remove the annotation nsclass.io/suspend from the manifest that has it"
-            }
+            Self::Suspended => super::Reason::Suspended.remedy(),
             Self::RemovalsPaced => {
-                "nothing to do if this is intended; undo the change to stop it, or run nsclass allow-removals to \
+                "nothing to do if this is intended; undo the change to stop it, or run the command in the message to \
                  speed it up"
             }
-            Self::RolloutPaused => "run nsclass rollout resume CLASS",
+            Self::RolloutPaused => "to go on, run the command in the message",
             Self::RolloutHalted => "correct the class or the namespaces, or run the command in the message",
             Self::SelectorsOverlap => {
                 "nothing to do if this is intended; if not, change one of the selectors, or set the class label yourself"

@@ -4,7 +4,7 @@
 //! 2. If more than `maxFailing` count as failing, the rollout halts, unless a promotion passes them.
 //! 3. A step ends when its namespaces have been done for one pause, or with a promotion. A paused rollout takes no step.
 //!
-//! The rollout of a class that is suspended or not accepted is [frozen](Standing::frozen).
+//! Leaving the scope [ends no step](Facts::is_stranded). The rollout of a class that is suspended or not accepted is [frozen](Standing::frozen).
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -122,6 +122,13 @@ impl Standing {
         }
         if failing.len() > max_failing(rollout) {
             return self.halted(rollout, progress, &failing, &judged, facts);
+        }
+
+        if promotion.is_none() && facts.is_stranded(progress.step) {
+            progress.ready_since = None;
+            let state = RolloutState { revision: Some(revision), progress: Some(progress) };
+            let wait = if rollout.paused { Wait::Paused } else { Wait::Applying };
+            return (Self { state, halted_by: Vec::new(), ..self }, wait);
         }
 
         let places = LazyCell::new(|| places(class, namespaces));
@@ -290,6 +297,16 @@ impl Standing {
 impl Facts<'_> {
     fn active_canaries(&self) -> impl Iterator<Item = &NamespaceSummary> {
         self.namespaces.iter().filter(|summary| summary.is_canary && !summary.is_on_hold())
+    }
+
+    /// Whether all namespaces have left the scope, or in their step the last canary. Then only a promotion ends the step.
+    pub(crate) fn is_stranded(&self, step: u32) -> bool {
+        let has_lost_canary = || self.namespaces.iter().any(|summary| summary.is_canary && summary.has_left_scope());
+        self.have_all_left() || (step == 0 && has_lost_canary() && self.active_canaries().next().is_none())
+    }
+
+    pub(crate) fn have_all_left(&self) -> bool {
+        !self.namespaces.is_empty() && self.namespaces.iter().all(NamespaceSummary::has_left_scope)
     }
 
     fn checks_health(&self) -> bool {

@@ -76,9 +76,19 @@ impl NamespaceSummary {
         self.ready == Some(true) && self.revision == Some(revision)
     }
 
+    /// The same namespace after it has left the scope. In a rollout, it counts as suspended.
+    pub(crate) fn out_of_scope(self) -> Self {
+        Self { ready: Some(false), reason: Reason::OutOfScope.to_string(), ..self }
+    }
+
+    /// Whether it has left the scope, and not come back.
+    pub(crate) fn has_left_scope(&self) -> bool {
+        self.ready == Some(false) && self.says(&[Reason::OutOfScope])
+    }
+
     /// Whether the operator leaves it alone, for example because it is suspended or leaves the class.
     pub(crate) fn is_on_hold(&self) -> bool {
-        self.ready == Some(false) && self.says(&Reason::ON_HOLD)
+        self.has_left_scope() || (self.ready == Some(false) && self.says(&Reason::ON_HOLD))
     }
 
     /// Whether the operator has yet to apply this revision here, and will try without anybody's help.

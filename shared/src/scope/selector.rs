@@ -187,6 +187,18 @@ impl Requirement {
 }
 
 /// The syntax of `kubectl --selector`.
+impl Selector {
+    /// As its `Display`, but with `=` and `!=` for a single value, as people write it.
+    pub(crate) fn as_written(&self) -> String {
+        let text = |requirement: &Requirement| match requirement {
+            Requirement::In(key, values) if values.len() == 1 => format!("{key}={}", listed(values)),
+            Requirement::NotIn(key, values) if values.len() == 1 => format!("{key}!={}", listed(values)),
+            other => Self([other.clone()].into()).to_string(),
+        };
+        self.0.iter().map(text).collect::<Vec<_>>().join(",")
+    }
+}
+
 impl fmt::Display for Selector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, requirement) in self.0.iter().enumerate() {

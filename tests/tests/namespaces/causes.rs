@@ -6,6 +6,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
+use nsclass_shared::api::get_condition;
 use nsclass_shared::names::CLASS_LABEL;
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually};
 use serde_json::json;
@@ -270,6 +271,64 @@ async fn c38_c81_a_tenant_sees_why_something_is_missing_but_no_secret_and_no_oth
     eventually("the lock names the class that has the item", async || {
         let refusal = bindings.delete("team", &DeleteParams::default().dry_run()).await.err().context("not locked")?;
         says(&refusal.to_string(), &[&world.name("base")])
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c81_c123_a_tenant_who_may_get_the_class_and_the_binding_sees_inputs_slips_and_every_item() -> Result<()> {
+    let world = Stage::open("c81-by-name").await?;
+    let (name, tenant) = (world.name("pay"), world.name("tenant"));
+    let mut debug = config_map("debug", &json!({}));
+    debug["metadata"]["annotations"] = json!({ "nsclass.io/when": ".Inputs.tier=dev" });
+    let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "login" } });
+    world.class("base", json!({ "inputs": { "tier": { "default": "prod" } }, "resources": [debug] })).await?;
+    world
+        .class(
+            "std",
+            json!({ "includes": [world.name("base")], "resources": [config_map("about", &json!({})), secret] }),
+        )
+        .await?;
+    world.namespace("pay").of_class("std").annotation("var.nsclass.io/teir", "dev").create().await?;
+    world.ready("pay", "std").await?;
+    let conditions = world.binding("pay").await?.and_then(|binding| binding.status).context("no status")?.conditions;
+    let slips = get_condition(&conditions, "MistypedKeys").context("no condition")?;
+    says(&slips.message, &["does not read var.nsclass.io/teir; did you mean var.nsclass.io/tier?"])?;
+
+    let (rbac, names) =
+        ("rbac.authorization.k8s.io/v1", [&name, &world.name("std"), &world.name("base")].map(String::clone));
+    let allowed = json!({
+        "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses", "namespaceclassbindings"], "resourceNames": names, "verbs": ["get"],
+    });
+    let grant = |kind: &str, namespace: Option<&str>, role: &str| {
+        json!({
+            "apiVersion": rbac, "kind": kind, "metadata": { "name": tenant, "namespace": namespace },
+            "roleRef": { "kind": "ClusterRole", "name": role }, "subjects": [{ "kind": "User", "name": tenant }],
+        })
+    };
+    let role = json!({ "apiVersion": rbac, "kind": "ClusterRole", "metadata": { "name": tenant }, "rules": [allowed] });
+    for object in [role, grant("ClusterRoleBinding", None, &tenant), grant("RoleBinding", Some(&name), "view")] {
+        world.cp.apply_yaml(&object.to_string()).await?;
+    }
+    let kubeconfig = world.cp.kubeconfig(&tenant, &Identity::user(&tenant, &[]))?;
+    let said = eventually("a healthy namespace has the exit code 0", async || {
+        Program::named("nsclass").args(["explain", &name]).env("KUBECONFIG", &kubeconfig).exits_with(0).await
+    })
+    .await?;
+    let left_out = "the namespace does not meet nsclass.io/when: .Inputs.tier=dev";
+    says(
+        &said,
+        &[r#"ok tier: "prod""#, "ok ConfigMap about", "?? Secret login", &format!("ConfigMap debug: {left_out}")],
+    )?;
+    ensure!(said.matches("permission").count() == 1 && !said.contains("forbidden"), "{said}");
+    says(&explained(world.cp, &[&name, "cm/debug"], 2).await?, &[left_out])?;
+
+    let corrected = json!({ "metadata": { "annotations": { "var.nsclass.io/teir": null } } });
+    world.namespaces().patch(&name, &PatchParams::default(), &Patch::Merge(corrected)).await?;
+    eventually("the condition is gone", async || {
+        let status = world.binding("pay").await?.and_then(|binding| binding.status).context("no status")?;
+        ensure!(get_condition(&status.conditions, "MistypedKeys").is_none(), "{status:?}");
+        Ok(())
     })
     .await
 }

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use nsclass_shared::api::NamespaceClassBinding;
-use nsclass_testkit::{eventually, says};
+use nsclass_testkit::{Identity, eventually, says};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, follows, objects};
@@ -58,6 +58,9 @@ async fn c120_c121_a_bad_value_holds_back_first_access_keeps_the_quota_and_lets_
     let message = world.not_ready("shop", "RenderFailed").await?;
     ensure!(message.contains(r#"var.nsclass.io/cpu cannot be "16GB"; write a quantity"#), "{message}");
     ensure!(grants.get_opt("admins").await?.is_none() && quotas.get_opt("compute").await?.is_none());
+
+    let (_, said) = super::plan::nsclass(world.cp, &Identity::Admin, &["explain", &world.name("shop")]).await?;
+    says(&said, &["not there, because it fails or waits: RoleBinding admins"])?;
 
     annotate("cpu", None).await?;
     has("8", Some(2)).await?;

@@ -195,7 +195,7 @@ async fn c81_explain_shows_objects_fields_and_other_managers() -> Result<()> {
                 "ConfigMap about",
                 "?? ConfigMap a\n",
                 "unknown: you cannot read RoleBindings",
-                "with the permission to get namespaceclassbindings.nsclass.io",
+                "you see more with the permission to get namespaceclassbinding ",
             ],
         )
     })

@@ -5,12 +5,12 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use kube::{ResourceExt, api::DeleteParams};
 use nsclass_shared::names::CLASS_LABEL;
-use nsclass_testkit::{eventually, holds_for};
+use nsclass_testkit::{eventually, holds_for, http_get, nsclass, says};
 
 use crate::scope::stage::{Stage, class, debug, verdict};
 
 #[tokio::test]
-async fn c08_s33_leaving_and_entering_the_scope_deletes_nothing() -> Result<()> {
+async fn c08_s33_s36_leaving_and_entering_the_scope_deletes_nothing() -> Result<()> {
     let world = Stage::open("s33").await?;
     let operator = world.operator("one", &["in"]).await?;
     world.class("std", class(&["kept", "lost"], "1")).await?;
@@ -38,6 +38,13 @@ async fn c08_s33_leaving_and_entering_the_scope_deletes_nothing() -> Result<()> 
 
     world.mark("pay", Some("elsewhere")).await?;
     world.released("pay").await?;
+    eventually("the class, rollout status and the metric count it", async || {
+        let said = nsclass(world.cp, &["rollout", "status", &world.name("std")]).await?;
+        says(&said, &["1 namespace has left the scope"])?;
+        let (_, metrics) = http_get(operator.admin(), "/metrics").await?;
+        says(&metrics, &["scope_bindings{state=\"left\"} 1\n", "scope_bindings{state=\"managed\"} 0\n"])
+    })
+    .await?;
     // Out of scope, nothing is reconciled: a deleted object, an edit of the class, or the removed class label.
     let mark = world.cp.audit().mark().await?;
     world.maps("pay").delete("lost", &DeleteParams::default()).await?;

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::super::cluster::{Class, Namespace, State};
 use super::super::summary::{Counts, Group, groups, of_class};
-use super::overview::{about, legend};
+use super::overview::{about, legend, slips};
 use super::parts::{bar, callout, capital, count, icon, number, remedy, row, row_with, sentence};
 use super::{Page, View};
 use nsclass_shared::api::conditions;
@@ -18,7 +18,7 @@ const MOST: usize = 12;
 
 pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec<String>>) -> Option<Page> {
     let class = view.cluster.classes.by_name.get(name)?;
-    let counts = Counts::of(view.cluster.of_class(name));
+    let (total, counts) = (view.cluster.of_class(name).count(), Counts::of_class(class, view.cluster.of_class(name)));
     let content = html! {
         (heading(view, name, class, false))
         @for notice in of_class(name, class) {
@@ -29,8 +29,8 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
             }))
         }
         (rollout(view, name, class))
-        @if counts.total() > 0 {
-            h2 { (count(counts.total(), "namespace")) }
+        @if total > 0 {
+            h2 { (count(total, "namespace")) }
             (bar(counts))
             (legend(view, counts, name))
         } @else if view.cluster.is_complete() {
@@ -38,6 +38,7 @@ pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec
             (super::parts::command(&format!("kubectl label namespace NAMESPACE nsclass.io/name={name} --field-manager=nsclass")))
         }
         @for group in groups(view.cluster.of_class(name)) { (self::group(view, &group)) }
+        (slips(view, view.cluster.of_class(name)))
         (self::canaries(view, name, canaries))
         (exceptions(view, name))
         (items(view, class))

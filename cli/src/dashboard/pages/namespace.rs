@@ -35,6 +35,8 @@ pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Res
                 @let is_refuted = namespace.state == State::Ready && !explanation.as_ref().is_ok_and(Explanation::is_fine);
                 @if !is_refuted { " " (badge(namespace.state)) }
                 @if let Some(at) = namespace.removal { " " small.soft { (time(view, at)) } }
+            } @else if explanation.as_ref().is_ok_and(|it| it.ready.is_some() && it.is_fine()) {
+                " " (badge(State::Ready))
             }
         }
         (content)
@@ -52,7 +54,9 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
     let Explanation { name, class: choice, revision, ready, objects, failures, notes, .. } = explanation;
     let problem = ready.as_ref().filter(|ready| ready.status != "True");
     let events = explanation.other_events();
-    let (state, class) = known.map_or((State::Waiting, ""), |known| (known.state, known.class.as_str()));
+    let unlisted = if problem.is_some_and(|ready| ready.status == "False") { State::Failing } else { State::Waiting };
+    let requested = explanation.class_name.as_deref().unwrap_or_default();
+    let (state, class) = known.map_or((unlisted, requested), |known| (known.state, known.class.as_str()));
     html! {
         p.soft {
             @if let Some(choice) = choice { "Class: " (choice) }
@@ -63,7 +67,7 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
         @if let Some(ready) = problem {
             (callout(state.word(), &html! {
                 strong { (without_remedy(&ready.message, &ready.reason)) }
-                @if let Some(advice) = advice::of_namespace(&ready.reason, class, name) {
+                @if let Some(advice) = advice::of_namespace(&ready.reason, &ready.message, class, name) {
                     // This page says all that the command says.
                     (remedy(&Advice { command: advice.command.filter(|it| !it.starts_with("nsclass explain")), ..advice }))
                 }
@@ -80,6 +84,12 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
         } @else {
             (tree(view, name, objects))
         }
+        @if !explanation.skipped.is_empty() {
+            h2 { "Items that are left out" }
+            ul.rows.facts {
+                @for item in &explanation.skipped { li.row { strong { (item.name) } span.soft { (item.why) } span.kind { (item.kind.kind) } } }
+            }
+        }
         @if !explanation.exceptions.is_empty() {
             h2 { "Exceptions" }
             @for exception in &explanation.exceptions {
@@ -91,6 +101,7 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
             h2 { "Last events" }
             ol.events { @for event in events.iter().rev() { (self::event(view, event)) } }
         }
+        @if let Some(rights) = &explanation.lacking_rights { p.soft { (sentence(rights)) } }
     }
 }
 
@@ -173,7 +184,7 @@ fn leaf(object: &Explained, home: &str) -> Markup {
 fn failed(failures: &[Failure], said: &str) -> Markup {
     let mut by_remedy: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for failure in failures.iter().filter(|failure| !said.contains(&failure.message)) {
-        by_remedy.entry(failure.reason.remedy()).or_default().push(failure.phrase());
+        by_remedy.entry(failure.remedy()).or_default().push(failure.phrase());
     }
     html! {
         @for (remedy, causes) in by_remedy {

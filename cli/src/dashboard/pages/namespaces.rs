@@ -38,8 +38,9 @@ impl Filter {
 
     fn matches(&self, namespace: &Namespace) -> bool {
         let is = |wanted: &str, value: &str| wanted.is_empty() || wanted == value;
+        let state = if self.class.is_empty() { namespace.state } else { namespace.state_in_class() };
         is(&self.class, &namespace.class)
-            && is(&self.state, namespace.state.word())
+            && is(&self.state, state.word())
             && is(&self.reason, &namespace.summary.reason)
             && (namespace.summary.namespace.contains(&self.search) || namespace.class.contains(&self.search))
     }
@@ -61,7 +62,9 @@ pub(in super::super) fn namespaces(view: &View<'_>, filter: &Filter) -> Page {
         h1 { (count(found.len(), "namespace")) }
         (chosen(view, filter))
         @if filter.state.is_empty() && filter.reason.is_empty() && !is_search {
-            (legend(view, Counts::of(found.iter().copied()), &filter.class))
+            @let class = view.cluster.classes.by_name.get(&filter.class);
+            @let all = found.iter().copied();
+            (legend(view, match class { Some(class) => Counts::of_class(class, all), None => Counts::of(all) }, &filter.class))
         }
         ul.rows {
             @for class in classes {

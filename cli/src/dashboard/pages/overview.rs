@@ -2,11 +2,12 @@
 
 use maud::{Markup, html};
 
-use super::super::cluster::{Class, State};
+use super::super::cluster::{Class, Namespace, State};
 use super::super::summary::{Counts, Notice, attention};
-use super::parts::{bar, command, count, icon, number, sentence, without_remedy};
+use super::parts::{bar, callout, command, count, icon, number, row_with, sentence, without_remedy};
 use super::{Page, View};
 use nsclass_shared::claims::home_of;
+use nsclass_shared::reason::Reason;
 use nsclass_shared::text::first_few;
 
 /// How many notices are shown. The pages of the classes have the others.
@@ -37,6 +38,7 @@ pub(in super::super) fn overview(view: &View<'_>) -> Page {
             h1 { (count(all.total(), "namespace")) }
         }
         @if all.total() > 0 { (bar(all)) (legend(view, all, "")) }
+        (left_scope(view))
         @if !notices.is_empty() {
             h2 { "Needs attention" }
             ul.rows { @for notice in notices.iter().take(MOST) { (row(view, notice)) } }
@@ -44,6 +46,7 @@ pub(in super::super) fn overview(view: &View<'_>) -> Page {
                 p.soft { "And " (notices.len() - MOST) " more. They are on the pages of the classes." }
             }
         }
+        (slips(view, cluster.namespaces()))
         @if !cluster.classes.by_name.is_empty() {
             h2 { "Classes" }
             ul.rows { @for (name, class) in &cluster.classes.by_name { (class_row(view, name, class)) } }
@@ -65,13 +68,48 @@ pub(in super::super) fn overview(view: &View<'_>) -> Page {
     Page::new("Overview", content)
 }
 
+/// How many namespaces have left the scope with their objects.
+fn left_scope(view: &View<'_>) -> Markup {
+    let left = view.cluster.bindings.by_name.values().filter(|namespace| namespace.state == State::OutOfScope).count();
+    html! {
+        @if left > 0 {
+            (callout("waiting", &html! {
+                a href=(view.list(&[("state", State::OutOfScope.word())])) {
+                    strong { (count(left, "namespace")) @if left == 1 { " has" } @else { " have" } " left the scope." }
+                }
+                p { "Nothing is updated there, and removed groups keep their roles." }
+            }))
+        }
+    }
+}
+
+/// The namespaces with mistyped keys.
+pub(super) fn slips<'c>(view: &View<'_>, namespaces: impl Iterator<Item = &'c Namespace>) -> Markup {
+    let all: Vec<_> = namespaces.filter_map(|namespace| Some((namespace, namespace.slips.as_ref()?))).collect();
+    html! {
+        @if !all.is_empty() {
+            section.group #slips {
+                h3 { "Mistyped keys" span.reason { (count(all.len(), "namespace")) } }
+                ul.rows { @for (namespace, slips) in all.iter().take(MOST) { (row_with(view, namespace, slips)) } }
+                @if all.len() > MOST {
+                    (command(r#"kubectl get nscb -o custom-columns='NAME:metadata.name,SLIPS:status.conditions[?(@.type=="MistypedKeys")].message'"#))
+                }
+            }
+        }
+    }
+}
+
 /// Each state with its number, as a link to these namespaces.
 pub(super) fn legend(view: &View<'_>, counts: Counts, class: &str) -> Markup {
+    // Only a class counts them as failing.
+    let of_class = view.cluster.of_class(class).filter(|_| view.cluster.classes.by_name.contains_key(class));
+    let suspended = of_class.filter(|namespace| namespace.summary.says(&[Reason::Suspended])).count();
     html! {
         ul.legend {
             @for state in State::ALL.into_iter().filter(|state| counts.get(*state) > 0) {
                 li { a href=(view.list(&[("class", class), ("state", state.word())])) {
                     (icon(state.word())) strong { (number(counts.get(state))) } " " (state.word())
+                    @if state == State::Failing && suspended > 0 { ", " (number(suspended)) " of them suspended" }
                 } }
             }
         }

@@ -48,6 +48,11 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Out-of-scope
+      description: Namespaces that have left the scope with this class
+      type: integer
+      jsonPath: .status.outOfScope
+      priority: 1
     schema:
       openAPIV3Schema:
         description: >-
@@ -555,6 +560,13 @@ spec:
                   the class, the last edit has not been processed yet.
                 type: integer
                 format: int64
+              outOfScope:
+                description: >-
+                  How many namespaces have left the operator's scope with this class, if any.
+                  They keep their objects, are not updated, and do not count in `namespaces`.
+                type: integer
+                format: int32
+                minimum: 0
               promotion:
                 description: >-
                   A request of `nsclass rollout promote`. The controller removes it when it has

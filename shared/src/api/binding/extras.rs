@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::{BindingStatus, InventoryEntry, Unknown};
 
 const WAITS_UNTIL: &str = "waitsUntil";
+const LEFT_INSTANCE: &str = "leftInstance";
 const ELSEWHERE: &str = "elsewhere";
 const AWAITS_ROLE: &str = "awaitsRole";
 const LOST: &str = "lost";
@@ -17,6 +18,9 @@ pub(super) fn add_to_status_schema(schema: &mut Schema) {
     let description = "Set while a large removal waits for the turn of this namespace: when that comes. A new leader keeps this time.";
     if let Some(properties) = schema.get_mut("properties") {
         properties[WAITS_UNTIL] = json!({ "description": description, "type": "string", "format": "date-time" });
+        let description =
+            "Set while the namespace is out of scope: the instance of the operator whose scope it has left.";
+        properties[LEFT_INSTANCE] = json!({ "description": description, "type": "string", "maxLength": 63 });
     }
 }
 
@@ -24,6 +28,16 @@ impl BindingStatus {
     /// When it is the turn of the namespace, if a large removal waits for that.
     pub fn waits_until(&self) -> Option<Timestamp> {
         self.unknown.get(WAITS_UNTIL)?.as_str()?.parse().ok()
+    }
+
+    /// The instance whose scope the namespace has left. Earlier releases do not record it.
+    pub fn left_instance(&self) -> Option<&str> {
+        self.unknown.get(LEFT_INSTANCE)?.as_str()
+    }
+
+    pub(crate) fn set_left_instance(&mut self, instance: Option<&str>) {
+        self.unknown.remove(LEFT_INSTANCE);
+        self.unknown.extend(instance.map(|instance| (LEFT_INSTANCE.to_owned(), instance.into())));
     }
 
     pub(crate) fn set_waits_until(&mut self, turn: Option<Timestamp>) {

@@ -3,7 +3,7 @@
 use super::{ClassNow, NamespaceSummary};
 use crate::api::Assessment;
 use crate::reason::Remark;
-use crate::rollout::Wait;
+use crate::rollout::{Wait, left_scope_note};
 use crate::text::first_few;
 
 pub(super) struct Health {
@@ -15,15 +15,25 @@ pub(super) struct Health {
     pub(super) stalled: Assessment,
 }
 
-pub(super) fn of(
-    class: &ClassNow<'_>,
-    namespaces: &[NamespaceSummary],
-    failing: &[&NamespaceSummary],
-    rolled_out: &Assessment,
-) -> Health {
-    let (state, wait) = &class.rollout;
-    let total = namespaces.len();
-    let underway = (*wait != Wait::Over || namespaces.iter().any(|it| it.awaits(state.revision))).then(|| {
+/// The namespaces of the class.
+pub(super) struct Usage<'a> {
+    /// Those in the scope.
+    pub(super) namespaces: &'a [&'a NamespaceSummary],
+    pub(super) failing: &'a [&'a NamespaceSummary],
+    /// How many have left the scope. No condition waits for them.
+    pub(super) left: usize,
+}
+
+impl Usage<'_> {
+    pub(super) fn have_all_left(&self) -> bool {
+        self.left > 0 && self.namespaces.is_empty()
+    }
+}
+
+pub(super) fn of(class: &ClassNow<'_>, usage: &Usage<'_>, suspended: Option<&str>, rolled_out: &Assessment) -> Health {
+    let ((state, wait), namespaces) = (&class.rollout, usage.namespaces);
+    let (total, has_steps) = (namespaces.len(), *wait != Wait::Over && !usage.have_all_left());
+    let underway = (has_steps || namespaces.iter().any(|it| it.awaits(state.revision))).then(|| {
         let done = namespaces.iter().filter(|it| it.ready == Some(true) && it.revision == state.revision).count();
         format!("{done} of {total} namespaces are ready with the latest revision")
     });
@@ -32,7 +42,7 @@ pub(super) fn of(
     } else {
         Some((Remark::NotAccepted, class.accepted.message.clone()))
     };
-    let ready = ready(class, total, failing, underway.as_deref());
+    let ready = ready(class, usage, suspended.unwrap_or(class.name), underway.as_deref());
     let reconciling = underway.filter(|_| stalled.is_none() && !class.suspended).map(|text| (Remark::Applying, text));
     let condition = |cause: Option<(Remark, String)>| match cause {
         Some((reason, message)) => Assessment { status: Some(true), reason: reason.to_string(), message },
@@ -41,11 +51,14 @@ pub(super) fn of(
     Health { reconciling: condition(reconciling), stalled: condition(stalled), ready }
 }
 
-fn ready(class: &ClassNow<'_>, total: usize, failing: &[&NamespaceSummary], underway: Option<&str>) -> Assessment {
+fn ready(class: &ClassNow<'_>, usage: &Usage<'_>, suspended: &str, underway: Option<&str>) -> Assessment {
+    let (total, failing) = (usage.namespaces.len(), usage.failing);
     let (status, reason, message) = if class.suspended {
-        let message = "the class, or one that it includes, has the annotation nsclass.io/suspend, so nothing is written \
-                       in its namespaces; to go on, use nsclass resume";
-        (Some(false), Remark::Suspended, message.to_owned())
+        let message = format!(
+            "NamespaceClass {suspended} has the annotation nsclass.io/suspend, so nothing is written in the namespaces of this \
+             class; to go on, run nsclass resume {suspended}"
+        );
+        (Some(false), Remark::Suspended, message)
     } else if class.accepted.status != Some(true) {
         (Some(false), Remark::NotAccepted, "some items are not applied: see the condition Accepted".to_owned())
     } else if !failing.is_empty() {
@@ -59,11 +72,12 @@ fn ready(class: &ClassNow<'_>, total: usize, failing: &[&NamespaceSummary], unde
         (None, Remark::Applying, format!("{underway}; nothing failed so far"))
     } else {
         let message = match total {
+            0 if usage.left > 0 => "no namespace in the scope uses this class".to_owned(),
             0 => "no namespace uses this class".to_owned(),
             1 => "the one namespace with this class is ready".to_owned(),
             n => format!("all {n} namespaces with this class are ready"),
         };
         (Some(true), Remark::NamespacesReady, message)
     };
-    Assessment { status, reason: reason.to_string(), message }
+    Assessment { status, reason: reason.to_string(), message: message + &left_scope_note(usage.left) }
 }

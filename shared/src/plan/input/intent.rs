@@ -168,7 +168,7 @@ pub fn intent(observed: &Observed) -> Intent {
     // Suspension comes after the deletion of outside objects (above), because it would otherwise block the
     // deletion of a namespace.
     if let Some(suspended) = observed.suspended.as_ref().filter(|_| binding.is_some() || observed.requested.is_some()) {
-        return Intent::Hold(namespace, Reason::Suspended, suspended.message());
+        return Intent::Hold(namespace, Reason::Suspended, suspended.message(&observed.name));
     }
     match (&observed.requested, &observed.unlicensed) {
         (Some((class, ClassState::Accepted(facts, rendering))), None) => {
@@ -271,18 +271,14 @@ impl Observed {
 }
 
 impl Suspended {
-    fn message(&self) -> String {
-        match self {
-            Self::Namespace => {
-                "the namespace has the annotation nsclass.io/suspend, so nothing is written in this namespace".into()
-            }
-            Self::Class(class) => {
-                format!(
-                    "NamespaceClass {class} has the annotation nsclass.io/suspend, so nothing is written in this \
-                         namespace"
-                )
-            }
-        }
+    fn message(&self, namespace: &str) -> String {
+        let (what, argument) = match self {
+            Self::Namespace => ("the namespace".to_owned(), format!("--namespace {namespace}")),
+            Self::Class(class) => (format!("NamespaceClass {class}"), class.clone()),
+        };
+        format!(
+            "{what} has the annotation nsclass.io/suspend, so nothing is written in this namespace until you run nsclass resume {argument}"
+        )
     }
 }
 

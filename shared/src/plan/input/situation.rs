@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::api::{BindingStatus, FieldId};
 use crate::class::inputs::BadValue;
+use crate::class::keys::Slip;
 use crate::class::render::Fallbacks;
 use crate::class::render::elsewhere::Lists;
 use crate::identity::ObjectIdentity;
@@ -48,6 +49,8 @@ pub struct Situation {
     pub(crate) failed_items: Vec<String>,
     /// The keys that do not fit the inputs of the class (class.md C121).
     pub(crate) bad_values: Vec<BadValue>,
+    /// The keys that look mistyped (class.md C123).
+    pub(crate) slips: Vec<Slip>,
     /// About the items of the class, or else of the revision in `own_access`.
     pub(crate) items: ItemFacts,
     pub(crate) waiting_switch: Option<WaitingSwitch>,
@@ -101,6 +104,7 @@ impl From<Observed> for Situation {
             successor: None,
             failed_items: Vec::new(),
             bad_values: Vec::new(),
+            slips: Vec::new(),
             items: ItemFacts::default(),
             waiting_switch: None,
             has_pod_security: false,

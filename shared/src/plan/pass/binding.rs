@@ -35,7 +35,8 @@ pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<()
         return delete(pass).await;
     }
     let remaining_access = &remaining::decide(&pass.outcome());
-    let end = End { progress, records: &pass.records, remaining_access, is_switching: pass.has_label_of_other_class() };
+    let (slips, is_switching) = (&pass.situation.slips, pass.has_label_of_other_class());
+    let end = End { progress, records: &pass.records, remaining_access, slips, is_switching };
     let step = match (status::settled(observed, end), progress.binding.as_deref()) {
         (None, _) => return Ok(()),
         (Some(result), Some(stored)) if result == *stored || status::only_repeats(stored, &result) => return Ok(()),

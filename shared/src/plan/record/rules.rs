@@ -84,7 +84,7 @@ impl Records {
     }
 
     /// What stays although the class does not have it, in phrases for the binding.
-    pub(crate) fn kept(&self) -> Vec<String> {
+    pub(crate) fn kept(&self, namespace: &str) -> Vec<String> {
         let phrase = |(awaited, words)| {
             let objects = self.objects.iter().filter(|it| it.lifecycle.decision.awaited == Some(awaited));
             let fields = self.fields.iter().filter(|it| it.lifecycle.decision.awaited == Some(awaited));
@@ -92,13 +92,11 @@ impl Records {
                 objects.map(|it| it.identity.readable()).chain(fields.map(FieldRecord::readable)).collect();
             (!names.is_empty()).then(|| format!("{words}: {}", first_few(names, ", ")))
         };
+        let command = format!("nsclass allow-removals --namespace {namespace} --for 10m");
         let announced = [
-            (KnownKinds, "kept until all kinds of the class are known, or until you run nsclass allow-removals"),
-            (NewGuardrails, "old guardrails are kept until the new ones are applied"),
-            (
-                NewObject,
-                "kept, and following no key, until the new object is applied or you run nsclass allow-removals",
-            ),
+            (KnownKinds, format!("kept until all kinds of the class are known, or until you run {command}")),
+            (NewGuardrails, "old guardrails are kept until the new ones are applied".to_owned()),
+            (NewObject, format!("kept, and following no key, until the new object is applied or you run {command}")),
         ];
         announced.into_iter().filter_map(phrase).collect()
     }

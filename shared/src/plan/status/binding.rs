@@ -3,17 +3,21 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::{report, set, waiting};
-use crate::api::conditions::{ACCESS_REMAINS, IN_SCOPE, READY};
+use crate::api::conditions::{ACCESS_REMAINS, IN_SCOPE, MISTYPED_KEYS, READY};
 use crate::api::{
     Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, Revision, get_condition,
 };
+use crate::class::keys::Slip;
 use crate::plan::access::condition::{self, Remaining};
 use crate::plan::input::intent::departure;
 use crate::plan::record::Records;
 use crate::plan::{Convergence, Departure, Failure, Intent, NamespaceState, Observed, Progress, Successor};
-use crate::reason::{Reason, Remark};
+use crate::reason::{Hint, Reason, Remark};
 use crate::scope::Verdict;
-use crate::text::{first_few, with_remedy};
+use crate::text::{few, first_few, with_remedy};
+
+/// The most slips that a binding names.
+const MAX_SLIPS: usize = 5;
 
 /// The binding with the old and the new objects, which is written before anything is applied.
 pub(crate) fn applying(
@@ -62,6 +66,7 @@ pub(crate) struct End<'a> {
     pub(crate) progress: &'a Progress,
     pub(crate) records: &'a Records,
     pub(crate) remaining_access: &'a [Remaining],
+    pub(crate) slips: &'a [Slip],
     /// Whether the namespace still has the label `nsclass.io/protected` for the guardrails of another class.
     pub(crate) is_switching: bool,
 }
@@ -89,6 +94,7 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     note_ready(status, &binding.spec.class_name, observed, end);
     note_scope(observed, status);
     note_access(status, observed, end);
+    note_slips(status, observed, end.slips);
     waiting::note(&mut binding, end.records, *turn, observed.now);
     Some(binding)
 }
@@ -100,6 +106,7 @@ fn given_up(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceCla
     binding.spec.instance.clear();
     let status = binding.status.get_or_insert_default();
     status.objects_go = None;
+    status.set_left_instance(Some(&observed.instance));
     let kept = "existing objects are kept, but neither repaired nor deleted";
     let cause = format!("outside the scope of instance {}: {kept}", observed.instance);
     let message = with_remedy(&cause, Reason::OutOfScope.remedy());
@@ -107,7 +114,7 @@ fn given_up(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceCla
     // The objects are no longer checked.
     set(status, READY, None, Reason::OutOfScope.as_str(), message, observed.now);
     waiting::clear(status);
-    status.conditions.retain(|condition| condition.type_ != ACCESS_REMAINS);
+    status.conditions.retain(|condition| ![ACCESS_REMAINS, MISTYPED_KEYS].contains(&condition.type_.as_str()));
     binding
 }
 
@@ -136,8 +143,17 @@ fn note_access(status: &mut BindingStatus, observed: &Observed, End { progress, 
     }
 }
 
+fn note_slips(status: &mut BindingStatus, observed: &Observed, slips: &[Slip]) {
+    if slips.is_empty() {
+        status.conditions.retain(|condition| condition.type_ != MISTYPED_KEYS);
+    } else {
+        set(status, MISTYPED_KEYS, Some(true), Hint::KeyNotRead.as_str(), few(slips, MAX_SLIPS, " "), observed.now);
+    }
+}
+
 fn note_scope(observed: &Observed, status: &mut BindingStatus) {
     if observed.scope == Verdict::InScope {
+        status.set_left_instance(None);
         let message = format!("the namespace is in the scope of instance {}", observed.instance);
         set(status, IN_SCOPE, Some(true), Remark::InScope.as_str(), message, observed.now);
     }
@@ -155,7 +171,7 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
         Assessment { status: Some(false), reason: reason.to_string(), message }
     } else {
         let of_class = records.objects.iter().filter(|object| object.lifecycle.removal.class().is_none());
-        report::ready(&failures, &records.kept(), of_class.count(), class)
+        report::ready(&failures, &records.kept(&observed.name), of_class.count(), class)
     };
     if ready.status == Some(true) && !status.exceptions.is_empty() {
         ready.message = format!("{}; exceptions: {}", ready.message, first_few(&status.exceptions, ", "));

@@ -35,6 +35,11 @@ impl Failure {
         Self { object: Some(object.clone()), reason, message }
     }
 
+    /// What to do about it.
+    pub fn remedy(&self) -> &'static str {
+        self.object.as_ref().map_or(self.reason.remedy(), |object| self.reason.remedy_for(&object.group_kind()))
+    }
+
     /// The message with the name of the object.
     pub fn phrase(&self) -> String {
         match &self.object {
@@ -108,11 +113,15 @@ pub(crate) fn ready(failures: &[Failure], kept: &[String], objects: usize, class
         };
     };
     let parts = [&[causes(failures)], kept].concat();
-    let mut message = with_remedy(&parts.join("; "), first.reason.remedy());
-    let mut reasons = BTreeSet::from([first.reason.as_str()]);
-    for other in failures.iter().filter(|it| is_known(it) && reasons.insert(it.reason.as_str())) {
+    // A remedy for one object must not look like one for a volume claim that fails beside it.
+    let holds_data =
+        |failure: &&Failure| failure.object.as_ref().is_some_and(|object| object.group_kind().holds_data());
+    let remedy = failures.iter().filter(holds_data).find(|it| it.reason == first.reason).unwrap_or(first).remedy();
+    let mut message = with_remedy(&parts.join("; "), remedy);
+    let mut remedies = BTreeSet::from([remedy]);
+    for other in failures.iter().filter(|it| is_known(it) && remedies.insert(it.remedy())) {
         let what = other.object.as_ref().map_or_else(|| other.reason.to_string(), ObjectIdentity::readable);
-        message = format!("{message} For {what}: {}.", other.reason.remedy());
+        message = format!("{message} For {what}: {}.", other.remedy());
     }
     if first.reason.is_retried() {
         message.push_str(" The operator retries at least once a minute, and immediately when the namespace changes.");

@@ -25,7 +25,10 @@ pub(super) fn note(binding: &mut NamespaceClassBinding, records: &Records, turn:
     let fields = records.fields.iter().filter(|field| waits(&field.lifecycle)).map(FieldRecord::readable);
     let what = first_few(objects.map(|object| object.identity.readable()).chain(fields).collect::<Vec<_>>(), ", ");
     let cause = format!("NamespaceClass {class} gave the namespace {what}{UNTIL}{turn}");
-    let (reason, message) = (Remark::RemovalsPaced.as_str(), with_remedy(&cause, Remark::RemovalsPaced.remedy()));
+    let remedy = format!(
+        "nothing to do if this is intended; undo the change to stop it, or run nsclass allow-removals {class} --for 1h to speed it up"
+    );
+    let (reason, message) = (Remark::RemovalsPaced.as_str(), with_remedy(&cause, &remedy));
     set(status, conditions::REMOVALS_WAITING, Some(true), reason, message, now);
     status.set_waits_until(Some(turn));
 }

@@ -18,11 +18,11 @@ use tokio_util::sync::CancellationToken;
 use super::Scope;
 use crate::{
     names::{
-        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, FINALIZER, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION,
-        SUSPEND_ANNOTATION,
+        ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, FINALIZER, GUARDED_PREFIX, INHERITED_ANNOTATION,
+        NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
     },
     runtime::{FailureLog, watch_cluster},
-    scope::{Index, WatchedNamespace},
+    scope::{Change, Direction, Index, ScopeRule, WatchedNamespace},
 };
 
 /// The duration of a watch request for namespaces, in seconds. In a quiet cluster, this is the longest time without a
@@ -69,10 +69,8 @@ impl ScopeTask {
                 // invariant: `scope` holds the sender, so this never fails.
                 _ = rules.changed() => {
                     let rule = rules.borrow_and_update().clone();
-                    tracing::info!(%rule, "using a new scope");
-                    if self.index.set_rule(rule) {
-                        self.publish();
-                    }
+                    let (entering, leaving) = self.set_rule(rule.clone());
+                    tracing::info!(%rule, entering, leaving, "using a new scope");
                 }
                 ended = &mut time => return ended,
                 _ = nag.tick() => self.scope.subscribers.warn_if_slow(),
@@ -82,6 +80,13 @@ impl ScopeTask {
                 },
             }
         }
+    }
+
+    /// Returns how many namespaces enter the scope, and how many leave it.
+    fn set_rule(&mut self, rule: ScopeRule) -> (usize, usize) {
+        let changes = if self.index.set_rule(rule) { self.publish() } else { Vec::new() };
+        let count = |direction| changes.iter().filter(|change| change.direction == Some(direction)).count();
+        (count(Direction::Entered), count(Direction::Left))
     }
 
     /// Processes a batch of events: updates the index, publishes a snapshot, and then notifies subscribers.
@@ -117,11 +122,11 @@ impl ScopeTask {
         }
     }
 
-    fn publish(&mut self) {
-        if let Some(published) = self.index.publish(Timestamp::now()) {
-            self.scope.handle.publish(published.snapshot);
-            self.scope.subscribers.notify(&published.changes);
-        }
+    fn publish(&mut self) -> Vec<Change> {
+        let Some(published) = self.index.publish(Timestamp::now()) else { return Vec::new() };
+        self.scope.handle.publish(published.snapshot);
+        self.scope.subscribers.notify(&published.changes);
+        published.changes
     }
 }
 
@@ -131,8 +136,17 @@ fn slim(namespace: &mut WatchedNamespace) {
     let metadata = &mut namespace.metadata;
     if let Some(annotations) = &mut metadata.annotations {
         // Valid values, `true`, times, hashes and names of classes, are shorter. To drop a long list of exceptions would end them.
-        annotations
-            .retain(|key, value| key == EXCEPT_ANNOTATION || (KEPT.contains(&key.as_str()) && value.len() <= 64));
+        annotations.retain(|key, value| {
+            let is_short = value.len() <= 64;
+            // Tenants cannot set these keys. They are kept to find slips, for which only a value that a label could repeat counts.
+            let is_guarded = key.starts_with(GUARDED_PREFIX);
+            if is_guarded && !is_short {
+                *value = "…".into();
+            }
+            is_guarded
+                || [EXCEPT_ANNOTATION, INHERITED_ANNOTATION].contains(&key.as_str())
+                || (is_short && KEPT.contains(&key.as_str()))
+        });
     }
     if let Some(finalizers) = &mut metadata.finalizers {
         finalizers.retain(|finalizer| finalizer == FINALIZER);
@@ -148,7 +162,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        scope::{Direction, Pick, ScopeRule, Verdict},
+        scope::{Pick, Verdict},
         testing::seen,
     };
 
@@ -203,6 +217,15 @@ mod tests {
         assert_eq!(scope.handle().verdict("b"), Verdict::Unknown);
         assert_eq!(scope.handle().load().entry("a").map(|entry| entry.uid().to_owned()), Some("3".to_owned()));
         assert_eq!(task.watch_errors.get(), 3);
+    }
+
+    #[tokio::test]
+    async fn s36_a_new_rule_counts_the_namespaces_that_enter_and_leave() {
+        let (_scope, mut task) = parts();
+        let all = ["a", "b", "c"].map(|name| Event::InitApply(namespace(name, name, 1)));
+        task.take([Event::Init].into_iter().chain(all).chain([Event::InitDone]).map(Ok).collect());
+        let only_c = ScopeRule::new("own", Pick::Named(["c".to_owned()].into()));
+        assert_eq!([task.set_rule(only_c.clone()), task.set_rule(only_c)], [(1, 2), (0, 0)]);
     }
 
     #[tokio::test]

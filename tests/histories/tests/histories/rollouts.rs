@@ -5,19 +5,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::SignedDuration;
 use kube::ResourceExt;
-use nsclass_histories::model::{CLASS, Item, NAMESPACES, SUSPEND};
+use nsclass_histories::model::{CLASS, Item, NAMESPACES, OUTSIDE, SUSPEND};
 use nsclass_histories::operator::Operator;
 use nsclass_histories::play_random;
 use nsclass_needs::size;
 use nsclass_shared::api::{FullClassStatus, Host, Promotion, get_condition};
+use nsclass_shared::plan::Requeue;
 use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value, json};
 
-use Event::{Edit, Healthy, Label, Pause, Promote, Restart, Suspend, SuspendClass, Undo, Wait};
+use Event::{Edit, Healthy, Label, Pause, Promote, Restart, Scope, Suspend, SuspendClass, Undo, Wait};
 
 const CANARIES: [&str; 2] = ["n0", "n1"];
 const OTHERS: [&str; 3] = ["n2", "n3", "n4"];
+const ALL: &[&str] = &["n0", "n1", "n2", "n3", "n4"];
+const SCOPES: [&[&str]; 6] = [ALL, ALL, &CANARIES, &OTHERS, &["n0"], &["n3"]];
 const PAUSE: i64 = 60;
 const TIMEOUT: i64 = 100;
 /// Every version of the class needs this label.
@@ -34,8 +37,12 @@ enum Event {
     Healthy(&'static str, bool),
     Suspend(&'static str, bool),
     SuspendClass(bool),
+    /// Whether these namespaces are in the scope.
+    Scope(&'static [&'static str], bool),
     Pause(bool),
-    Promote { full: bool },
+    Promote {
+        full: bool,
+    },
     Restart,
     Wait(i64),
 }
@@ -49,7 +56,8 @@ fn event() -> impl Strategy<Value = Event> {
         3 => (select(&CANARIES[..]), any::<bool>()).prop_map(|(name, is_healthy)| Healthy(name, is_healthy)),
         2 => (namespace(), any::<bool>()).prop_map(|(name, is_suspended)| Suspend(name, is_suspended)),
         1 => seldom().prop_map(SuspendClass),
-        1 => seldom().prop_map(Pause),
+        4 => (select(&SCOPES[..]), any::<bool>()).prop_map(|(names, is_in)| Scope(names, is_in)),
+        2 => any::<bool>().prop_map(Pause),
         3 => seldom().prop_map(|full| Promote { full }),
         1 => Just(Restart),
         8 => select(&[20, PAUSE, TIMEOUT][..]).prop_map(Wait),
@@ -76,6 +84,8 @@ struct World {
     new_failures: BTreeSet<&'static str>,
     /// The namespaces that failed when the class was last applied to them.
     failing: BTreeSet<&'static str>,
+    /// The namespaces besides the canaries that the rollout has spared since it was paused or halted.
+    spared: BTreeSet<&'static str>,
 }
 
 impl World {
@@ -97,6 +107,7 @@ impl World {
             edits: BTreeSet::new(),
             new_failures: BTreeSet::new(),
             failing: BTreeSet::new(),
+            spared: BTreeSet::new(),
         };
         world.play([Edit(0)]);
         world
@@ -144,6 +155,11 @@ impl World {
             Suspend(name, is_suspended) => {
                 self.patch(name, &json!({ "annotations": { SUSPEND: is_suspended.then_some("true") } }));
             }
+            Scope(names, is_in) => {
+                for name in names {
+                    self.patch(name, &json!({ "labels": { OUTSIDE: (!is_in).then_some("true") } }));
+                }
+            }
             Healthy(name, true) => _ = self.operator.unhealthy.remove(name),
             Healthy(name, false) => _ = self.operator.unhealthy.entry(name).or_insert(self.operator.now),
             SuspendClass(is_suspended) => {
@@ -180,7 +196,7 @@ impl World {
                 }
                 assert!(round < 9, "the status does not come to rest");
                 for name in NAMESPACES {
-                    self.operator.reconcile_namespace(name, usize::MAX, None);
+                    while self.operator.reconcile_namespace(name, usize::MAX, None).report().requeue == Requeue::Now {}
                 }
             }
             if revision != self.status().revision {
@@ -193,6 +209,13 @@ impl World {
                 self.edits.insert(self.versions[0]);
             }
             self.note_failures();
+            if !self.is_stopped() || revision != self.status().revision {
+                self.spared.clear();
+            }
+            let is_spared =
+                |name: &&str| self.is_stopped() && !self.is_on_hold(name) && self.version(name) != self.versions[0];
+            let spared: Vec<_> = OTHERS.into_iter().filter(is_spared).collect();
+            self.spared.extend(spared);
         }
         self
     }
@@ -221,7 +244,30 @@ impl World {
     }
 
     fn is_on_hold(&self, name: &str) -> bool {
-        self.is_suspended || self.object(name, Item::Level)["metadata"]["annotations"][SUSPEND] == "true"
+        self.is_suspended
+            || self.has_left(name)
+            || self.object(name, Item::Level)["metadata"]["annotations"][SUSPEND] == "true"
+    }
+
+    fn has_left(&self, name: &str) -> bool {
+        !self.object(name, Item::Level)["metadata"]["labels"][OUTSIDE].is_null()
+    }
+
+    /// Whether only a promotion can end the step.
+    fn is_stranded(&self) -> bool {
+        let has_lost_canaries =
+            CANARIES.iter().any(|name| self.has_left(name)) && CANARIES.iter().all(|name| self.is_on_hold(name));
+        ALL.iter().all(|name| self.has_left(name)) || (has_lost_canaries && self.step() == Some(0))
+    }
+
+    /// Whether the halt stays whatever returns to the scope. A namespace that was corrected while it was away could end it.
+    fn has_lasting_halt(&self) -> bool {
+        self.status().halted_by.iter().flatten().all(|name| !self.has_left(name))
+    }
+
+    /// Whether the rollout is paused or halted.
+    fn is_stopped(&self) -> bool {
+        self.step().is_some() && (self.is_paused || self.status().halt().is_some())
     }
 
     fn is_unhealthy(&self, canary: &str) -> bool {
@@ -254,14 +300,32 @@ impl World {
 type Law = (&'static str, bool, bool);
 
 /// Each law about one event, with its premise and its conclusion.
-fn laws(before: &World, event: Event, after: &World) -> [Law; 4] {
+fn laws(before: &World, event: Event, after: &World) -> [Law; 7] {
     let is_same_rollout = before.step().is_some() && before.status().revision == after.status().revision;
     let fails =
         |name: &&&str| !after.is_on_hold(name) && (after.new_failures.contains(*name) || after.is_unhealthy(name));
     let too_many_fail = CANARIES.iter().filter(fails).count() > after.max_failing;
     let spreads = OTHERS.iter().any(|name| !before.is_on_hold(name) && before.version(name) != after.version(name));
     let is_stopped = after.is_paused || after.is_suspended;
+    let left = ALL.iter().filter(|name| after.has_left(name)).count();
     [
+        (
+            "a paused or halted rollout reaches no further namespace, whatever the scope does",
+            matches!(event, Scope(..)) && !before.spared.is_empty() && (before.is_paused || before.has_lasting_halt()),
+            after.is_stopped()
+                && after.step() == before.step()
+                && before.spared.iter().all(|name| before.version(name) == after.version(name)),
+        ),
+        (
+            "while all namespaces have left, or the last canary in its step, only a promotion ends the step",
+            is_same_rollout && before.is_stranded() && after.is_stranded() && !after.is_promoted,
+            after.step() == before.step(),
+        ),
+        (
+            "the class counts the namespaces that have left the scope",
+            left > 0,
+            after.status().out_of_scope == u32::try_from(left).ok(),
+        ),
         (
             "while too many canaries fail during their step, no other namespace gets the revision without a promotion",
             is_same_rollout && before.step() == Some(0) && too_many_fail && !after.was_promoted,
@@ -297,7 +361,7 @@ fn the_rollout_ends(world: &mut World) -> Law {
         CANARIES.iter().all(|name| !(world.is_unhealthy(name) || (world.waits_for_health && world.is_on_hold(name))));
     (
         "with healthy canaries and no new failure, a rollout ends whatever failed before",
-        is_in_progress && are_healthy && world.new_failures.is_empty(),
+        is_in_progress && are_healthy && !world.is_stranded() && world.new_failures.is_empty(),
         world.step().is_none()
             && NAMESPACES.iter().all(|name| world.is_on_hold(name) || world.version(name) == world.versions[0]),
     )
@@ -424,4 +488,43 @@ fn c78_suspended_canaries_start_no_halt_and_vouch_for_nothing() {
     world.play([Suspend("n0", true), Suspend("n1", true), Edit(1), Wait(TIMEOUT), Wait(TIMEOUT)]);
     assert!(world.count() == 0 && world.message().contains("no canary can show its health"), "{}", world.message());
     assert_eq!(world.play([Suspend("n1", false), Wait(PAUSE)]).count(), 2);
+}
+
+#[test]
+fn c70_a_typo_in_the_scope_ends_no_pause_and_no_halt() {
+    for stop in [[Edit(1), Pause(true)], [Edit(STRICT), Wait(0)]] {
+        let mut world = World::new(false, 0);
+        world.play(stop).play([Scope(ALL, false), Wait(PAUSE), Restart, Wait(PAUSE), Scope(ALL, true)]);
+        assert_eq!(world.play([Wait(PAUSE); 3]).count(), 2, "{}", world.message());
+    }
+}
+
+#[test]
+fn c70_c75_an_edit_while_all_have_left_begins_with_the_canaries_and_ready_does_not_wait() {
+    let mut world = World::new(false, 0);
+    world.play([Scope(ALL, false), Edit(1)]).play([Wait(PAUSE); 4]);
+    let status = world.status();
+    let ready = get_condition(&status.conditions, "Ready").unwrap();
+    let left = "5 namespaces have left the scope, and are not updated";
+    assert_eq!((&*ready.status, status.namespaces.total, status.namespaces.failing), ("True", 0, 0));
+    assert_eq!(ready.message, format!("no namespace in the scope uses this class; {left}"));
+    assert_eq!(world.message(), format!("the rollout takes no step until a namespace is in the scope; {left}"));
+    assert_eq!(world.play([Scope(ALL, true)]).count(), 2);
+    assert_eq!(world.play([Wait(PAUSE)]).count(), 3);
+}
+
+#[test]
+fn c70_the_step_of_canaries_that_have_left_waits_for_a_promotion_and_they_keep_no_rollout_from_ending() {
+    for waits_for_health in [false, true] {
+        let mut world = World::new(waits_for_health, 0);
+        assert_eq!(world.play([Scope(&CANARIES, false), Edit(1)]).play([Wait(PAUSE); 4]).count(), 0);
+        let message = world.message();
+        assert!(
+            message.ends_with("the scope: n0, n1. To go on without, run nsclass rollout promote one --revision HASH"),
+            "{message}"
+        );
+        world.play([Promote { full: false }]).play([Wait(PAUSE); 2]);
+        assert_eq!((world.count(), world.step()), (3, None));
+        assert_eq!(get_condition(&world.status().conditions, "Ready").unwrap().status, "True");
+    }
 }

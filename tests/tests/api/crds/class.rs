@@ -76,6 +76,7 @@ async fn the_status_of_a_class_is_a_subresource() -> Result<()> {
         }],
         "rollout": null,
         "haltedBy": null,
+        "outOfScope": null,
         "rolloutRecord": null,
         "promotion": null,
         "exceptions": { "active": 2, "unused": 1 },

@@ -46,14 +46,17 @@ async fn a_class_shows_its_number_of_namespaces_and_failures() -> Result<()> {
         "type": "RolledOut", "status": "False", "reason": "RolloutHalted", "message": "", "lastTransitionTime": "2026-11-29T12:00:00Z",
     });
     let counts = json!({ "total": 120, "ready": 118, "failing": 2 });
-    let status = json!({ "status": { "namespaces": counts, "conditions": [accepted, halted] } });
+    let status = json!({ "status": { "namespaces": counts, "outOfScope": 7, "conditions": [accepted, halted] } });
     classes.patch_status("columns", &PatchParams::default(), &Patch::Merge(status)).await?;
 
     let (names, cells) = table::<NamespaceClass>(&client, "columns").await?;
-    ensure!(names == ["Name", "Accepted", "Includes", "Namespaces", "Ready", "Failing", "Rollout", "Age"], "{names:?}");
+    ensure!(
+        names == ["Name", "Accepted", "Includes", "Namespaces", "Ready", "Failing", "Rollout", "Age", "Out-of-scope"],
+        "{names:?}"
+    );
     let includes = json!(r#"["baseline","network"]"#);
     ensure!(cells[..6] == [json!("columns"), json!("True"), includes, json!(120), json!(118), json!(2)], "{cells:?}");
-    ensure!(cells[6] == "RolloutHalted", "{cells:?}");
+    ensure!(cells[6] == "RolloutHalted" && cells[8] == 7, "{cells:?}");
     Ok(())
 }
 
@@ -64,12 +67,13 @@ async fn a_binding_shows_its_class_and_the_reason_why_it_is_not_ready() -> Resul
     // Not the first condition, so that the column has to search for it.
     object["status"]["conditions"] = json!([
         { "type": "InScope", "status": "True", "reason": "Selected", "message": "", "lastTransitionTime": "2026-11-29T12:00:00Z" },
-        { "type": "Ready", "status": "False", "reason": "NotOwned", "message": "", "lastTransitionTime": "2026-11-29T12:00:00Z" },
+        { "type": "Ready", "status": "False", "reason": "NotOwned", "message": "it already exists", "lastTransitionTime": "2026-11-29T12:00:00Z" },
     ]);
     create_binding(&client, &object).await?;
 
     let (names, cells) = table::<NamespaceClassBinding>(&client, "columns").await?;
-    ensure!(names == ["Name", "Class", "Ready", "Reason", "Objects", "Age"], "{names:?}");
+    ensure!(names == ["Name", "Class", "Ready", "Reason", "Objects", "Age", "Message"], "{names:?}");
+    ensure!(cells[6] == "it already exists", "{cells:?}");
     ensure!(
         cells[..5] == [json!("columns"), json!("team-standard"), json!("False"), json!("NotOwned"), json!(5)],
         "{cells:?}"

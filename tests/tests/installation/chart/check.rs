@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicyBinding;
+use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
 use kube::api::{DeleteParams, Patch, PatchParams};
@@ -32,7 +33,7 @@ pub(super) async fn before(cp: &ControlPlane) -> Result<()> {
 
 pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
     let said = check(cp, &Identity::Admin, &[], 0).await?;
-    ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 9, "{said}");
+    ensure!(said.lines().filter(|line| line.starts_with("ok ")).count() == 10, "{said}");
 
     // An older chart has neither this field nor this policy.
     let (bindings, crds) =
@@ -44,6 +45,15 @@ pub(super) async fn installed(cp: &ControlPlane, world: &World) -> Result<()> {
     bindings.delete("nsclass-default-own-webhook", &DeleteParams::default()).await?;
     says(&check(cp, &Identity::Admin, &[], 0).await?, &["is older than this tool"])?;
     crds.patch(name, &params, &Patch::Merge(current)).await?;
+
+    // The running pods keep their last valid configuration.
+    let maps = Api::<ConfigMap>::namespaced(cp.admin(), "nsclass-system");
+    let valid = maps.get("nsclass-config").await?.data;
+    for invalid in ["scope: { namespaceSelector: { matchLabels: { env: 'prod,stage' } } }", "scpoe: {}"] {
+        maps.patch("nsclass-config", &params, &Patch::Merge(json!({ "data": { "nsclass.yaml": invalid } }))).await?;
+        says(&check(cp, &Identity::Admin, &[], 1).await?, &["nsclass-config is invalid"])?;
+    }
+    maps.patch("nsclass-config", &params, &Patch::Merge(json!({ "data": valid }))).await?;
 
     // One failure does not hide the next.
     let item = json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": { "name": "limits" } });

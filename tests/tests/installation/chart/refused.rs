@@ -32,6 +32,19 @@ fn s02_a_scope_by_list_and_by_selector_is_refused() {
 }
 
 #[test]
+fn s36_a_selector_value_that_no_label_can_have_is_refused() {
+    for selector in [
+        r#"{"matchLabels":{"env":"prod,stage"}}"#,
+        r#"{"matchExpressions":[{"key":"env","operator":"In","values":["dev","prod,stage"]}]}"#,
+    ] {
+        assert_eq!(
+            refused(&[&format!("scope.namespaceSelector={selector}")]),
+            r#"scope: namespaceSelector has "prod,stage", which no label can have as its value; for several values, use matchExpressions with In"#
+        );
+    }
+}
+
+#[test]
 fn bad13_contradictory_values_are_refused_with_a_remedy() {
     insta::assert_snapshot!(refused(&["webhook.replicas=0"]), @"webhook: replicas is 0 and failurePolicy is Fail, so classes could not be written; run at least one replica, or set failurePolicy to Ignore");
     insta::assert_snapshot!(refused(&["leaderElection.renewDeadlineSeconds=15"]), @"leaderElection: renewDeadlineSeconds is 15 and leaseDurationSeconds is 15; the deadline must be shorter, or two replicas could lead at once");

@@ -24,13 +24,16 @@ enum Wrong {
 use Wrong::{Gone, Is};
 
 /// Values for a day.
-const ALWAYS: [(&str, &str, &str); 28] = [
+const ALWAYS: [(&str, &str, &str); 30] = [
     ("nsclass_definitions_missing", "pod=\"controller-a\"", "0x1500"),
     // A watch ends with an error now and then.
     ("nsclass_watch_errors_total", "pod=\"controller-a\",kind=\"drift\"", "0x10 2x10 4x1480"),
     ("nsclass_removals_waiting", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_access_remains", "pod=\"controller-a\"", "0x1500"),
     ("nsclass_rollouts_halted", "pod=\"controller-a\"", "0x1500"),
+    // Two of three leave, and later half of six.
+    ("nsclass_scope_bindings", r#"pod="controller-a",state="left""#, "2x20 3x1480"),
+    ("nsclass_scope_bindings", r#"pod="controller-a",state="managed""#, "1x20 3x1480"),
     ("nsclass_leader", "pod=\"controller-a\"", "1x1500"),
     ("nsclass_leader", "pod=\"controller-b\"", "0x1500"),
     ("nsclass_writeback_leader", "pod=\"controller-a\"", "0x1500"),
@@ -238,6 +241,15 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
         about: "a webhook keeps a group in its role binding for twenty minutes",
         wrong: &[Is("nsclass_access_remains", "pod=\"controller-a\"", "0x9 1x20 0x1470")],
         at: &[("12m", false), ("17m", true), ("40m", false)],
+    },
+    Scenario {
+        alert: "NsclassScopeLost",
+        about: "a typo takes most namespaces out of the scope for twenty minutes",
+        wrong: &[
+            Is("nsclass_scope_bindings", r#"pod="controller-a",state="left""#, "0x9 3x20 0x1470"),
+            Is("nsclass_scope_bindings", r#"pod="controller-a",state="managed""#, "5x9 2x20 5x1470"),
+        ],
+        at: &[("8m", false), ("12m", true), ("40m", false)],
     },
     Scenario {
         alert: "NsclassWritebackDown",

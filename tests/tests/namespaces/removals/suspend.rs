@@ -8,7 +8,7 @@ use kube::Api;
 use kube::api::DeleteParams;
 use nsclass_shared::api::get_condition;
 use nsclass_shared::names::SUSPEND_ANNOTATION;
-use nsclass_testkit::{Operator, World, eventually, holds_for, nsclass};
+use nsclass_testkit::{Operator, World, eventually, holds_for, nsclass, says};
 
 use crate::namespaces::removals::{class, having, status};
 
@@ -43,6 +43,9 @@ async fn c39_a_suspended_namespace_is_not_reconciled_until_it_is_resumed() -> Re
     let writes = cp.audit().since(mark).await?.writes().by_agent("nsclass-controller").in_namespace(&world.name("pay"));
     ensure!(writes.is_empty(), "unexpected requests:\n{writes}");
     world.join("pay", "std").await?;
+    let command = format!("nsclass resume --namespace {}", world.name("pay"));
+    says(&message, &[&command])?;
+    says(&nsclass(cp, &["resume", &world.name("std")]).await?, &["nothing was changed", &command])?;
     nsclass(cp, &["resume", "-n", &world.name("pay")]).await?;
     world.ready("pay", "std").await?;
     ensure!(having(&world, &names, "b").await? == names, "it did not follow the class");
@@ -62,7 +65,9 @@ async fn c39_a_suspended_class_suspends_its_namespaces_even_while_it_is_deleted(
     let managers = world.classes().get(&world.name("std")).await?.metadata.managed_fields.unwrap_or_default();
     ensure!(managers.iter().any(|entry| entry.manager.as_deref() == Some("nsclass")), "{managers:?}");
     let message = world.not_ready("pay", "Suspended").await?;
-    ensure!(message.contains(&world.name("std")), "{message}");
+    let command = format!("nsclass resume {}", world.name("std"));
+    says(&message, &[&command])?;
+    says(&nsclass(cp, &["resume", "-n", &world.name("pay")]).await?, &["nothing was changed", &command])?;
     eventually("the class reports it", async || {
         let status = status(&world).await?;
         let ready = get_condition(&status.conditions, "Ready").context("no condition")?;

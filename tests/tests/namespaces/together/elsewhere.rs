@@ -167,7 +167,7 @@ async fn c26_an_object_that_moves_stays_until_its_target_has_it() -> Result<()> 
     world.namespace("pay").of_class("std").create().await?;
     follows(&world, "pay", &class).await?;
     world.class("std", items(&[project(&world, "moves")])).await?;
-    says(&world.not_ready("pay", "ApplyFailed").await?, &["nsclass allow-removals: ConfigMap moves"])?;
+    says(&world.not_ready("pay", "ApplyFailed").await?, &["--for 10m: ConfigMap moves"])?;
     records(&world, "pay", &["pay/moves"]).await?;
     world.namespace("hub").create().await?;
     records(&world, "pay", &["hub/moves"]).await?;
@@ -261,7 +261,7 @@ async fn c126_an_object_that_is_kept_after_a_mistyped_edit_is_reported() -> Resu
     let mut moved = item(PROJECT, "renamed", spec.clone());
     moved["metadata"]["namespace"] = json!("typo");
     world.class("std", items(&[moved, crew("view")])).await?;
-    says(&world.not_ready("pay", "RenderFailed").await?, &["allow-removals: AppProject team"])?;
+    says(&world.not_ready("pay", "RenderFailed").await?, &["--for 10m: AppProject team"])?;
     annotate(&world, "pay", TEAMS, "a,b,c").await?;
     remains(&world, Some("AppProject team may still give access that its class does not. Cause: it is kept")).await?;
 
@@ -283,7 +283,7 @@ async fn c26_a_refused_rename_keeps_the_old_object_elsewhere_until_removals_are_
         world
             .class("std", items(&[in_hub(&world, item(MAP, "new", fields.clone())), item(MAP, "new-at-home", fields)]))
             .await?;
-        says(&world.not_ready("pay", reason).await?, &["following no key", "nsclass allow-removals: ConfigMap old."])?;
+        says(&world.not_ready("pay", reason).await?, &["following no key", "--for 10m: ConfigMap old."])?;
         records(&world, "pay", &["hub/old"]).await?;
     }
     nsclass(&cp, &Identity::Admin, &["allow-removals", &world.name("std"), "--for=1h"]).await?;

@@ -137,7 +137,7 @@ async fn c36_an_unknown_kind_keeps_everything_but_access_and_removed_elements() 
     follows(&world, "pay", &class).await?;
     let typo = item(["networking.k8s.io/v1", "NetworkPolcy", ""], "default-deny", json!({}));
     world.class("std", items(&[typo, each])).await?;
-    says(&world.not_ready("pay", "KindNotFound").await?, &["allow-removals: ConfigMap old, NetworkPolicy deny"])?;
+    says(&world.not_ready("pay", "KindNotFound").await?, &["--for 10m: ConfigMap old, NetworkPolicy deny"])?;
     ensure!(Object(&world, "pay", GRANT, "crew").get().await?.is_null(), "the grant stays");
     annotate(&world, "pay", TEAMS, "a").await?;
     eventually("the element goes", async || ensure_maps(&world, "pay", &["of-a", "old"]).await).await?;

@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Context, Result};
 use nsclass_manifests::verdict::{self, Severity};
-use nsclass_shared::reason::{Reason, Remark};
+use nsclass_shared::reason::{Hint, Reason, Remark};
 use nsclass_testkit::helm::chart_file;
 use nsclass_writeback::rules::{WritebackReason, failure::Failure, fault};
 use serde_json::Value;
@@ -64,7 +64,12 @@ fn alerts() -> Result<String> {
 
 /// Three tables: the reasons of a binding's `Ready`, those of other conditions of classes and bindings, and those of the write-back kinds.
 fn reasons() -> String {
-    let ready = Reason::ALL.map(|reason| [reason.to_string(), reason.meaning().to_owned(), sentence(reason.remedy())]);
+    let ready = Reason::ALL.map(|reason| {
+        let by_kind = reason.remedies_by_kind().map(|(kinds, remedy)| format!("For {kinds}: {remedy}."));
+        let remedies: Vec<_> = [sentence(reason.remedy())].into_iter().chain(by_kind).collect();
+        [reason.to_string(), reason.meaning().to_owned(), remedies.join(" ")]
+    });
+    let hints = Hint::ALL.map(|hint| row("binding: MistypedKeys", hint.as_str(), hint.meaning(), hint.remedy()));
     let others = Remark::ALL.map(|remark| row(remark.conditions(), remark.as_str(), remark.meaning(), remark.remedy()));
     let columns = ["condition", "reason", "what it means", "what to do"];
     format!(
@@ -74,7 +79,7 @@ fn reasons() -> String {
          Conditions of the write-back kinds: `GitProvider` (provider), `GitTarget` (target), `WatchRule` and `ClusterWatchRule` (rule). If\n\
          `Reconciling` or `Stalled` is True, it has the same reason as `Ready`.\n\n{}",
         table(["reason", "what it means", "what to do"], ready),
-        table(columns, others),
+        table(columns, others.into_iter().chain(hints)),
         table(columns, writeback_reasons())
     )
 }

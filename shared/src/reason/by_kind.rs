@@ -1,0 +1,102 @@
+//! Remedies that fit only some kinds (class.md C37). None of them deletes an object of a kind that holds data.
+
+use super::Reason;
+use crate::identity::{GroupKind, is_built_in};
+
+/// Some kinds, and their name in the manual.
+#[derive(Clone, Copy)]
+struct Kinds(&'static str, fn(&GroupKind) -> bool);
+
+const VOLUME_CLAIMS: Kinds = Kinds("a volume claim", |kind| kind.is("", "PersistentVolumeClaim"));
+const JOBS: Kinds = Kinds("a Job", |kind| kind.is("batch", "Job"));
+const CUSTOM: Kinds = Kinds("a custom kind", |kind| !is_built_in(&kind.group));
+const WITHOUT_DATA: Kinds = Kinds("a kind that holds no data", |kind| !kind.holds_data());
+
+const GROWN: &str = "if the volume has grown, set at least its size in the class; otherwise correct the item, or add the claim to the \
+                     namespace's annotation nsclass.io/except";
+
+/// The first row that fits counts.
+const REMEDIES: [(Reason, Kinds, &str); 11] = [
+    (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
+    (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),
+    (Reason::Drifted, VOLUME_CLAIMS, GROWN),
+    (Reason::ApplyConflict, VOLUME_CLAIMS, GROWN),
+    (
+        Reason::Drifted,
+        JOBS,
+        "remove ttlSecondsAfterFinished from the item, stop the other client, or set drift: Ignore on the class",
+    ),
+    (Reason::InvalidManifest, CUSTOM, "correct the item, or upgrade the CRD of its kind"),
+    (
+        Reason::ImmutableField,
+        WITHOUT_DATA,
+        "delete the object, or set immutable: Recreate on the class to let the operator recreate it",
+    ),
+    (
+        Reason::NotOwned,
+        WITHOUT_DATA,
+        "rename the item, delete the existing object, or set adoption: Adopt on the class",
+    ),
+    (
+        Reason::Unrecorded,
+        WITHOUT_DATA,
+        "delete the object, add it to the class, or keep it by removing its labels and annotations under nsclass.io/",
+    ),
+    (Reason::QuotaExceeded, WITHOUT_DATA, "raise the quota, or delete objects that use it"),
+    (
+        Reason::DeleteBlocked,
+        WITHOUT_DATA,
+        "wait for the controllers behind these finalizers, or remove the finalizers if those controllers no longer exist",
+    ),
+];
+
+impl Reason {
+    /// What to do about it, for an object of this kind.
+    pub fn remedy_for(self, kind: &GroupKind) -> &'static str {
+        REMEDIES
+            .iter()
+            .find(|(reason, Kinds(_, fits), _)| *reason == self && fits(kind))
+            .map_or(self.remedy(), |row| row.2)
+    }
+
+    /// Its remedies for some kinds, each after the name of these kinds.
+    pub fn remedies_by_kind(self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        REMEDIES.iter().filter(move |row| row.0 == self).map(|(_, Kinds(name, _), remedy)| (*name, *remedy))
+    }
+
+    /// The remedy that a message with this reason has, for a place that shows it apart from the cause.
+    pub fn remedy_in(self, message: &str) -> &'static str {
+        let mut remedies = self.remedies_by_kind().map(|(_, remedy)| remedy);
+        remedies.find(|remedy| crate::text::before_remedy(message, remedy) != message).unwrap_or(self.remedy())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::text::with_remedy;
+
+    fn kind(group: &str, kind: &str) -> GroupKind {
+        GroupKind { group: group.to_owned(), kind: kind.to_owned() }
+    }
+
+    #[test]
+    fn c37_no_remedy_deletes_data_or_upgrades_the_crd_of_a_built_in_kind() {
+        let (claim, service, widget) =
+            (kind("", "PersistentVolumeClaim"), kind("", "Service"), kind("example.com", "Widget"));
+        for reason in Reason::ALL {
+            for remedy in [reason.remedy(), reason.remedy_for(&claim), reason.remedy_for(&kind("", "Namespace"))] {
+                let is_unsafe =
+                    ["delete ", "Recreate", "remove the finalizers"].iter().any(|words| remedy.contains(words));
+                assert!(!is_unsafe, "{reason}: {remedy}");
+            }
+            assert!(![reason.remedy(), reason.remedy_for(&service)].concat().contains("upgrade the CRD"), "{reason}");
+            for remedy in [&claim, &service, &widget].map(|kind| reason.remedy_for(kind)) {
+                assert_eq!(reason.remedy_in(&with_remedy("it fails", remedy)), remedy);
+            }
+        }
+        assert!(Reason::ImmutableField.remedy_for(&claim).contains("set at least its size in the class"));
+        assert!(Reason::ImmutableField.remedy_for(&service).contains("immutable: Recreate"));
+        assert!(Reason::InvalidManifest.remedy_for(&widget).contains("upgrade the CRD"));
+    }
+}
