@@ -9,6 +9,7 @@
 
 mod access;
 mod adopt;
+mod canaries;
 mod check;
 mod effect;
 mod files;
@@ -20,6 +21,7 @@ mod report;
 mod rights;
 mod summary;
 mod timing;
+mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::num::NonZero;
@@ -55,6 +57,7 @@ use check::Server;
 use effect::Comparison;
 use files::{Files, InvalidClasses};
 use report::{Groups, Report};
+use workloads::Restrictions;
 
 /// How many namespaces are checked at the same time.
 const CHECKED_AT_ONCE: usize = 16;
@@ -70,17 +73,21 @@ Examples:
   nsclass plan --namespace payments --class team-large
   nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
   nsclass plan -f classes/ --fail-on blocked,removals   # for a pipeline
+  nsclass plan -f classes/ --check --fail-on workloads  # fail if a quota or Pod Security would stop workloads
 
 The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles,
 during a rollout also the revisions in the operator's namespace, and says what it could not see.
+If a quota changes, it lists the quotas, and compares new and lower limits with what is in use.
 It assumes that nobody changed the objects by hand, and that the API server accepts every change.
 With --check, it sends the changes as dry runs. This requires the permission to write the objects,
 and the verb manage on namespaceclassbindings. It also asks what nsclass rbac-check asks, and counts
-the roles in the files. With --adopt, it also reads the objects that the
-classes would create, and sends dry runs for those that differ.
+the roles in the files. Where the Pod Security level changes, it shows the pods that violate it, which
+needs patch on namespaces. With --adopt, it also reads the objects that the classes would create,
+and sends dry runs for those that differ.
 
 Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
-With --fail-on, 0: nothing that it names was found; 3: something was.")]
+With --fail-on, 0: nothing that it names was found; 3: something was. With --fail-on workloads, the
+exit code is 2 if they could not be checked.")]
 pub(crate) struct Plan {
     /// Files, directories or URLs with new or changed classes and Namespaces, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present_any = ["delete", "namespace", "adopt"])]
@@ -136,6 +143,8 @@ enum FailOn {
     Blocked,
     /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, a namespace loses its Pod Security level, or an edit of a class takes the last subject from a role binding or empties a repeated list
     Removals,
+    /// A new or lower limit of a quota is reached by what is in use, or a pod violates a new Pod Security level, which needs --check
+    Workloads,
 }
 
 /// Prints the plan.
@@ -149,6 +158,11 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     if command.fail_on.is_empty() {
         return Ok(ExitCode::from(u8::from(report.has_changes())));
     }
+    if let Some(gap) = report.workloads_not_checked.first().filter(|_| command.fail_on.contains(&FailOn::Workloads)) {
+        out.flush_now()?;
+        out.complain(Style::Bad, "error", &format!("{} (--fail-on)", crate::escape::one_line(gap)));
+        return Ok(ExitCode::from(2));
+    }
     let any = |has: fn(&effect::Effect) -> bool| report.groups.iter().any(|group| has(&group.effect));
     let found = command.fail_on.iter().find_map(|what| match what {
         FailOn::Blocked if !report.blocked_items.is_empty() => Some("blocked items"),
@@ -158,6 +172,7 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
             || summary::other_removals(&report).next().is_some()
             || any(|it| it.paced.is_some()))
         .then_some("removals"),
+        FailOn::Workloads => (!report.workloads.is_empty()).then_some("workloads that would be stopped"),
     });
     let Some(found) = found else { return Ok(ExitCode::SUCCESS) };
     out.flush_now()?;
@@ -219,7 +234,7 @@ async fn plan(command: &Plan) -> Result<Report> {
     };
     let (mut report, next) = compare(&cluster, &edit, &environment, &existing).map_err(|error| files.locate(error))?;
     report.wrong_orders = timing::wrong_orders(&cluster, &edit, &environment, &report, &next);
-    report.removed_on_resume = timing::on_resume(&cluster, &edit, &environment, &report);
+    timing::on_resume(&cluster, &edit, &environment, &mut report);
     report.blocked_items =
         items::check(&server.client, &*environment.kinds, &cluster.classes, &edit.changed, &mut report.notes).await;
     report.blocked_items.extend(items::missing_roles(&environment.roles, &edit.changed));
@@ -240,6 +255,10 @@ async fn plan(command: &Plan) -> Result<Report> {
         check::ask(&mut report, check, &server, &cluster, &edit, &next).await;
         check_rights(command, &mut report, &server, &edit, &next).await;
     }
+    let restrictions = std::mem::take(&mut report.restrictions);
+    let found = workloads::check(restrictions, &server.client, command.check.is_some(), &server.new_namespaces).await;
+    report.notes.extend(found.not_checked.iter().cloned().chain(found.note));
+    (report.workloads, report.workloads_not_checked) = (found.findings, found.not_checked);
     report.notes.append(&mut reader.notes);
     Ok(report)
 }
@@ -367,8 +386,9 @@ fn compare<'a>(
     }
     let edited = edit.classes();
     let part = |namespaces: &[WatchedNamespace]| {
+        let (diffs, restrictions) = (HashMap::new(), Restrictions::default());
         let mut comparison =
-            Comparison { now: &now, meanwhile: meanwhile.as_ref(), next: &next, existing, diffs: HashMap::new() };
+            Comparison { now: &now, meanwhile: meanwhile.as_ref(), next: &next, existing, diffs, restrictions };
         let mut groups = Groups::default();
         for namespace in namespaces {
             let name = namespace.name_any();
@@ -393,8 +413,11 @@ fn compare<'a>(
                     groups.slips.entry(slip.to_string()).or_default().push(name.clone());
                 }
                 groups.add(&name, comparison.effect(&old, &new, binding));
+            } else {
+                comparison.restrictions.add_labels(namespace, after);
             }
         }
+        groups.restrictions = comparison.restrictions;
         groups
     };
     // Each processor compares a part of the namespaces.
@@ -409,6 +432,7 @@ fn compare<'a>(
         }
     });
     let bound = |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
+    let items = std::mem::take(&mut groups.items);
     let mut report = groups.report(bound, environment.settings.config.removals.pace_percent);
     report.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
     if !report.emptied_lists.is_empty() || report.access.iter().any(|access| access.change == access::Direction::Loses)
@@ -431,10 +455,10 @@ fn compare<'a>(
             .notes
             .extend(timing::delay(class, [&now, &next]).or_else(|| timing::skipped_rollout(class, [&now, &next])));
     }
-    let concerned = next.names.iter().filter(|class| next.has_part(class, &edited));
+    let change = canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items };
     report
         .notes
-        .extend(concerned.filter_map(|class| timing::too_few_canaries(class, cluster, edit, environment, &next)));
+        .extend(next.names.iter().filter(|class| next.has_part(class, &edited)).flat_map(|class| change.notes(class)));
     Ok((report, next))
 }
 

@@ -1,8 +1,10 @@
 //! `nsclass rollout`: shows, pauses, promotes and takes back edits of a class, like `kubectl rollout` (class.md C74).
 
+mod appliers;
 pub(crate) mod including;
 mod progress;
 mod promote;
+pub(crate) mod revision;
 mod status;
 mod undo;
 
@@ -15,7 +17,7 @@ use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::{FullClassStatus, NamespaceClassBinding, Revision, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{FullClassStatus, NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::rollout::left_scope_note;
 use nsclass_shared::text::url_segment;
@@ -27,11 +29,15 @@ use crate::connection::connect;
 use crate::installation::Installation;
 use crate::output::{Output, Style};
 use crate::pages;
+use revision::Named;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Rollout {
     /// Show how far the last edit has come, and wait until all namespaces have it
     #[command(after_help = "\
+Example:
+  nsclass rollout status team-standard --timeout 10m
+
 It also waits for the namespaces of the classes that include this one. It does not wait for namespaces
 that have left the scope, and does not succeed while no controller leads.
 
@@ -53,19 +59,31 @@ class is suspended or not accepted, the rollout is halted, no controller leads, 
         timeout: Duration,
     },
     /// List the revisions of a class, or show one
+    #[command(after_help = "\
+Examples:
+  nsclass rollout history team-standard                # the number and the hash of each revision
+  nsclass rollout history team-standard --revision 3
+
+A revision keeps its hash. It gets a new number when it becomes the latest one again.")]
     History {
         #[command(flatten)]
         class: Class,
-        /// Show the classes as they were in this revision
-        #[arg(long, value_name = "NUMBER")]
-        revision: Option<i64>,
+        /// Show the classes as they were in this revision; its number or its hash
+        #[arg(long, value_name = "REVISION", value_parser = Named::parse)]
+        revision: Option<Named>,
     },
     /// Take no further step
+    #[command(after_help = "Example:\n  nsclass rollout pause team-standard")]
     Pause(Class),
     /// Go on after a pause, or after the namespaces that halted the rollout are gone
+    #[command(after_help = "Example:\n  nsclass rollout resume team-standard")]
     Resume(Class),
     /// End the current step, also if the rollout is halted
     #[command(after_help = "\
+Examples:
+  nsclass rollout promote team-standard
+  nsclass rollout promote team-standard --revision 3 --full
+
 The namespaces that have halted the rollout no longer count, and new failures do. The command changes no
 spec, and needs patch on namespaceclasses/status. It does not override a pause, a suspension or the pace
 of removals.
@@ -77,25 +95,33 @@ Exit code 0: promoted, or no rollout is in progress; 1: the controller has not t
         /// Skip all further steps too
         #[arg(long)]
         full: bool,
-        /// Promote only this revision, as in status.revision of the class
-        #[arg(long, value_name = "HASH", value_parser = hash)]
-        revision: Option<Revision>,
+        /// Promote only this revision; its number or its hash
+        #[arg(long, value_name = "REVISION", value_parser = Named::parse)]
+        revision: Option<Named>,
     },
     /// Restore the previous revision of a class
     #[command(after_help = "\
+Examples:
+  nsclass rollout undo team-standard --dry-run
+  nsclass rollout undo team-standard --to-revision 3
+
+A revision that was taken back comes back only with --to-revision, so a second undo changes nothing.
 If an included class was edited, it is restored too, which also concerns other classes that include it.
 The fields rollout and namespaceSelector stay as they are.
 During a rollout of this class, it takes back all edits that have not reached every namespace.
 So name the class that has the rollout, also after an edit of one that it includes.
 If Argo CD or Flux manages a class, the command changes nothing and prints the manifest to commit.
 
-Exit code 0: restored; 1: there is something to commit; 2: an error.")]
+Exit code 0: restored; 1: there is something to commit; 2: an error, or the revision was taken back.")]
     Undo {
         #[command(flatten)]
         class: Class,
-        /// The revision to restore; by default the one before the last edit
-        #[arg(long, value_name = "NUMBER")]
-        to_revision: Option<i64>,
+        /// The number or the hash of the revision to restore; by default the one before the last edit
+        #[arg(long, value_name = "REVISION", value_parser = Named::parse)]
+        to_revision: Option<Named>,
+        /// Say what would be restored, and change nothing
+        #[arg(long)]
+        dry_run: bool,
     },
 }
 
@@ -125,17 +151,30 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
                 done
             }
             Rollout::Promote { class, full, revision } => {
-                let done = promote::run(&client, &class.name, *revision, *full, out).await;
+                let hash = match *revision {
+                    Some(Named::Hash(hash)) => Some(hash),
+                    Some(number) => revision::hash(find(
+                        &revisions(&client, &class.operator_namespace, &class.name).await?,
+                        class,
+                        number,
+                    )?),
+                    None => None,
+                };
+                let done = promote::run(&client, &class.name, hash, *full, out).await;
                 including::warn(&client, &class.name, out).await;
                 done
             }
-            Rollout::Undo { class, to_revision } => undo::run(&client, class, *to_revision, out).await,
+            Rollout::Undo { class, to_revision, dry_run } => {
+                undo::run(&client, class, *to_revision, *dry_run, out).await
+            }
         }
     })
 }
 
-fn hash(text: &str) -> Result<Revision, &'static str> {
-    text.parse().or(Err("expected eight hexadecimal digits, as in status.revision of the class"))
+fn find<'r>(all: &'r [ControllerRevision], Class { name, .. }: &Class, named: Named) -> Result<&'r ControllerRevision> {
+    named
+        .find(all)
+        .with_context(|| format!("NamespaceClass {name} has no revision {named}; see nsclass rollout history {name}"))
 }
 
 fn classes(client: &Client) -> Api<DynamicObject> {
@@ -165,7 +204,7 @@ fn left_scope(status: &FullClassStatus) -> String {
     left_scope_note(status.out_of_scope.unwrap_or_default() as usize)
 }
 
-async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut Output) -> Result<ExitCode> {
+async fn history(client: &Client, class: &Class, named: Option<Named>, out: &mut Output) -> Result<ExitCode> {
     let all = revisions(client, &class.operator_namespace, &class.name).await?;
     if all.is_empty() {
         let Class { name, operator_namespace } = class;
@@ -174,9 +213,8 @@ async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut 
             "namespace {operator_namespace} has no revision of NamespaceClass {name}; check that the class is accepted, or pass --operator-namespace"
         );
     }
-    if let Some(number) = number {
-        let found = all.iter().find(|revision| revision.revision == number);
-        let found = found.with_context(|| format!("NamespaceClass {} has no revision {number}", class.name))?;
+    if let Some(named) = named {
+        let found = find(&all, class, named)?;
         out.objects(&specs(found).iter().map(|(name, spec)| object(name, spec)).collect::<Vec<_>>())?;
         for (name, spec) in specs(found) {
             out.line(format!("---\n{}", manifest(&name, &spec)))?;
@@ -186,7 +224,9 @@ async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut 
     let bindings: Api<NamespaceClassBinding> = Api::all(client.clone());
     let of_class = format!("spec.className={}", class.name);
     let bindings = pages::all(async |page| bindings.list(&page.fields(&of_class)).await).await?;
-    out.line(out.paint(Style::Strong, &format!("{:<10} {:<22} {:>10}", "REVISION", "CREATED", "NAMESPACES")))?;
+    out.line(
+        out.paint(Style::Strong, &format!("{:<10} {:<10} {:<22} {:>10}", "REVISION", "HASH", "CREATED", "NAMESPACES")),
+    )?;
     let mut rows = Vec::new();
     for revision in &all {
         let has = |binding: &&NamespaceClassBinding| {
@@ -195,8 +235,9 @@ async fn history(client: &Client, class: &Class, number: Option<i64>, out: &mut 
         };
         let created = revision.creation_timestamp().map(|time| time.0.to_string()).unwrap_or_default();
         let count = bindings.iter().filter(has).count();
-        out.line(format!("{:<10} {created:<22} {count:>10}", revision.revision))?;
-        rows.push(json!({ "revision": revision.revision, "created": created, "namespaces": count }));
+        let hash = revision::hash(revision).map(|hash| hash.to_string()).unwrap_or_default();
+        out.line(format!("{:<10} {hash:<10} {created:<22} {count:>10}", revision.revision))?;
+        rows.push(json!({ "revision": revision.revision, "hash": hash, "created": created, "namespaces": count }));
     }
     out.data(&json!({ "class": class.name, "revisions": rows }))?;
     Ok(ExitCode::SUCCESS)

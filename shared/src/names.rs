@@ -130,6 +130,8 @@ pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
 pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
 /// Annotation of the last `ControllerRevision` of a class during a rollout: how far that has come.
 pub const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
+/// On a revision that has become the latest one again, and so has got a new number: the number that it had at first.
+pub const FIRST_NUMBER_ANNOTATION: &str = "nsclass.io/first-number";
 /// Annotation of a managed `ServiceAccount`: the entries of `imagePullSecrets` that its class has set.
 pub const PULL_SECRETS_ANNOTATION: &str = "nsclass.io/pull-secrets";
 

@@ -15,3 +15,4 @@ mod recovery;
 mod removals;
 mod rollout;
 mod together;
+mod workloads;

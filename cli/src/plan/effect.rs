@@ -18,6 +18,7 @@ use similar::TextDiff;
 
 use super::access::{self, Direction};
 use super::lists;
+use super::workloads::Restrictions;
 use crate::preview::classes::{Classes, General, class_of, with_variables};
 use crate::preview::existing::ExistingObjects;
 use crate::preview::grant::Grant;
@@ -118,6 +119,8 @@ pub(crate) struct Compared {
     pub(crate) emptied: Vec<String>,
     /// The repeated lists of other objects that it empties.
     pub(crate) emptied_lists: BTreeSet<String>,
+    /// The items whose objects change, if the namespace keeps a class that has canaries.
+    pub(crate) items: BTreeSet<String>,
 }
 
 /// The cluster before and after a change.
@@ -129,6 +132,8 @@ pub(crate) struct Comparison<'a> {
     pub(crate) existing: &'a ExistingObjects,
     /// The differences that were found so far, by the hashes of the two manifests.
     pub(crate) diffs: HashMap<(u64, u64), Arc<str>>,
+    /// What can stop workloads in the namespaces that were compared so far.
+    pub(crate) restrictions: Restrictions,
 }
 
 impl Comparison<'_> {
@@ -142,6 +147,7 @@ impl Comparison<'_> {
     ) -> Compared {
         let stored = binding.map(Arc::as_ref);
         let then = self.next.simulation(after, binding).run(self.existing);
+        self.restrictions.add_labels(before, then.namespace());
         let first = self.first(after, binding).filter(|(.., first)| !first.changes.is_empty());
         if then.changes.is_empty() && then.failures.is_empty() && first.is_none() {
             return Compared::default();
@@ -166,6 +172,7 @@ impl Comparison<'_> {
         let old = had.map_or_else(none, |class| self.now.version(class, before, stored));
         let new = has.map_or_else(none, |class| self.next.version(class, after, stored));
         let mut paced = then.paced.clone();
+        self.restrictions.add_objects(&differing);
         let earlier_revision = first.map(|(revision, earlier, first)| {
             let second = self.next.simulation(first.namespace(), first.binding()).after(&first).run(self.existing);
             paced = paced.take().or(first.paced.clone()).or(second.paced.clone());
@@ -189,6 +196,14 @@ impl Comparison<'_> {
             Some(lists::emptied(items, applied, || rendered.each_ref().map(|all| all.get(object).cloned())))
         });
         let emptied_lists = of_others.flatten().collect();
+        let item = |(object, _): &(&ObjectIdentity, _)| {
+            let item = self.next.item(&new, after, object).or_else(|| self.now.item(&old, before, object));
+            item.map_or("namespaceMetadata".to_owned(), |it| {
+                format!("{} ({})", it.item_ref().root(), it.item_ref().label)
+            })
+        };
+        let has_canaries = new.class().is_some_and(|class| class.canary().is_some());
+        let items = edited.iter().filter(|_| has_canaries).map(item).collect();
         drop(rendered);
         let had_manifests = if held.is_empty() { BTreeMap::new() } else { self.now.manifests([&old, &new], before) };
         let kept = |(object, decision): (&ObjectIdentity, &Decision)| Kept {
@@ -205,7 +220,7 @@ impl Comparison<'_> {
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
             earlier_revision,
         };
-        Compared { effect: Some(effect), pending, access, emptied, emptied_lists }
+        Compared { effect: Some(effect), pending, access, emptied, emptied_lists, items }
     }
 
     /// The earlier revision that a namespace has until the rollout of the change reaches it, and what that does.

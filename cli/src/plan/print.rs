@@ -8,7 +8,7 @@ use nsclass_shared::text::{counted, few, first_few};
 
 use super::effect::{Change, EarlierRevision, Effect};
 use super::report::{Adoption, Asked, Group, Report};
-use super::summary;
+use super::{summary, workloads};
 use crate::escape;
 use crate::output::{Output, Style};
 
@@ -52,6 +52,12 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
     if report.groups.len() > most.min(MAX_GROUPS) {
         lines.push(section("Summary", summary::by_object(report, text)));
     }
+    if !report.workloads.is_empty() {
+        let summary = (report.workloads.len() > MAX_GROUPS).then(|| text(&workloads::summary(&report.workloads)));
+        let findings =
+            report.workloads.iter().map(|finding| text(&format!("{}: {}", finding.namespace, finding.message)));
+        lines.push(section("Workloads", summary.into_iter().chain(findings).collect()));
+    }
     if !report.access.is_empty() {
         lines.push(section("Access", summary::access(report, text)));
     }
@@ -91,6 +97,13 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
         let problems: Vec<String> = items.iter().map(|item| item.message.clone()).collect();
         lines.extend(list().of(&[], &problems));
     }
+    lines.extend(conclusion(report, text, most_entries, out));
+    lines.join("\n")
+}
+
+/// The lines after the groups: removals, what was left out, notes and totals.
+fn conclusion(report: &Report, text: fn(&str) -> String, most_entries: usize, out: &Output) -> Vec<String> {
+    let mut lines = Vec::new();
     let removals =
         report.removals().into_iter().map(|(object, count)| format!("{} from {}", text(object), namespaces(count)));
     let removals = few(removals, most_entries, ", ");
@@ -133,7 +146,7 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
     }
     lines.extend(report.notes.iter().map(|note| format!("{}: {}\n", out.paint(Style::Warning, "Note"), text(note))));
     lines.push(if report.has_changes() { summary::totals(report) } else { "No namespace would change.".to_owned() });
-    lines.join("\n")
+    lines
 }
 
 /// Lists the changes of one class. Each difference is shown once.

@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::access::{Access, Direction};
 use super::effect::{Action, Compared, Effect};
 use super::timing::WrongOrder;
+use super::workloads::{Finding, Restrictions};
 use crate::preview::grant::Grant;
 use crate::preview::items::BlockedItem;
 
@@ -21,6 +22,15 @@ pub(crate) struct Report {
     /// Who gains and who loses which role.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) access: Vec<Access>,
+    /// The workloads that the change would stop, the worst first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) workloads: Vec<Finding>,
+    /// Where that could not be checked, and why.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) workloads_not_checked: Vec<String>,
+    /// What is to be checked for that.
+    #[serde(skip)]
+    pub(crate) restrictions: Restrictions,
     /// The role bindings from which an edit of a class takes the last subject, each with its namespaces.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) emptied: BTreeMap<String, Vec<String>>,
@@ -96,6 +106,9 @@ pub(crate) struct Groups {
     emptied: BTreeMap<String, Vec<String>>,
     emptied_lists: BTreeMap<String, Vec<String>>,
     pub(crate) slips: BTreeMap<String, Vec<String>>,
+    /// The namespaces in which an item changes something, by class and item.
+    pub(crate) items: BTreeMap<(String, String), Vec<String>>,
+    pub(crate) restrictions: Restrictions,
     access: BTreeMap<(Direction, Grant), Vec<String>>,
     pub(crate) other_class: BTreeMap<String, Vec<String>>,
     pub(crate) suspended: Vec<String>,
@@ -106,7 +119,7 @@ impl Groups {
     pub(crate) fn add(
         &mut self,
         namespace: &str,
-        Compared { effect, pending, access, emptied, emptied_lists }: Compared,
+        Compared { effect, pending, access, emptied, emptied_lists, items }: Compared,
     ) {
         for object in emptied {
             self.emptied.entry(object).or_default().push(namespace.to_owned());
@@ -118,6 +131,9 @@ impl Groups {
             self.access.entry(change).or_default().push(namespace.to_owned());
         }
         if let Some(effect) = effect {
+            for item in items {
+                self.items.entry((effect.class.clone(), item)).or_default().push(namespace.to_owned());
+            }
             self.effects.entry(effect).or_default().push(namespace.to_owned());
         }
         if let Some(reason) = pending {
@@ -135,6 +151,8 @@ impl Groups {
         append(&mut self.emptied, others.emptied);
         append(&mut self.emptied_lists, others.emptied_lists);
         append(&mut self.slips, others.slips);
+        append(&mut self.items, others.items);
+        self.restrictions.merge(others.restrictions);
         append(&mut self.access, others.access);
         append(&mut self.other_class, others.other_class);
     }
@@ -146,6 +164,7 @@ impl Groups {
         let mut report = Report {
             groups: groups.collect(),
             access: access.collect(),
+            restrictions: self.restrictions,
             emptied: self.emptied,
             emptied_lists: self.emptied_lists,
             notes: self.slips.iter().map(|(slip, names)| format!("in {}, {slip}", first_few(names, ", "))).collect(),

@@ -541,6 +541,7 @@ fn c39_c80_a_namespace_that_leaves_a_suspended_class_is_shown_as_suspended() {
     assert_eq!((report.suspended, report.groups.len()), (vec!["ns-0".to_owned()], 0));
 }
 
+mod canaries;
 mod keys;
 mod namespaces;
 mod waiting;
@@ -644,7 +645,9 @@ fn c80_what_is_deleted_when_a_suspension_ends_is_a_removal() {
     cluster.namespaces[0].annotations_mut().insert("nsclass.io/suspend".into(), "true".into());
     for (items, removed) in [(vec![], vec!["ConfigMap old"]), (vec![map("old", &json!({ "a": "b" }))], vec![])] {
         let edit = edit(team(53, &items));
-        assert_eq!(timing::on_resume(&cluster, &edit, &environment(), &cluster.plan(&edit)), removed);
+        let mut report = cluster.plan(&edit);
+        timing::on_resume(&cluster, &edit, &environment(), &mut report);
+        assert_eq!(report.removed_on_resume, removed);
     }
 }
 

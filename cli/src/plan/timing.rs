@@ -14,7 +14,6 @@ use serde_json::json;
 use super::{Cluster, Edit, Report, compare};
 use crate::preview::classes::{Classes, Environment, class_of};
 use crate::preview::existing::ExistingObjects;
-use crate::preview::keys::variables;
 
 /// What a change does to namespaces, as one of its parts. No class can have this name.
 pub(super) const NAMESPACES: &str = "the Namespaces";
@@ -50,7 +49,8 @@ pub(super) fn wrong_orders(
     let edited_for_them = &asked_for & &edited;
     let check = |part: &str, first: Edit, after: Vec<String>| {
         after.first()?;
-        let objects = more_removals(cluster, &first, environment, report);
+        // An invalid change deletes nothing.
+        let objects = more_removals(&compare(cluster, &first, environment, &ExistingObjects::new()).ok()?.0, report);
         let deleted = !first.deleted.is_empty();
         (!objects.is_empty()).then(|| WrongOrder { part: part.to_owned(), deleted, after, objects })
     };
@@ -70,10 +70,10 @@ pub(super) fn wrong_orders(
     of_classes.chain(of_deleted).chain(check(NAMESPACES, first, Vec::from_iter(edited_for_them.clone()))).collect()
 }
 
-/// The objects that a change deletes when the suspensions end.
-pub(super) fn on_resume(cluster: &Cluster, edit: &Edit, environment: &Environment, report: &Report) -> Vec<String> {
+/// Adds what a change deletes and restricts when the suspensions end.
+pub(super) fn on_resume(cluster: &Cluster, edit: &Edit, environment: &Environment, report: &mut Report) {
     if report.suspended.is_empty() {
-        return Vec::new();
+        return;
     }
     let (mut cluster, mut edit) = (cluster.clone(), edit.clone());
     let classes = cluster.classes.values_mut().chain(edit.changed.values_mut()).map(ResourceExt::annotations_mut);
@@ -82,12 +82,14 @@ pub(super) fn on_resume(cluster: &Cluster, edit: &Edit, environment: &Environmen
     for annotations in classes.chain(namespaces) {
         annotations.remove(SUSPEND_ANNOTATION);
     }
-    more_removals(&cluster, &edit, environment, report)
+    if let Ok((resumed, _)) = compare(&cluster, &edit, environment, &ExistingObjects::new()) {
+        report.removed_on_resume = more_removals(&resumed, report);
+        report.restrictions = resumed.restrictions;
+    }
 }
 
-/// The objects that this change deletes in a namespace where the report keeps them. An invalid change deletes nothing.
-fn more_removals(cluster: &Cluster, edit: &Edit, environment: &Environment, report: &Report) -> Vec<String> {
-    let Ok((other, _)) = compare(cluster, edit, environment, &ExistingObjects::new()) else { return Vec::new() };
+/// The objects that another change deletes in a namespace where the report keeps them.
+fn more_removals(other: &Report, report: &Report) -> Vec<String> {
     let more = &other.deletions() - &report.deletions();
     Vec::from_iter(more.into_iter().map(|(object, _)| object.to_owned()).collect::<BTreeSet<_>>())
 }
@@ -159,43 +161,4 @@ pub(super) fn skipped_rollout(class: &str, [now, next]: [&Classes<'_>; 2]) -> Op
     composed(next, class)?.rollout.is_none().then(|| {
         format!("NamespaceClass {class} skips the rollout of {part}: its namespaces get the change at once. Give it a spec.rollout of its own")
     })
-}
-
-/// Warns if the rollout of a class waits for health, and has too few canaries to halt, or none with an awaited item.
-pub(super) fn too_few_canaries(
-    class: &str,
-    cluster: &Cluster,
-    edit: &Edit,
-    environment: &Environment,
-    next: &Classes<'_>,
-) -> Option<String> {
-    let last = next.catalog.composed(&*next.catalog.get(class)?, &next.rules().settings.guarded);
-    let (compiled, allowed) = (last.waiting_for_health()?, last.rollout.as_ref()?.max_failing);
-    let as_canary = |namespace: &WatchedNamespace| {
-        let relabelled = edit.relabel(namespace);
-        let after = next.labelled(relabelled.as_ref().unwrap_or(namespace));
-        (class_of(&after) == Some(class) && compiled.canary()?.matches(after.labels())).then(|| after.into_owned())
-    };
-    let canaries: Vec<WatchedNamespace> = cluster.namespaces.iter().filter_map(as_canary).collect();
-    let why = match u32::try_from(canaries.len()) {
-        Ok(0) => "none of its namespaces is a canary",
-        Ok(count) if count <= allowed => "maxFailing lets all its canaries fail",
-        _ => {
-            let Environment { settings, kinds, .. } = environment;
-            let mut items = BTreeSet::new();
-            for canary in &canaries {
-                let rendered = compiled.render_under(
-                    &settings.policy,
-                    &variables(canary, compiled),
-                    None,
-                    &**kinds,
-                    &settings.guarded,
-                );
-                items.extend(rendered.objects.into_iter().map(|object| object.item));
-                items.extend(rendered.withheld.into_iter().map(|failed| failed.item));
-            }
-            return Some(format!("NamespaceClass {class}: {}", compiled.unchecked_items(|item| items.contains(item))?));
-        }
-    };
-    Some(format!("nsclass.io/wait-for cannot halt the rollout of NamespaceClass {class}, because {why}"))
 }

@@ -65,7 +65,7 @@ pub(super) async fn run(
     if !is_promoted {
         let why = match status.halt() {
             _ if status.promotion.is_some() => {
-                "the controller has not answered yet. The request is stored; see nsclass check"
+                "the controller has not answered yet. The request is stored and will take effect, so do not run this again; see nsclass check"
             }
             Some(halt) => halt,
             None => "the class was edited meanwhile",

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use kube::Client;
-use nsclass_shared::api::{FullClassStatus, NamespaceCounts};
+use nsclass_shared::api::{FullClassStatus, NamespaceCounts, Revision};
 use nsclass_shared::wanted::Catalog;
 use serde::Serialize;
 use serde_json::json;
@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::including::Known;
 use super::progress::{self, Progress};
+use super::revision::{Named, title};
 use crate::escape::one_line;
 use crate::installation::Installation;
 use crate::leader;
@@ -27,6 +28,9 @@ struct Standing {
     namespaces: NamespaceCounts,
     #[serde(rename = "outOfScope")]
     out_of_scope: u32,
+    /// The one that its namespaces get, once the controller has processed the last edit.
+    #[serde(skip)]
+    revision: Option<Revision>,
     #[serde(skip)]
     line: String,
 }
@@ -40,9 +44,16 @@ pub(super) async fn run(
     out: &mut Output,
 ) -> Result<ExitCode> {
     let (start, mut printed) = (Instant::now(), Vec::new());
-    let mut known = Known::list(client, name, out).await?;
+    let (mut known, mut shown, mut number) = (Known::list(client, name, out).await?, None, None);
     loop {
         let mut own = Standing::of(&known, name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
+        if let Some(hash) = own.revision.filter(|hash| shown != Some(*hash)) {
+            // The user may not have the right to list revisions.
+            let stored = super::revisions(client, &installation.operator_namespace, name).await.unwrap_or_default();
+            let stored = Named::Hash(hash).find(&stored);
+            out.line(format!("Revision {}", stored.map_or_else(|| hash.to_string(), title)))?;
+            (shown, number) = (Some(hash), stored.map(|stored| stored.revision));
+        }
         // Without a leader, the status can be out of date.
         let absence = leader::absence(client, installation).await;
         if let Some(absence) = absence.clone().filter(|_| own.progress != Progress::Failed) {
@@ -71,6 +82,7 @@ pub(super) async fn run(
         if !is_waiting || (!timeout.is_zero() && start.elapsed() > timeout) {
             let mut data = json!({ "class": name, "progress": worst.progress, "message": worst.message, "namespaces": own.namespaces });
             data["outOfScope"] = json!(own.out_of_scope);
+            (data["revision"], data["revisionNumber"]) = (json!(shown), json!(number));
             if !others.is_empty() {
                 data["includedBy"] = json!(others);
             }
@@ -101,6 +113,10 @@ impl Standing {
             progress,
             message: message.to_owned() + &left,
             line,
+            revision: status.revision.filter(|revision| {
+                status.observed_generation == class.metadata.generation
+                    && with_includes.is_none_or(|latest| latest == *revision)
+            }),
             namespaces: status.namespaces,
             out_of_scope: status.out_of_scope.unwrap_or_default(),
         })

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail};
+use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, FullClassStatus, Revision};
@@ -12,33 +13,36 @@ use nsclass_shared::rollout::promote_command;
 use nsclass_shared::wanted::{Catalog, spec_of_revision};
 use serde_json::Value;
 
+use super::appliers::{UNDO_MANAGER, gitops_tool, hand_back};
 use super::including::Known;
+use super::revision::{Named, title, was_taken_back};
 use super::{Class, classes, manifest, object, revisions, specs};
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
+use crate::escape::one_line;
 use crate::output::{Output, Style};
 use crate::pages::{self, ignore_not_found};
-
-/// Field managers of tools that would undo a change of the class.
-const GITOPS: [(&str, &str); 3] =
-    [("argocd-controller", "Argo CD"), ("kustomize-controller", "Flux"), ("helm-controller", "Flux")];
 
 /// The classes that were read, by name. `None` for those that do not exist.
 type Live = BTreeMap<String, Option<DynamicObject>>;
 
-pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out: &mut Output) -> Result<ExitCode> {
-    let Class { name: own, operator_namespace } = class;
-    let all = revisions(client, operator_namespace, own).await?;
-    let now = with_managers(client, &classes(client), own).await.with_context(|| format!("NamespaceClass {own}"))?;
-    let (status, last) = (ClassStatus::of(&now).unwrap_or_default(), all.last().map(specs).unwrap_or_default());
-    let mut live = Live::from([(own.clone(), Some(now))]);
-    let target = match (number, status.rollout) {
-        (Some(number), _) => all.iter().find(|revision| revision.revision == number),
+/// The revision to restore.
+async fn target<'r>(
+    client: &Client,
+    own: &str,
+    named: Option<Named>,
+    all: &'r [ControllerRevision],
+    live: &mut Live,
+) -> Result<&'r ControllerRevision> {
+    let status = live[own].as_ref().and_then(ClassStatus::of).unwrap_or_default();
+    let target = match (named, &status.rollout) {
+        (Some(named), _) => named.find(all),
         // An edit that has not reached all namespaces is taken back completely.
-        (None, Some(progress)) => all.iter().find(|revision| revision.name_any() == progress.previous.object_name(own)),
+        (None, Some(progress)) => Named::Hash(progress.previous).find(all),
         // An edit has no revision if it is not accepted, or not yet.
         (None, None) => {
-            read(client, last.keys(), &mut live).await?;
+            let last = all.last().map(specs).unwrap_or_default();
+            read(client, last.keys(), live).await?;
             let is_current = last.iter().all(|(name, spec)| live[name].as_ref().is_some_and(|it| has_spec(it, spec)));
             all.iter().rev().nth(usize::from(is_current))
         }
@@ -46,6 +50,35 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
     let Some(target) = target else {
         bail!("NamespaceClass {own} has no such revision; see nsclass rollout history {own}")
     };
+    let current = Known::with_includes(client, own).await.ok().map(|known| known.revision(own));
+    if named.is_none() && was_taken_back(target, all, current) {
+        let is_going = current.filter(|current| status.rollout.is_some() && status.revision == Some(*current));
+        let finish = is_going.map(|current| {
+            format!(" To finish the rollout that is going, run: {} --full", promote_command(own, current))
+        });
+        bail!(
+            "revision {} of NamespaceClass {own} was taken back, so nothing was changed. To bring it back, add --to-revision {}.{}",
+            title(target),
+            target.revision,
+            finish.unwrap_or_default()
+        );
+    }
+    Ok(target)
+}
+
+pub(super) async fn run(
+    client: &Client,
+    class: &Class,
+    named: Option<Named>,
+    dry_run: bool,
+    out: &mut Output,
+) -> Result<ExitCode> {
+    let Class { name: own, operator_namespace } = class;
+    let all = revisions(client, operator_namespace, own).await?;
+    let now = with_managers(client, &classes(client), own).await.with_context(|| format!("NamespaceClass {own}"))?;
+    let (mut live, last) = (Live::from([(own.clone(), Some(now))]), all.last().map(specs).unwrap_or_default());
+    let target = target(client, own, named, &all, &mut live).await?;
+    let params = PostParams { dry_run, field_manager: Some(UNDO_MANAGER.to_owned()) };
     let (wanted, mut is_to_commit) = (specs(target), false);
     read(client, wanted.keys(), &mut live).await?;
     // This is only for the advice, so the undo does not need the right to list classes.
@@ -55,21 +88,22 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
         let what = || format!("NamespaceClass {name}");
         let Some(class) = &live[name] else {
             let class = serde_json::from_value(object(name, spec))?;
-            restored.push(classes(client).create(&PostParams::default(), &class).await.with_context(what)?);
-            out.line(format!("NamespaceClass {name} created again"))?;
+            restored.push(classes(client).create(&params, &class).await.with_context(what)?);
+            out.line(format!("NamespaceClass {name} created again{}", mark(&params)))?;
             continue;
         };
-        if number.is_none() && !last.contains_key(name) {
+        if named.is_none() && !last.contains_key(name) {
             // Its edits since then were no edits of this class.
             out.line(format!("NamespaceClass {name} stays as it is, because it was no longer included"))?;
         } else if !has_spec(class, spec) {
-            is_to_commit |= restore(client, own, class, spec, out).await.with_context(what)?;
+            is_to_commit |= restore(client, own, class, spec, &params, out).await.with_context(what)?;
             let mut after = class.clone();
             after.data["spec"] = with_other_fields(spec.clone(), class);
             restored.push(after);
         }
     }
-    out.line(format!("NamespaceClass {own}: revision {}", target.revision))?;
+    let unchanged = if restored.is_empty() { "; it has that already, so nothing was changed" } else { mark(&params) };
+    out.line(format!("NamespaceClass {own}: revision {}{unchanged}", title(target)))?;
     let changed: BTreeSet<String> = restored.iter().map(ResourceExt::name_any).collect();
     let after: Known = others.into_iter().chain(live.into_values().flatten()).chain(restored).collect();
     for class in after.all() {
@@ -83,18 +117,16 @@ pub(super) async fn run(client: &Client, class: &Class, number: Option<i64>, out
             if class.data["spec"]["rollout"]["paused"] == true {
                 out.line(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {name}"))?;
             }
-            let record = FullClassStatus::of(&class).and_then(|status| status.rollout_record).unwrap_or_default();
-            if !record.earlier_revisions.contains(&after.revision(&name)) {
-                let doubt =
-                    "this may be an edit that was taken back, as after a second undo; see nsclass rollout history";
-                out.line(format!("{}: {doubt} {name}", out.paint(Style::Warning, "Note")))?;
-            }
             let when = if is_to_commit { " once the commit is applied" } else { "" };
             out.line(format!("The undo reaches the namespaces of {name} in steps. To skip these{when}, run:"))?;
             out.line(format!("  {} --full", promote_command(&name, after.revision(&name))))?;
         }
     }
     Ok(ExitCode::from(u8::from(is_to_commit)))
+}
+
+fn mark(params: &PostParams) -> &'static str {
+    if params.dry_run { " (dry run)" } else { "" }
 }
 
 /// Only the revision that last reached all namespaces comes back at once.
@@ -129,14 +161,15 @@ fn with_other_fields(mut spec: Value, class: &DynamicObject) -> Value {
     spec
 }
 
-/// The tool that would undo a change of the class.
-fn gitops_tool(class: &DynamicObject) -> Option<&'static str> {
-    let is_by = |manager: &str| class.managed_fields().iter().any(|entry| entry.manager.as_deref() == Some(manager));
-    GITOPS.iter().find(|(manager, _)| is_by(manager)).map(|(_, tool)| *tool)
-}
-
 /// Restores the spec of a class, or prints it if another tool would undo that. Returns whether it was printed.
-async fn restore(client: &Client, of: &str, class: &DynamicObject, spec: &Value, out: &mut Output) -> Result<bool> {
+async fn restore(
+    client: &Client,
+    of: &str,
+    class: &DynamicObject,
+    spec: &Value,
+    params: &PostParams,
+    out: &mut Output,
+) -> Result<bool> {
     let (api, name, spec) = (classes(client), class.name_any(), with_other_fields(spec.clone(), class));
     if let Some(tool) = gitops_tool(class) {
         out.line(format!("# {tool} manages NamespaceClass {name}. Commit this:\n{}", manifest(&name, &spec)))?;
@@ -144,11 +177,14 @@ async fn restore(client: &Client, of: &str, class: &DynamicObject, spec: &Value,
     }
     let replace = async |mut class: DynamicObject| {
         (class.data["spec"], class.metadata.managed_fields) = (spec.clone(), None);
-        api.replace(&name, &PostParams::default(), &class).await
+        api.replace(&name, params, &class).await
     };
     let basis = |class: &DynamicObject| (class.data["spec"].clone(), gitops_tool(class));
     write_while_unchanged(class.clone(), async || with_managers(client, &api, &name).await, basis, replace).await?;
-    out.line(format!("NamespaceClass {name} restored"))?;
+    out.line(format!("NamespaceClass {name} restored{}", mark(params)))?;
+    if let Some(note) = hand_back(client, class, params.dry_run).await {
+        out.line(format!("{}: {}", out.paint(Style::Warning, "Note"), one_line(&note)))?;
+    }
     if name != of {
         let includes = |class: &&DynamicObject| {
             let includes = class.data["spec"]["includes"].as_array();

@@ -19,7 +19,7 @@ use nsclass_shared::{
     class_pass::KeptRevisions,
     json::escaped,
     mutex::lock,
-    names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, MANAGED_BY_LABEL, REVISION_LABEL},
+    names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, FIRST_NUMBER_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
     rollout::Checkpoint,
     runtime::Unscoped,
     wanted::{Parts, parse_revision},
@@ -132,7 +132,12 @@ impl Revisions {
         match all.iter().find(|other| other.name_any() == name) {
             Some(found) if found.revision == last => {}
             // An earlier revision is the last one again.
-            Some(_) => self.amend(namespace, &name, json!({ "revision": last + 1 })).await?,
+            Some(found) => {
+                let first =
+                    found.annotations().get(FIRST_NUMBER_ANNOTATION).cloned().unwrap_or(found.revision.to_string());
+                let metadata = json!({ "annotations": { FIRST_NUMBER_ANNOTATION: first } });
+                self.amend(namespace, &name, json!({ "metadata": metadata, "revision": last + 1 })).await?;
+            }
             None => {
                 let mut new = ControllerRevision { revision: last + 1, ..ControllerRevision::default() };
                 new.metadata.name = Some(name.clone());

@@ -41,8 +41,8 @@ pub(super) fn budget(text: &str) -> Result<Amounts, String> {
     Ok(all)
 }
 
-/// A quota has two names for some resources.
-fn amount(resource: &str, quantity: &Value) -> Option<(String, i128)> {
+/// Reads an entry of a quota. A quota has two names for some resources, so this returns the longer one.
+pub fn amount(resource: &str, quantity: &Value) -> Option<(String, i128)> {
     let is_request = ["cpu", "memory", "ephemeral-storage"].contains(&resource) || resource.starts_with("hugepages-");
     let name = if is_request { format!("requests.{resource}") } else { resource.to_owned() };
     Some((name, nanos(quantity).filter(|amount| *amount >= 0 && is_qualified_name(resource))?))

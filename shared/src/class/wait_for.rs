@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use crate::api::OptOutDelay;
+use crate::class::CompiledItem;
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
+use crate::identity::Gvk;
 use crate::json::Json;
 use crate::names::{WAIT_FOR_ANNOTATION, WAIT_TIMEOUT_ANNOTATION};
 use crate::text::excerpt;
@@ -51,6 +53,39 @@ pub(super) fn read(item: &ItemRef, manifest: &Json<'_>, findings: &mut Vec<Findi
     None
 }
 
+/// Warns if the item has a built-in kind that never has its awaited condition. Every rollout would halt.
+pub(super) fn warn(item: &CompiledItem<'_>) -> Option<Finding> {
+    let (awaited, Gvk { group, kind, .. }) = (&item.wait_for.as_ref()?.condition, item.gvk());
+    let possible: &[&str] = match (group.as_str(), kind.as_str()) {
+        ("apps", "Deployment") => &["Ready", "Available", "Progressing", "ReplicaFailure"],
+        ("apps", "StatefulSet" | "DaemonSet") => &["Ready"],
+        ("apps", "ReplicaSet") | ("", "ReplicationController") => &["ReplicaFailure"],
+        ("batch", "Job") => &["Ready", "Complete", "Failed", "Suspended", "FailureTarget", "SuccessCriteriaMet"],
+        ("autoscaling", "HorizontalPodAutoscaler") => {
+            &["AbleToScale", "ScalingActive", "ScalingLimited", "ScaledToZero"]
+        }
+        ("policy", "PodDisruptionBudget") => &["DisruptionAllowed"],
+        (
+            "",
+            "ConfigMap" | "Secret" | "ServiceAccount" | "ResourceQuota" | "LimitRange" | "Endpoints"
+            | "PersistentVolume" | "PodTemplate",
+        )
+        | ("networking.k8s.io", "NetworkPolicy" | "Ingress" | "IngressClass")
+        | ("batch", "CronJob")
+        | ("rbac.authorization.k8s.io" | "coordination.k8s.io" | "discovery.k8s.io" | "storage.k8s.io", _) => &[],
+        // Other controllers can add conditions to a Service, but Kubernetes has no `Ready` for it.
+        ("", "Service") if awaited.eq_ignore_ascii_case("Ready") => &[],
+        _ => return None,
+    };
+    let remedy = possible.first().map_or("remove the annotation".to_owned(), |condition| format!("write {condition}"));
+    let (path, message) = (
+        FieldPath::of(["metadata", "annotations", WAIT_FOR_ANNOTATION]),
+        format!("a {kind} never has the condition {awaited}, so rollouts will halt"),
+    );
+    let is_possible = possible.iter().any(|condition| condition.eq_ignore_ascii_case(awaited));
+    (!is_possible).then(|| item.item_ref().warning(Reason::InvalidManifest, &path, message, remedy))
+}
+
 fn is_type(text: &str) -> bool {
     (1..=LONGEST_TYPE).contains(&text.len())
         && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_./".contains(letter))
@@ -85,6 +120,22 @@ mod tests {
             );
             assert_eq!(class.items()[0].manifest().to_value()["metadata"]["annotations"], json!({}));
         }
+    }
+
+    #[test]
+    fn c78_a_condition_that_a_built_in_kind_never_has_gets_a_warning() {
+        let warning = |version: &str, kind: &str, condition: &str| {
+            let metadata = json!({ "name": "a", "annotations": { WAIT_FOR_ANNOTATION: condition } });
+            let class =
+                CompiledClass::compile("std", &[json!({ "apiVersion": version, "kind": kind, "metadata": metadata })]);
+            warn(&class.items()[0]).map(|warning| format!("{}; {}", warning.message, warning.remedy))
+        };
+        assert_eq!(
+            [warning("apps/v1", "StatefulSet", "ready"), warning("example.com/v1", "ConfigMap", "Ready")],
+            [None, None]
+        );
+        insta::assert_snapshot!(warning("apps/v1", "StatefulSet", "Available").unwrap(), @"a StatefulSet never has the condition Available, so rollouts will halt; write Ready");
+        insta::assert_snapshot!(warning("v1", "ConfigMap", "Ready").unwrap(), @"a ConfigMap never has the condition Ready, so rollouts will halt; remove the annotation");
     }
 
     #[test]

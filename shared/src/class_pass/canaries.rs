@@ -3,12 +3,13 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use crate::api::{NamespaceClassBinding, Revision};
+use crate::api::{NamespaceClassBinding, Revision, conditions};
 use crate::class::CompiledClass;
 use crate::class::finding::ItemRef;
 use crate::class::guarded::GuardedKeys;
 use crate::class::variables::Variables;
 use crate::class::wait_for::WaitFor;
+use crate::identity::ObjectIdentity;
 use crate::plan::ObjectRef;
 use crate::rollout::summary::{NamespaceSummary, Unhealthy};
 use crate::text::{excerpt, first_few, quoted};
@@ -60,12 +61,8 @@ impl Awaited {
     /// Judges the live object, or the error of its read. `None` if it is healthy.
     pub fn judge(&self, live: Result<Value, String>) -> Option<Unhealthy> {
         let identity = &self.object.identity;
-        let is_deployment = identity.group == "apps" && identity.kind == "Deployment";
         let Fault { state, message, since } = match live {
-            Ok(object) if is_deployment => {
-                missing_condition(&object, &self.wait_for.condition).or_else(|| unfinished_rollout(&object))?
-            }
-            Ok(object) => missing_condition(&object, &self.wait_for.condition)?,
+            Ok(object) => fault(identity, &object, &self.wait_for.condition)?,
             Err(message) => Fault { state: "cannot be read".to_owned(), message, since: None },
         };
         Some(Unhealthy {
@@ -75,6 +72,20 @@ impl Awaited {
             quote: if message.is_empty() { message } else { format!(": {}", quoted(&message, LONGEST_QUOTE)) },
             since,
         })
+    }
+}
+
+/// Built-in workloads have no condition `Ready`, so for them it means that they work.
+fn fault(ObjectIdentity { group, kind, .. }: &ObjectIdentity, object: &Value, condition: &str) -> Option<Fault> {
+    match (group.as_str(), kind.as_str(), condition.eq_ignore_ascii_case(conditions::READY)) {
+        ("apps", "Deployment", true) => unfinished_rollout(object),
+        ("apps", "Deployment", false) => missing_condition(object, condition).or_else(|| unfinished_rollout(object)),
+        ("apps", "StatefulSet", true) => unfinished_stateful_set(object),
+        ("apps", "DaemonSet", true) => unfinished_daemon_set(object),
+        ("batch", "Job", true) => missing_condition(object, "Complete"),
+        ("", "PersistentVolumeClaim", true) => (object["status"]["phase"] != "Bound")
+            .then(|| Fault { state: "is not Bound".to_owned(), ..Fault::default() }),
+        _ => missing_condition(object, condition),
     }
 }
 
@@ -110,16 +121,55 @@ fn missing_condition(object: &Value, wanted: &str) -> Option<Fault> {
 
 /// Why `kubectl rollout status` would not succeed for a Deployment. Its old pods keep it `Available` while no new one starts.
 fn unfinished_rollout(deployment: &Value) -> Option<Fault> {
-    let [observed, all, updated, available] =
-        ["observedGeneration", "replicas", "updatedReplicas", "availableReplicas"]
-            .map(|field| deployment["status"][field].as_i64().unwrap_or_default());
-    let why = if Some(observed) < deployment["metadata"]["generation"].as_i64() {
-        "its controller has not seen the edit"
-    } else if conditions_of(deployment).any(|condition| condition["reason"] == "ProgressDeadlineExceeded") {
+    let [all, updated, available] = counts(deployment, ["replicas", "updatedReplicas", "availableReplicas"]);
+    if is_observed(deployment)
+        && conditions_of(deployment).any(|condition| condition["reason"] == "ProgressDeadlineExceeded")
+    {
         return missing_condition(deployment, "Progressing");
-    } else if Some(updated) < deployment["spec"]["replicas"].as_i64() || updated < all {
+    }
+    unfinished(
+        deployment,
+        Some(updated) < deployment["spec"]["replicas"].as_i64() || updated < all,
+        available < updated,
+    )
+}
+
+fn unfinished_stateful_set(set: &Value) -> Option<Fault> {
+    let [updated, ready] = counts(set, ["updatedReplicas", "readyReplicas"]);
+    let wanted = set["spec"]["replicas"].as_i64().unwrap_or(1);
+    let held_back = set["spec"]["updateStrategy"]["rollingUpdate"]["partition"].as_i64().unwrap_or_default();
+    unfinished(set, !is_updated_on_delete(set) && updated < wanted - held_back, ready < wanted)
+}
+
+fn unfinished_daemon_set(set: &Value) -> Option<Fault> {
+    let [wanted, updated, available, ready] =
+        counts(set, ["desiredNumberScheduled", "updatedNumberScheduled", "numberAvailable", "numberReady"]);
+    if is_updated_on_delete(set) {
+        unfinished(set, false, ready < wanted)
+    } else {
+        unfinished(set, updated < wanted, available < wanted)
+    }
+}
+
+fn counts<const N: usize>(workload: &Value, fields: [&str; N]) -> [i64; N] {
+    fields.map(|field| workload["status"][field].as_i64().unwrap_or_default())
+}
+
+fn is_observed(workload: &Value) -> bool {
+    workload["status"]["observedGeneration"].as_i64() >= workload["metadata"]["generation"].as_i64()
+}
+
+/// Whether its pods get an edit only when somebody deletes them.
+fn is_updated_on_delete(set: &Value) -> bool {
+    set["spec"]["updateStrategy"]["type"] == "OnDelete"
+}
+
+fn unfinished(workload: &Value, has_old_pods: bool, lacks_pods: bool) -> Option<Fault> {
+    let why = if !is_observed(workload) {
+        "its controller has not seen the edit"
+    } else if has_old_pods {
         "new pods have not replaced all old ones"
-    } else if available < updated {
+    } else if lacks_pods {
         "not all of its pods are available"
     } else {
         return None;

@@ -429,3 +429,50 @@ async fn c71_characters_that_the_api_server_escapes_stop_no_rollout_and_no_undo(
     ensure!(last.revision == 4 && last.data == stored.data, "{last:?}");
     Ok(())
 }
+
+#[tokio::test]
+async fn c74_a_second_undo_changes_nothing_and_the_tool_that_applied_the_class_still_can() -> Result<()> {
+    let world = Stage::open("c74-twice").await?;
+    let (name, kubeconfig) = (world.name("std"), world.cp.kubeconfig("c74-twice", &Identity::Admin)?);
+    let run = async |line: &str, code| {
+        let command = Program::named("nsclass").arg("rollout").args(line.split(' ')).arg(&name);
+        command.env("KUBECONFIG", &kubeconfig).exits_with(code).await
+    };
+    let apply = async |value: &str| {
+        let metadata = json!({ "name": name, "labels": { "chart": "teams" } });
+        let spec = spec(value, &[], &json!({ "steps": [1], "pause": "1h" }));
+        let class = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": metadata, "spec": spec });
+        world.classes().patch(&name, &PatchParams::apply("helm"), &Patch::Apply(class)).await
+    };
+    let has = async |value: &str| {
+        let class = world.classes().get(&name).await?;
+        ensure!(
+            class.data["spec"]["resources"][0]["data"]["v"] == value && class.labels().contains_key("chart"),
+            "{class:?}"
+        );
+        Ok(())
+    };
+    apply("good").await?;
+    for short in ["a", "b"] {
+        world.namespace(short).of_class("std").create().await?;
+    }
+    health(&world, ["True", "False", "False"]).await?;
+    have(&world, &["a", "b"], "good").await?;
+    apply("bad").await?;
+    let bad = health(&world, ["Unknown", "True", "False"]).await?.revision.context("no revision")?;
+    says(&run("history", 0).await?, &[&format!("2          {bad}")])?;
+    run("promote --revision 2 --full", 0).await?;
+    says(&run("status", 0).await?, &[&format!("Revision 2 ({bad})")])?;
+
+    says(&run("undo --dry-run", 0).await?, &["restored (dry run)", "revision 1 ("])?;
+    has("bad").await?;
+    says(&run("undo", 0).await?, &["helm applies"])?;
+    says(&run("undo", 2).await?, &["was taken back", "--to-revision 2"])?;
+    health(&world, ["Unknown", "True", "False"]).await?;
+    says(&run("undo", 2).await?, &["nsclass rollout promote"])?;
+    has("good").await?;
+    run(&format!("undo --to-revision {bad}"), 0).await?;
+    has("bad").await?;
+    apply("corrected").await?;
+    has("corrected").await
+}

@@ -3,7 +3,6 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::*;
-use crate::identity::ObjectIdentity;
 
 fn judge(namespace: &str, status: &Value) -> Option<Unhealthy> {
     let identity = ObjectIdentity {
@@ -64,4 +63,44 @@ fn c78_a_deployment_is_healthy_only_when_its_own_rollout_is_complete() {
     ] {
         assert!(state(counts, reason).is_some_and(|state| state.contains(words)), "{counts:?}");
     }
+}
+
+#[test]
+fn c78_a_workload_is_ready_when_it_works() {
+    let is_ready = |group: &str, kind: &str, spec: &Value, mut status: Value| {
+        let identity = ObjectIdentity { group: group.into(), kind: kind.into(), namespace: None, name: "w".into() };
+        status["observedGeneration"] = json!(2);
+        let object =
+            |generation: u8| json!({ "metadata": { "generation": generation }, "spec": spec, "status": status });
+        assert!(
+            group != "apps" || fault(&identity, &object(3), "Ready").is_some(),
+            "{kind} is ready for an earlier generation"
+        );
+        assert!(fault(&identity, &object(2), "Other").is_some(), "{kind} has every condition");
+        fault(&identity, &object(2), "Ready").is_none()
+    };
+    let [rolling, on_delete, partitioned] =
+        [json!({}), json!({ "type": "OnDelete" }), json!({ "rollingUpdate": { "partition": 1 } })]
+            .map(|strategy| json!({ "replicas": 2, "updateStrategy": strategy }));
+    for (spec, updated, ready, expected) in [
+        (&rolling, 2, 2, true),
+        (&rolling, 1, 2, false),
+        (&rolling, 2, 1, false),
+        (&on_delete, 0, 2, true),
+        (&on_delete, 2, 1, false),
+    ] {
+        let of_pods =
+            json!({ "replicas": 2, "updatedReplicas": updated, "readyReplicas": ready, "availableReplicas": ready });
+        let of_nodes = json!({ "desiredNumberScheduled": 2, "updatedNumberScheduled": updated, "numberReady": ready, "numberAvailable": ready });
+        let sets =
+            [is_ready("apps", "StatefulSet", spec, of_pods.clone()), is_ready("apps", "DaemonSet", spec, of_nodes)];
+        assert_eq!(sets, [expected; 2], "{spec}: {updated} updated, {ready} ready");
+        assert_eq!(is_ready("apps", "Deployment", &rolling, of_pods), updated == 2 && ready == 2);
+    }
+    assert!(is_ready("apps", "StatefulSet", &partitioned, json!({ "updatedReplicas": 1, "readyReplicas": 2 })));
+    let job = |condition: &str| {
+        is_ready("batch", "Job", &Value::Null, json!({ "conditions": [{ "type": condition, "status": "True" }] }))
+    };
+    let claim = |phase: &str| is_ready("", "PersistentVolumeClaim", &Value::Null, json!({ "phase": phase }));
+    assert_eq!([job("Complete"), job("Failed"), claim("Bound"), claim("Pending")], [true, false, true, false]);
 }

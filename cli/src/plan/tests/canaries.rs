@@ -1,0 +1,52 @@
+//! What the plan says about canaries (class.md C80).
+
+use super::*;
+
+fn sized(small: u8, large: u8) -> (String, DynamicObject) {
+    let quota = |pods: u8| guardrail("ResourceQuota", "compute", &json!({ "hard": { "pods": pods } }));
+    let mut for_prod = quota(large);
+    for_prod["metadata"]["annotations"] = json!({ "nsclass.io/when": "var.nsclass.io/env=prod" });
+    let rollout = json!({ "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } } });
+    class("team", &json!({ "rollout": rollout, "resources": [for_prod, quota(small)] }))
+}
+
+fn cluster() -> Cluster {
+    let of_team =
+        |name: &str, key: &str, value: &str| namespace(name, &json!({ "nsclass.io/name": "team", key: value }));
+    let namespaces = vec![
+        of_team("first", "var.nsclass.io/stage", "canary"),
+        of_team("dev", "a", "b"),
+        of_team("live", "var.nsclass.io/env", "prod"),
+    ];
+    Cluster::settled(&[sized(5, 50)], namespaces)
+}
+
+fn notes(report: &Report) -> String {
+    report.notes.iter().filter(|note| !note.starts_with("a rollout delivers")).cloned().collect()
+}
+
+#[test]
+fn c80_an_item_that_changes_no_canary_is_named_also_beside_another_for_the_same_object() {
+    let mut cluster = cluster();
+    assert_eq!(notes(&cluster.plan(&edit(sized(4, 50)))), "");
+    let untried = |index: u8| {
+        format!(
+            "no canary of NamespaceClass team tries the edit of spec.resources[{index}] (v1/ResourceQuota compute), which changes only other namespaces"
+        )
+    };
+    assert_eq!(notes(&cluster.plan(&edit(sized(4, 40)))), untried(0));
+    cluster.namespaces[0].annotations_mut().insert(EXCEPT_ANNOTATION.to_owned(), "ResourceQuota/compute".to_owned());
+    cluster.settle();
+    assert_eq!(notes(&cluster.plan(&edit(sized(4, 50)))), untried(1));
+}
+
+#[test]
+fn c70_c80_canaries_that_have_left_the_scope_make_the_rollout_wait() {
+    let config = Config::parse("scope: { namespaces: [dev, live] }").unwrap();
+    let environment = Environment { settings: config.settings().unwrap(), ..environment() };
+    let report = compare(&cluster(), &edit(sized(4, 50)), &environment, &ExistingObjects::new()).unwrap().0;
+    assert_eq!(
+        notes(&report),
+        "the rollout of NamespaceClass team will wait for a promotion, because its canaries have left the scope: first"
+    );
+}

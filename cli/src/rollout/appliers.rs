@@ -1,0 +1,77 @@
+//! The tools that apply a class, and what an undo means for them (class.md C74).
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry};
+use kube::api::{DynamicObject, Patch, PatchParams};
+use kube::{Client, ResourceExt};
+use serde_json::{Value, json};
+
+use super::classes;
+use crate::cluster::with_managers;
+use crate::conflict::write_while_unchanged;
+
+/// The field manager of an undo.
+pub(super) const UNDO_MANAGER: &str = "nsclass-undo";
+
+/// Field managers of tools that would undo a change of the class.
+const GITOPS: [(&str, &str); 3] =
+    [("argocd-controller", "Argo CD"), ("kustomize-controller", "Flux"), ("helm-controller", "Flux")];
+
+/// The tool that would undo a change of the class.
+pub(super) fn gitops_tool(class: &DynamicObject) -> Option<&'static str> {
+    let is_by = |manager: &str| class.managed_fields().iter().any(|entry| entry.manager.as_deref() == Some(manager));
+    GITOPS.iter().find(|(manager, _)| is_by(manager)).map(|(_, tool)| *tool)
+}
+
+/// An undo owns the fields that it changes, so the next server-side apply would meet a conflict. If only one manager has applied the
+/// spec `before`, this hands the fields to that manager. Returns what the user should know.
+pub(super) async fn hand_back(client: &Client, before: &DynamicObject, is_dry_run: bool) -> Option<String> {
+    let applies_spec = |entry: &&ManagedFieldsEntry| {
+        entry.operation.as_deref() == Some("Apply") && fields(entry)["f:spec"].is_object()
+    };
+    let appliers: Vec<_> = before.managed_fields().iter().filter(applies_spec).collect();
+    let names: Vec<_> = appliers.iter().filter_map(|entry| entry.manager.as_deref()).collect();
+    let (class, names) = (before.name_any(), names.join(" and "));
+    match appliers[..] {
+        [] => None,
+        [only] if is_dry_run || transfer(client, &class, only).await.is_ok() => Some(format!(
+            "{names} applies NamespaceClass {class}. Correct its file, or its next apply brings the edit back"
+        )),
+        _ => Some(format!("the next apply of NamespaceClass {class} by {names} needs --force-conflicts")),
+    }
+}
+
+async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> kube::Result<()> {
+    let api = classes(client);
+    let write = async |class: DynamicObject| {
+        let is_merged = |entry: &ManagedFieldsEntry| {
+            entry.manager.as_deref() == Some(UNDO_MANAGER)
+                || (&entry.manager, &entry.operation) == (&applier.manager, &applier.operation)
+        };
+        let (merged, mut entries): (Vec<_>, Vec<_>) = class.managed_fields().iter().cloned().partition(is_merged);
+        let mut all = json!({});
+        for entry in &merged {
+            add(&mut all, fields(entry));
+        }
+        entries.push(ManagedFieldsEntry { fields_v1: Some(FieldsV1(all)), ..applier.clone() });
+        let metadata = json!({ "resourceVersion": class.resource_version(), "managedFields": entries });
+        api.patch_metadata(name, &PatchParams::default(), &Patch::Merge(json!({ "metadata": metadata })))
+            .await
+            .map(drop)
+    };
+    let read = async || with_managers(client, &api, name).await;
+    write_while_unchanged(read().await?, read, |class| class.metadata.generation, write).await
+}
+
+fn fields(entry: &ManagedFieldsEntry) -> &Value {
+    entry.fields_v1.as_ref().map_or(&Value::Null, |fields| &fields.0)
+}
+
+/// Adds one set of fields to another.
+fn add(all: &mut Value, more: &Value) {
+    for (field, below) in more.as_object().into_iter().flatten() {
+        if all[field].is_null() {
+            all[field] = json!({});
+        }
+        add(&mut all[field], below);
+    }
+}

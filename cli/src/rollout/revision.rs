@@ -1,0 +1,116 @@
+//! The two names of a stored revision: its number and its hash (class.md C74).
+
+use std::fmt;
+
+use k8s_openapi::api::apps::v1::ControllerRevision;
+use kube::ResourceExt;
+use nsclass_shared::api::Revision;
+use nsclass_shared::names::FIRST_NUMBER_ANNOTATION;
+
+/// A revision as a flag names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Named {
+    Number(i64),
+    Hash(Revision),
+}
+
+impl Named {
+    pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
+        let named =
+            if text.len() == 8 { text.parse().ok().map(Self::Hash) } else { text.parse().ok().map(Self::Number) };
+        named.ok_or("expected a number, or a hash of eight characters, as nsclass rollout history lists them")
+    }
+
+    pub(super) fn find(self, all: &[ControllerRevision]) -> Option<&ControllerRevision> {
+        all.iter().find(|stored| match self {
+            Self::Number(number) => stored.revision == number,
+            Self::Hash(wanted) => hash(stored) == Some(wanted),
+        })
+    }
+}
+
+impl fmt::Display for Named {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Number(number) => number.fmt(f),
+            Self::Hash(hash) => hash.fmt(f),
+        }
+    }
+}
+
+/// It is the end of the object's name.
+pub(crate) fn hash(stored: &ControllerRevision) -> Option<Revision> {
+    stored.metadata.name.as_ref()?.rsplit('-').next()?.parse().ok()
+}
+
+/// Both names, such as `3 (5f0c91ab)`.
+pub(crate) fn title(stored: &ControllerRevision) -> String {
+    format!("{}{}", stored.revision, hash(stored).map(|hash| format!(" ({hash})")).unwrap_or_default())
+}
+
+/// Whether the class has gone back to an older revision since it last had this one. The controller may not have stored `current` as the
+/// latest one yet.
+pub(super) fn was_taken_back(
+    revision: &ControllerRevision,
+    all: &[ControllerRevision],
+    current: Option<Revision>,
+) -> bool {
+    let first_number = |stored: &ControllerRevision| {
+        stored
+            .annotations()
+            .get(FIRST_NUMBER_ANNOTATION)
+            .and_then(|number| number.parse().ok())
+            .unwrap_or(stored.revision)
+    };
+    let mut later =
+        all.iter().filter(|other| other.revision > revision.revision || (current.is_some() && hash(other) == current));
+    later.any(|other| first_number(other) < first_number(revision))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The revisions that the controller stores for these versions of a class, by their hashes.
+    fn history(versions: &[u8]) -> Vec<ControllerRevision> {
+        let stored = |version: &u8| {
+            let numbers = || (1..).zip(versions).filter(|(_, other)| *other == version).map(|(number, _)| number);
+            let first = (numbers().count() > 1)
+                .then(|| json!({ FIRST_NUMBER_ANNOTATION: numbers().min().unwrap_or(0).to_string() }));
+            let metadata = json!({ "name": format!("std-{version:08}"), "annotations": first });
+            serde_json::from_value(json!({ "metadata": metadata, "revision": numbers().max() })).unwrap()
+        };
+        versions.iter().map(stored).collect()
+    }
+
+    #[test]
+    fn c74_a_revision_is_taken_back_until_somebody_asks_for_it_again() {
+        for (versions, current, target, expected) in [
+            (&[1, 2][..], 2, 1, false),
+            (&[1, 2, 1], 1, 2, true),
+            // The controller has not seen the first undo.
+            (&[1, 2], 1, 2, true),
+            (&[1, 2, 1, 3], 3, 2, true),
+            (&[1, 2, 1, 3], 3, 1, false),
+            (&[1, 2, 1, 2], 2, 1, false),
+            (&[1, 2, 1, 2, 3], 3, 2, false),
+            (&[1, 2, 1, 2, 1], 1, 2, true),
+        ] {
+            let (all, named) = (history(versions), |version: u8| Named::parse(&format!("{version:08}")).unwrap());
+            let current = named(current).find(&all).and_then(hash);
+            assert_eq!(
+                was_taken_back(named(target).find(&all).unwrap(), &all, current),
+                expected,
+                "{target} of {versions:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn c74_eight_characters_are_a_hash() {
+        assert_eq!(Named::parse("12"), Ok(Named::Number(12)));
+        assert!(matches!(Named::parse("00000012"), Ok(Named::Hash(_))) && Named::parse("5f0c").is_err());
+    }
+}
