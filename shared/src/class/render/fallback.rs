@@ -159,7 +159,7 @@ impl<'a> Renderer<'a> {
         }
 
         // What it loses.
-        let follows_today = matches!(fallback, Some(Fallback::Updated { .. })) && old_keys.is_empty();
+        let has_todays_role = matches!(fallback, Some(Fallback::Updated { .. })) && !keys.role_reads(&old_keys);
         let granted = match &fallback {
             Some(Fallback::SubjectsOnly { named, .. }) => Some(named),
             _ => kept.object.as_ref(),
@@ -169,7 +169,7 @@ impl<'a> Renderer<'a> {
                 || kept.is_emptied
                 || keys.condition_became_bad()
                 || keys.have_taken_last_subject(granted)
-                || (!follows_today && keys.have_changed_role()));
+                || (!has_todays_role && keys.have_changed_role()));
         let name = keys.name().or_else(|| keys.recorded_name().filter(|_| withdrawn));
         if name.is_none() && !withdrawn && Rank::of(&gvk.group, &gvk.kind) == Rank::Grant {
             let names = unnamed::possible_names(item, &keys.today, recorded.as_ref());
@@ -290,9 +290,18 @@ impl<'a> Keys<'a> {
                 .any(|input| input.is_bad(today) && self.has_changed(&Operand::Input(input.clone())))
     }
 
-    /// Whether a key in the role or the rules of the item has changed.
+    /// The fields of the role or the rules of the item.
+    fn role(&self) -> impl Iterator<Item = &'a Leaf> {
+        trust::granting(self.item).filter(|leaf| access::subject_of(&leaf.path).is_none())
+    }
+
+    fn role_reads(&self, keys: &[&Variable]) -> bool {
+        let operands = self.role().flat_map(|leaf| leaf.template.single_operands());
+        operands.flat_map(Operand::variables).any(|key| keys.contains(&key))
+    }
+
     fn have_changed_role(&self) -> bool {
-        self.have_changed_in(trust::granting(self.item).filter(|leaf| access::subject_of(&leaf.path).is_none()))
+        self.have_changed_in(self.role())
     }
 
     /// Whether a subject lacks its key, and the grant has no other subject or cannot be named without that key.

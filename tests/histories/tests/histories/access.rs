@@ -95,6 +95,12 @@ fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<L
         ("a mistake gives no role", is_mistake, has.is_subset(&had)),
         ("a mistake takes a role only by rule 1", is_mistake && !had.is_empty(), lost == offboarded),
         (
+            "a valid change of the role locks nobody out",
+            matches!(event, Event::Set("role", Some(_))) && after.bad_keys().is_empty() && after.has_tenants_typo(),
+            had.iter().all(|old| has.iter().any(|new| (&new.object, &new.holder) == (&old.object, &old.holder)))
+                || !before.bad_keys().is_empty(),
+        ),
+        (
             "a role binding that reads a bad value gains no subject",
             has.iter().any(reads_bad_value),
             has.difference(&had).all(|access| !reads_bad_value(access)),

@@ -39,6 +39,8 @@ fn c50_offboarding_takes_effect_while_an_item_fails() {
         (&[no_team, Set("admins", Some("b,c"))], "one-team", "b c x"),
         (&[no_team, Set("lead", None)], "one-team", "a b"),
         (&[no_team, Set("lead", Some("y"))], "one-team", "a b y"),
+        (&[no_team, edit], "one-team", "a b x"),
+        (&[Set("lead", None), edit], "one-team", "a b"),
         (&[no_team, edit, NO_DEFAULT, Set("role", None)], "one-team", ""),
         (&[Set("admins", Some(UNREADABLE)), Set("env", Some("prod"))], "one-debug", ""),
         (&[Set("env", Some("Dev"))], "one-debug", ""),
