@@ -20,6 +20,7 @@ use crate::rollout::Rollout;
 use crate::smoke::Smoke;
 use crate::suspend;
 use crate::usage::Usage;
+use crate::validate::Validate;
 
 /// The command-line tool of Namespace Class
 #[derive(Debug, Parser)]
@@ -36,7 +37,7 @@ pub(crate) struct Args {
 
 /// The commands for `--help`, the everyday ones first. Those that are not named here come last.
 const GROUPS: [(&str, &[&str]); 3] = [
-    ("Everyday", &["plan", "explain", "render", "rollout", "claim", "dashboard"]),
+    ("Everyday", &["validate", "plan", "explain", "render", "rollout", "claim", "dashboard"]),
     ("Emergency", &["suspend", "resume", "allow-removals"]),
     ("Set-up", &["check", "rbac-check", "import", "smoke", "release"]),
 ];
@@ -65,7 +66,7 @@ pub(crate) fn with_common_flags(mut command: clap::Command) -> clap::Command {
     if has(&command, "operator_namespace") && !has(&command, "namespace") {
         command = command.mut_arg("operator_namespace", |arg| arg.short('n').visible_alias("namespace"));
     }
-    if has(&command, "output") || ["dashboard", "completions"].contains(&command.get_name()) {
+    if has(&command, "output") || ["dashboard", "completions", "validate"].contains(&command.get_name()) {
         return command;
     }
     let output = Arg::new("output").short('o').long("output").value_name("OUTPUT").help("The output format");
@@ -88,7 +89,9 @@ pub(crate) enum Command {
         #[command(subcommand)]
         command: FolderCommand,
     },
-    /// Render and check the objects of classes for namespaces, without a cluster
+    /// Check classes and Namespaces in files, as for a pull request, without a cluster
+    Validate(Validate),
+    /// Print the objects of classes for namespaces, without a cluster
     Render(Render),
     /// Show what a change of classes or namespaces would do, without changing anything
     Plan(Plan),

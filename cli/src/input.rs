@@ -121,7 +121,10 @@ pub(crate) fn read_or_skip(
     if files.len() >= FILES_BETWEEN_PROGRESS {
         progress("");
     }
-    for document in all.iter().filter(|document| !document.value["kind"].is_string()) {
+    // A kustomization needs no kind.
+    let is_kustomization =
+        |file: &str| Path::new(file).file_stem().is_some_and(|it| it.eq_ignore_ascii_case("kustomization"));
+    for document in all.iter().filter(|it| !it.value["kind"].is_string() && !is_kustomization(it.file())) {
         print_warning(&format!("{}: this document has no kind, so it is not an object", document.place("")));
     }
     all.iter().flat_map(Document::changed_spellings).for_each(|warning| print_warning(&warning));

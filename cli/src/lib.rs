@@ -33,6 +33,7 @@ mod rollout;
 mod smoke;
 mod suspend;
 mod usage;
+mod validate;
 mod words;
 
 use std::io::Write;
@@ -77,6 +78,7 @@ pub fn run(name: &'static str) -> ExitCode {
     let result = match args.command {
         Command::Folder { command } => folder::run(command, &mut out),
         Command::Render(command) => render::run(&command, &mut out),
+        Command::Validate(command) => validate::run(&command, &mut out),
         Command::Plan(command) => plan::run(&command, &mut out),
         Command::Explain(command) => explain::run(&command, &mut out),
         Command::Dashboard(command) => dashboard::run(&command, &mut out),

@@ -14,6 +14,7 @@ mod check;
 mod effect;
 mod files;
 mod homes;
+mod keys;
 mod lists;
 mod manifests;
 mod print;
@@ -409,8 +410,9 @@ fn compare<'a>(
                 } else if suspension(&next.catalog, &new, binding.map(Arc::as_ref)).is_some() {
                     groups.suspended.push(name.clone());
                 }
-                for slip in next.slips(&new) {
-                    groups.slips.entry(slip.to_string()).or_default().push(name.clone());
+                let is_named = is_written || relabelled.is_some();
+                for note in keys::notes([(&now, &old), (&next, &new)], binding.map(Arc::as_ref), is_named) {
+                    groups.key_notes.entry(note).or_default().push(name.clone());
                 }
                 groups.add(&name, comparison.effect(&old, &new, binding));
             } else {
@@ -437,9 +439,8 @@ fn compare<'a>(
     report.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
     if !report.emptied_lists.is_empty() || report.access.iter().any(|access| access.change == access::Direction::Loses)
     {
-        report
-            .notes
-            .extend(access::mistyped_keys(&edit.changed, cluster.namespaces.iter().chain(edit.namespaces.values())));
+        let namespaces = cluster.namespaces.iter().chain(edit.namespaces.values());
+        report.notes.extend(keys::lacking_everywhere(&edit.changed, &next, namespaces));
     }
     let named: BTreeSet<&String> = cluster.namespaces.iter().filter_map(|it| it.labels().get(HOME_LABEL)).collect();
     let is_of_claims =

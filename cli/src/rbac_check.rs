@@ -28,10 +28,10 @@ use kinds::Resources;
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass rbac-check                                           # all classes of the cluster
-  nsclass rbac-check -f class.yaml                             # a class that is not created yet
-  nsclass rbac-check -f class.yaml | kubectl apply -f -        # also grant the missing permissions
-  nsclass rbac-check -f class.yaml --roles roles.yaml          # without a cluster
+  nsclass rbac-check                                                  # all classes of the cluster
+  nsclass rbac-check -f class.yaml                                    # a class that is not created yet
+  nsclass rbac-check -f class.yaml --for-apply | kubectl apply -f -   # grant the missing permissions
+  nsclass rbac-check -f class.yaml --roles roles.yaml                 # without a cluster
 
 The output is YAML: comments with the missing permissions, and for each class a ClusterRole with all
 permissions that the class needs. Its label grants them to the controller of the instance. For an
@@ -60,6 +60,9 @@ pub(crate) struct RbacCheck {
     /// With --roles: a file with the output of `kubectl api-resources`, for kinds that are not built into Kubernetes
     #[arg(long, value_name = "FILE", requires = "roles")]
     api_resources: Option<PathBuf>,
+    /// Exit with 0 also if permissions are missing, as long as the printed roles grant them
+    #[arg(long)]
+    for_apply: bool,
     /// The instance of the operator
     #[arg(long, env = "NSCLASS_INSTANCE", value_name = "NAME", default_value = "default")]
     instance: String,
@@ -93,8 +96,8 @@ struct Verdict {
 }
 
 impl Verdict {
-    fn is_fine(&self) -> bool {
-        self.unknown.is_empty() && self.requirements.iter().all(|requirement| requirement.is_granted)
+    fn is_fine(&self, will_be_granted: bool) -> bool {
+        self.unknown.is_empty() && self.requirements.iter().all(|requirement| will_be_granted || requirement.is_granted)
     }
 }
 
@@ -102,7 +105,11 @@ impl Verdict {
 pub(crate) fn run(command: &RbacCheck, out: &mut Output) -> Result<ExitCode> {
     let verdicts = block_on(check(command))?;
     role::print(command, &verdicts, out)?;
-    Ok(if verdicts.iter().all(Verdict::is_fine) { ExitCode::SUCCESS } else { ExitCode::from(1) })
+    Ok(if verdicts.iter().all(|verdict| verdict.is_fine(command.for_apply)) {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::from(1)
+    })
 }
 
 async fn check(command: &RbacCheck) -> Result<Vec<Verdict>> {

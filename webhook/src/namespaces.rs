@@ -6,7 +6,10 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use arc_swap::ArcSwap;
 use nsclass_shared::{
-    class::keys::{KeyCatalog, Slip},
+    class::{
+        keys::{KeyCatalog, Slip},
+        variables::Variables,
+    },
     config::Settings,
     names::CLASS_LABEL,
     scope::Verdict,
@@ -106,7 +109,9 @@ impl NamespaceWarnings {
         let catalog: KeyCatalog<'_> = classes.iter().map(Arc::as_ref).collect();
         let mistakes = |Keys { labels, annotations }: &Keys| -> Vec<Mistake> {
             let slips = catalog.slips(class, labels, annotations, &settings.guarded).into_iter().map(Mistake::Slip);
-            let bad_values = catalog.bad_values(class, labels, annotations);
+            let mut bad_values = catalog.bad_values(class, labels, annotations);
+            let variables = Variables::live(name, "uid", labels, annotations, class);
+            bad_values.extend(catalog.left_out_elements(class, &variables, &settings.guarded));
             slips.chain(bad_values.into_iter().map(|bad| Mistake::BadValue(bad.problem))).collect()
         };
         // All mistakes are new to a namespace that gets this class or enters the scope.

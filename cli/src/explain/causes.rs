@@ -4,10 +4,12 @@ use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::conditions::NAMESPACES_SELECTED;
 use nsclass_shared::api::{ClassStatus, FullClassStatus, NamespaceClassBinding, get_condition};
+use nsclass_shared::class::CompiledClass;
 use nsclass_shared::class::schema::nearest;
+use nsclass_shared::class::template::Variable;
 use nsclass_shared::reason::Remark;
 use nsclass_shared::scope::WatchedNamespace;
-use nsclass_shared::wanted::Catalog;
+use nsclass_shared::wanted::{Catalog, Version};
 use serde_json::Value;
 
 use crate::preview::classes::{Classes, class_of};
@@ -51,7 +53,7 @@ pub(super) fn halt(namespace: &str, class: &DynamicObject) -> Option<String> {
     })
 }
 
-/// Spelling suggestions for the class name, the class label and the keys.
+/// Spelling suggestions for the class name, the class label and the keys, and the keys that nothing reads.
 pub(super) fn typos(
     namespace: &WatchedNamespace,
     binding: Option<&NamespaceClassBinding>,
@@ -73,20 +75,18 @@ pub(super) fn typos(
     let mut slips = classes.slips(&classes.labelled(namespace));
     let version = class_of(namespace).map(|class| classes.version(class, namespace, binding));
     let lacking: Vec<String> = version.iter().flat_map(|version| classes.lacking_keys(version, namespace)).collect();
+    let mut unread = classes.unread_keys(&classes.labelled(namespace));
+    unread.retain(|_| version.iter().filter_map(Version::class).any(CompiledClass::has_inputs));
     for wanted in lacking.iter().map(String::as_str) {
-        // Keys of one domain differ only in their names.
-        let (domain, name) = wanted.split_at(wanted.rfind('/').map_or(0, |at| at + 1));
-        let written = nearest(name, keys().filter_map(|key| key.strip_prefix(domain)).filter(|other| *other != name));
-        let written = written.map(|name| format!("{domain}{name}")).or_else(|| {
-            let same_name = keys().filter(|key| *key != wanted && key.rsplit('/').next() == Some(name));
-            nearest(wanted, same_name).map(str::to_owned)
-        });
-        slips.retain(|slip| slip.key.key() != written.as_deref());
+        let written = classes.keys().written_for(class_of(namespace).unwrap_or_default(), wanted, keys());
+        slips.retain(|slip| slip.key.key() != written);
+        unread.retain(|key| key.key() != written);
         typos.extend(written.map(|written| {
             format!("an item needs the key {wanted}, and it has {written}; did you mean the same key?")
         }));
     }
     typos.extend(slips.iter().map(ToString::to_string));
+    typos.extend(unread.iter().filter_map(Variable::key).map(|key| format!("its class does not read the key {key}")));
     typos.dedup();
     typos
 }

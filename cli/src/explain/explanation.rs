@@ -14,6 +14,7 @@ use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
 use nsclass_shared::plan::Failure;
 use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::Version;
 use serde_json::{Value, json};
 
 use super::causes;
@@ -186,8 +187,7 @@ impl Seen {
         let version =
             requested.map(|(class, namespace)| (classes.version(class, namespace, binding.as_deref()), namespace));
         let parts = version.as_ref().map(|(version, namespace)| classes.parts(version, namespace)).unwrap_or_default();
-        let compiled = version.as_ref().and_then(|(version, _)| version.class()).zip(namespace.as_ref());
-        let inputs = compiled.map(|(class, namespace)| class.input_values(&variables(namespace, class)));
+        let inputs = version.as_ref().map(|(version, namespace)| inputs(version, namespace, classes));
         let from = |object: &ObjectIdentity, class: Option<&str>| {
             let is_requested = class.is_none() || class == requested.map(|(class, _)| class);
             let part = parts.get(object).filter(|_| is_requested);
@@ -259,6 +259,18 @@ impl Seen {
                 .then(|| format!("you see more with the permission to {}", lacking_rights.join(", to "))),
         }
     }
+}
+
+/// The inputs of a namespace. A list is bad also if one of its elements is left out.
+fn inputs(version: &Version, namespace: &WatchedNamespace, classes: &Classes<'_>) -> Vec<InputValue> {
+    let Some(class) = version.class() else { return Vec::new() };
+    let variables = variables(namespace, class);
+    let left_out = class.left_out_elements(&variables, &classes.rules().settings.guarded);
+    let mut inputs = class.input_values(&variables);
+    for input in inputs.iter_mut().filter(|input| input.bad.is_none()) {
+        input.bad = left_out.iter().find(|bad| bad.name == input.name).cloned();
+    }
+    inputs
 }
 
 /// The class of a namespace, and who chose it.

@@ -9,6 +9,7 @@
 
 mod class;
 mod files;
+mod inputs;
 mod item;
 mod keys;
 mod kinds;

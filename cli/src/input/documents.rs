@@ -1,13 +1,16 @@
 //! Splits a text into objects, which remember where they are.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Result, anyhow, bail, ensure};
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_manifests::yaml::{self, ErrorKind, Node, Reader, ValueErrorKind};
-use nsclass_shared::names::NAMESPACE_NAME_LABEL;
+use nsclass_shared::api::crds;
+use nsclass_shared::class::template::helm_block;
+use nsclass_shared::names::{GROUP, NAMESPACE_NAME_LABEL};
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::validity::is_dns_label;
 use serde::Deserialize;
@@ -67,6 +70,14 @@ fn end_of_document(text: &str) -> usize {
     separators.nth(usize::from(text.starts_with('%'))).unwrap_or(text.len())
 }
 
+/// The API server drops the fields of a class that have no value. It keeps those within lists, and so within items.
+fn drop_empty_fields(value: &mut Value) {
+    if let Some(fields) = value.as_object_mut() {
+        fields.retain(|_, field| !field.is_null());
+        fields.values_mut().for_each(drop_empty_fields);
+    }
+}
+
 /// About the bytes that a value takes.
 fn size(value: &Value) -> usize {
     16 + match value {
@@ -111,6 +122,12 @@ impl Source {
     }
 
     fn leniently(&self, is_readable: bool, line: usize, problem: &dyn Display) -> Result<Vec<Value>> {
+        let mut blocks = (1..).zip(self.text.lines()).filter(|(_, text)| text.trim_start().starts_with("{{"));
+        let block = blocks.find_map(|(line, text)| Some((line, helm_block(text)?)));
+        if let Some((line, (message, remedy))) = block.filter(|_| !is_readable && self.text.contains("NamespaceClass"))
+        {
+            bail!("{}: {message}; {remedy}", self.at(line));
+        }
         let before = self.text.lines().nth(line.saturating_sub(1)).and_then(|line| line.split_once("{{"));
         ensure!(
             !before.is_some_and(
@@ -133,6 +150,9 @@ impl Document {
         let item_kind = self.value["kind"].as_str().and_then(|kind| kind.strip_suffix("List")).map(str::to_owned);
         let items = self.value.get_mut("items").and_then(Value::as_array_mut);
         let Some((kind, items)) = item_kind.zip(items) else {
+            if self.value["kind"] == "NamespaceClass" {
+                drop_empty_fields(&mut self.value);
+            }
             return all.extend((!self.value.is_null()).then_some(self));
         };
         for (index, mut value) in std::mem::take(items).into_iter().enumerate() {
@@ -164,11 +184,37 @@ impl Document {
         self.value["kind"] == "Namespace" && self.value["apiVersion"] == "v1"
     }
 
+    /// Whether it is a class, also if its kind is misspelt.
+    pub(crate) fn is_class(&self) -> bool {
+        static KINDS: LazyLock<Vec<String>> =
+            LazyLock::new(|| crds().into_iter().map(|crd| crd.spec.names.kind).collect());
+        let Some(kind) = self.value["kind"].as_str() else { return false };
+        let is_ours = self.value["apiVersion"].as_str().is_some_and(|it| it.split('/').next() == Some(GROUP));
+        kind == "NamespaceClass" || (is_ours && KINDS.iter().all(|known| known != kind))
+    }
+
+    /// Its labels or its annotations. One without a value counts as absent.
+    pub(crate) fn keys(&self, field: &str) -> Result<BTreeMap<String, String>> {
+        let (map, path) = (&self.value["metadata"][field], format!("metadata.{field}"));
+        ensure!(map.is_null() || map.is_object(), "{}: {path} is not a map of strings", self.place(&path));
+        let entry = |(key, value): (&String, &Value)| {
+            let path = format!("{path}[{key}]");
+            let refusal = || anyhow!("{}: {path} is not a string; put its value in double quotes", self.place(&path));
+            Ok((key.clone(), value.as_str().ok_or_else(refusal)?.to_owned()))
+        };
+        map.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null()).map(entry).collect()
+    }
+
     /// The metadata of a Namespace, with the label that the API server adds.
     pub(crate) fn namespace(&self) -> Result<WatchedNamespace> {
-        let metadata = ObjectMeta::deserialize(&self.value["metadata"]);
-        let remedy = "put the values of labels and annotations in double quotes";
-        let mut metadata = metadata.map_err(|error| anyhow!("{}: {error}; {remedy}", self.place("metadata")))?;
+        let mut written = self.value["metadata"].clone();
+        for field in ["labels", "annotations"] {
+            if let Some(map) = written.get_mut(field) {
+                *map = json!(self.keys(field)?);
+            }
+        }
+        let metadata = ObjectMeta::deserialize(written);
+        let mut metadata = metadata.map_err(|error| anyhow!("{}: metadata: {error}", self.place("metadata")))?;
         let name = metadata.name.clone().unwrap_or_default();
         ensure!(is_dns_label(&name), "{}: {name:?} is not a valid name for a Namespace", self.place("metadata.name"));
         metadata.labels.get_or_insert_default().insert(NAMESPACE_NAME_LABEL.to_owned(), name);
@@ -219,7 +265,11 @@ impl Document {
             let file = yaml::parse(self.source.text.as_bytes()).ok()?;
             let mut node = &file.documents.iter().find(|document| !document.is_empty())?.root;
             let mut offset = node.span.start;
-            for step in format!("{}{path}", self.prefix).split(['.', '[', ']']).filter(|step| !step.is_empty()) {
+            let path = format!("{}{path}", self.prefix);
+            // A key in brackets can have dots.
+            let parts = path.split(['[', ']']).zip([true, false].into_iter().cycle());
+            let steps = parts.flat_map(|(part, has_steps)| part.split(move |letter| has_steps && letter == '.'));
+            for step in steps.filter(|step| !step.is_empty()) {
                 let Some(found) = child(node, step) else { break };
                 (offset, node) = found;
             }

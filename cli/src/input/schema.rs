@@ -1,11 +1,14 @@
 //! Checks a class against its definition, as the API server does. A plan cannot ask the server, because its user may only
-//! read. The rules that are written in CEL or as patterns are checked when the class is decoded.
+//! read. The rules that are written in CEL or as patterns are checked by decoding the class.
 
 use std::sync::LazyLock;
 
 use nsclass_shared::api::namespace_class_crd;
+use nsclass_shared::class::Spec;
 use nsclass_shared::names::{GROUP, VERSION};
 use nsclass_shared::scope::Selector;
+use nsclass_shared::text::nearest;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// Further fields of all objects, which `kubectl get` can print.
@@ -30,6 +33,9 @@ static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
 pub(crate) fn errors(class: &Value) -> Vec<String> {
     let mut errors = Vec::new();
     check(class, &SCHEMA, "", &mut errors);
+    if !errors.iter().any(|error| error.starts_with("spec")) {
+        errors.extend(undecodable(&class["spec"], "spec", &|spec| spec));
+    }
     let is_label = |part: &str| {
         !part.is_empty()
             && part.trim_matches('-') == part
@@ -43,6 +49,17 @@ pub(crate) fn errors(class: &Value) -> Vec<String> {
         errors.extend(Selector::compile(&selector).err().map(|error| format!("metadata.labels: {error}")));
     }
     errors
+}
+
+/// The innermost field that cannot be decoded even alone, with the reason. `within` makes a spec of a value at `path`.
+fn undecodable(value: &Value, path: &str, within: &dyn Fn(Value) -> Value) -> Option<String> {
+    let why = |value: &Value| Spec::deserialize(within(value.clone())).err().map(|error| error.to_string());
+    let error = why(value)?;
+    let mut fields = value.as_object().into_iter().flatten();
+    match fields.find(|(key, field)| why(&json!({ *key: field })).as_ref() == Some(&error)) {
+        Some((key, field)) => undecodable(field, &format!("{path}.{key}"), &|field| within(json!({ key: field }))),
+        None => Some(format!("{path}: {error}")),
+    }
 }
 
 fn check(value: &Value, schema: &Value, path: &str, errors: &mut Vec<String>) {
@@ -61,9 +78,8 @@ fn check(value: &Value, schema: &Value, path: &str, errors: &mut Vec<String>) {
         match (schema["properties"].get(key).or(schema.get("additionalProperties")), schema["properties"].as_object()) {
             (Some(schema), _) if !field.is_null() => check(field, schema, &below(key), errors),
             (None, Some(known)) if schema["x-kubernetes-preserve-unknown-fields"] != true => {
-                let known: Vec<&str> = known.keys().map(String::as_str).collect();
-                let nearest = similar::get_close_matches(key.as_str(), &known, 1, 0.6).pop();
-                let remedy = nearest.map_or_else(|| "remove it".to_owned(), |name| format!("did you mean {name}?"));
+                let meant = nearest(key, known.keys().map(String::as_str));
+                let remedy = meant.map_or_else(|| "remove it".to_owned(), |name| format!("did you mean {name}?"));
                 errors.push(format!("{}: unknown field; {remedy}", below(key)));
             }
             _ => {}

@@ -4,15 +4,10 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::NamespaceClassBinding;
-use nsclass_shared::class::ReadClass;
-use nsclass_shared::class::rights::RBAC_GROUP;
-use nsclass_shared::class::schema::nearest;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::plan::{Failure, is_role_binding};
-use nsclass_shared::scope::WatchedNamespace;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -88,30 +83,6 @@ pub(super) fn emptied(
             && rendered.each_ref().map(|all| all.get(object).map(is_empty)) == [Some(false), Some(true)]
     };
     changes.iter().filter(is_emptied).map(|(object, _)| object.readable()).collect()
-}
-
-/// Notes about the keys in grants and lists that no namespace has.
-pub(super) fn mistyped_keys<'n>(
-    classes: &BTreeMap<String, DynamicObject>,
-    namespaces: impl Iterator<Item = &'n WatchedNamespace>,
-) -> BTreeSet<String> {
-    let keys = namespaces.flat_map(|it| it.labels().keys().chain(it.annotations().keys()));
-    let (keys, mut notes): (BTreeSet<&str>, _) = (keys.map(String::as_str).collect(), BTreeSet::new());
-    for (name, class) in classes {
-        let Ok(class) = ReadClass::of_value(name, class.data["spec"].clone()) else { continue };
-        for item in class.compiled.items() {
-            let leaves = item.leaves().iter().filter(|_| item.gvk().group == RBAC_GROUP);
-            let used = item.holders().chain(leaves.flat_map(|leaf| leaf.template.variables()));
-            for key in used.filter_map(|variable| variable.key()).filter(|key| !keys.contains(key)) {
-                let offer = nearest(key, keys.iter().copied()).map(|it| format!("; did you mean {it}?"));
-                notes.insert(format!(
-                    "NamespaceClass {name}: no namespace has the key {key}{}",
-                    offer.unwrap_or_default()
-                ));
-            }
-        }
-    }
-    notes
 }
 
 pub(super) fn has_role_bindings(class: &DynamicObject) -> bool {

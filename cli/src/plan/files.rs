@@ -7,9 +7,8 @@ use std::path::PathBuf;
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Api, Client};
-use nsclass_shared::api::{crds, v1alpha1::NamespaceClass};
+use nsclass_shared::api::v1alpha1::NamespaceClass;
 use nsclass_shared::json::ApplyBody;
-use nsclass_shared::names::GROUP;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::url_segment;
 use serde_json::{Value, json};
@@ -42,17 +41,12 @@ impl std::error::Error for InvalidClasses {}
 
 impl Files {
     pub(super) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Self> {
-        let kinds: Vec<String> = crds().into_iter().map(|crd| crd.spec.names.kind).collect();
-        let is_misspelled = |object: &Value| {
-            object["apiVersion"].as_str().is_some_and(|it| it.split('/').next() == Some(GROUP))
-                && !kinds.iter().any(|kind| object["kind"] == **kind)
-        };
         let (mut classes, mut rbac, mut errors) = (BTreeMap::new(), Vec::new(), Vec::new());
         let (mut namespaces, mut skipped) = (BTreeMap::new(), BTreeMap::new());
         for document in input::read(paths, recursion)? {
             let Some(kind) = document.value["kind"].as_str().map(str::to_owned) else { continue };
             let name = document.value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-            let same_kind = if kind == "NamespaceClass" || is_misspelled(&document.value) {
+            let same_kind = if document.is_class() {
                 errors.extend(schema::errors(&document.value).iter().map(|error| document.locate(&name, error)));
                 &mut classes
             } else if document.is_namespace() {

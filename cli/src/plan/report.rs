@@ -105,7 +105,7 @@ pub(crate) struct Groups {
     pending: BTreeMap<String, Vec<String>>,
     emptied: BTreeMap<String, Vec<String>>,
     emptied_lists: BTreeMap<String, Vec<String>>,
-    pub(crate) slips: BTreeMap<String, Vec<String>>,
+    pub(crate) key_notes: BTreeMap<String, Vec<String>>,
     /// The namespaces in which an item changes something, by class and item.
     pub(crate) items: BTreeMap<(String, String), Vec<String>>,
     pub(crate) restrictions: Restrictions,
@@ -150,7 +150,7 @@ impl Groups {
         append(&mut self.pending, others.pending);
         append(&mut self.emptied, others.emptied);
         append(&mut self.emptied_lists, others.emptied_lists);
-        append(&mut self.slips, others.slips);
+        append(&mut self.key_notes, others.key_notes);
         append(&mut self.items, others.items);
         self.restrictions.merge(others.restrictions);
         append(&mut self.access, others.access);
@@ -167,7 +167,11 @@ impl Groups {
             restrictions: self.restrictions,
             emptied: self.emptied,
             emptied_lists: self.emptied_lists,
-            notes: self.slips.iter().map(|(slip, names)| format!("in {}, {slip}", first_few(names, ", "))).collect(),
+            notes: self
+                .key_notes
+                .iter()
+                .map(|(note, names)| format!("in {}, {note}", first_few(names, ", ")))
+                .collect(),
             other_class: self.other_class,
             suspended: self.suspended,
             out_of_scope: self.out_of_scope,

@@ -14,8 +14,10 @@ use nsclass_shared::api::conditions;
 use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::claims::{Home, Rules};
 use nsclass_shared::class::copy::Sources;
+use nsclass_shared::class::inputs::BadValue;
 use nsclass_shared::class::keys::Slip;
 use nsclass_shared::class::selection::{Choice, Selecting};
+use nsclass_shared::class::template::Variable;
 use nsclass_shared::config::Settings;
 use nsclass_shared::kinds::Kinds;
 use nsclass_shared::names::{CLASS_LABEL, SELECTED_ANNOTATION};
@@ -24,7 +26,8 @@ use nsclass_shared::reason::Reason;
 use nsclass_shared::scope::{Verdict, WatchedNamespace};
 pub(crate) use nsclass_shared::wanted::class_of;
 use nsclass_shared::wanted::{
-    Catalog, ClassSnapshot, Lookups, ParsedClass, Subject, Wanted, class_after_deletion, class_label, selecting,
+    Catalog, ClassSnapshot, Lookups, ParsedClass, Subject, Version, Wanted, class_after_deletion, class_label,
+    selecting,
 };
 
 use super::keys::{ReadKeys, ValueCheck};
@@ -232,11 +235,29 @@ impl<'a> Classes<'a> {
     /// The keys of such a namespace that look like slips.
     pub(crate) fn slips(&self, namespace: &WatchedNamespace) -> Vec<Slip> {
         let Some(class) = class_of(namespace).filter(|_| self.is_in_scope(namespace)) else { return Vec::new() };
-        self.keys.get_or_init(|| ReadKeys::of(&self.catalog)).slips(
-            class,
-            namespace,
-            &self.environment.settings.guarded,
-        )
+        self.keys().slips(class, namespace, &self.environment.settings.guarded)
+    }
+
+    /// Its other keys that nothing reads.
+    pub(crate) fn unread_keys(&self, namespace: &WatchedNamespace) -> Vec<Variable> {
+        let Some(class) = class_of(namespace).filter(|_| self.is_in_scope(namespace)) else { return Vec::new() };
+        self.keys().unread(class, namespace, &self.environment.settings.guarded)
+    }
+
+    pub(crate) fn keys(&self) -> &ReadKeys {
+        self.keys.get_or_init(|| ReadKeys::of(&self.catalog))
+    }
+
+    /// Its bad values, and the elements of its lists that are left out.
+    pub(crate) fn bad_values(
+        &self,
+        namespace: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+    ) -> Vec<BadValue> {
+        let version = class_of(namespace).map(|class| self.version(class, namespace, binding));
+        let Some(class) = version.as_ref().and_then(Version::class) else { return Vec::new() };
+        let variables = super::keys::variables(namespace, class);
+        [class.bad_values(&variables), class.left_out_elements(&variables, &self.environment.settings.guarded)].concat()
     }
 
     /// The warnings about a class as a whole, such as a value that nothing reads.

@@ -9,6 +9,7 @@ use nsclass_shared::class::CompiledClass;
 use nsclass_shared::class::guarded::GuardedKeys;
 use nsclass_shared::class::keys::{ClassKeys, KeyCatalog, Slip};
 use nsclass_shared::class::schema::{Schemas, nearest};
+use nsclass_shared::class::template::Variable;
 use nsclass_shared::class::variables::Variables;
 use nsclass_shared::names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, PROTECTED_LABEL};
 use nsclass_shared::plan::{Refusal, Step};
@@ -35,6 +36,25 @@ impl ReadKeys {
 
     pub(crate) fn slips(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<Slip> {
         KeyCatalog::from_iter(&self.0).slips(class, namespace.labels(), namespace.annotations(), guarded)
+    }
+
+    pub(crate) fn unread(&self, class: &str, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Vec<Variable> {
+        KeyCatalog::from_iter(&self.0).unread_keys(class, namespace.labels(), namespace.annotations(), guarded)
+    }
+
+    pub(crate) fn reads(&self, class: &str, key: &str) -> bool {
+        KeyCatalog::from_iter(&self.0).reads(class, key)
+    }
+
+    /// The one of these keys that was probably meant to be the `wanted` one. A key that the class reads is meant as it is.
+    pub(crate) fn written_for<'k>(
+        &self,
+        class: &str,
+        wanted: &str,
+        keys: impl Iterator<Item = &'k str>,
+    ) -> Option<&'k str> {
+        let catalog = KeyCatalog::from_iter(&self.0);
+        nearest(wanted, keys.filter(|key| !catalog.reads(class, key)))
     }
 }
 

@@ -152,7 +152,7 @@ fn comment(verdict: &Verdict, out: &mut Output) -> Result<()> {
              pass --api-resources"
         ))?;
     }
-    if verdict.is_fine() {
+    if verdict.is_fine(false) {
         return say("no permissions are missing".to_owned());
     }
     missing(verdict).into_iter().try_for_each(say)

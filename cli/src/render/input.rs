@@ -1,6 +1,7 @@
 //! Reads the classes and the namespaces to render.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
@@ -9,33 +10,35 @@ use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::class_of;
 use serde_json::Value;
 
-use super::Render;
-use crate::input::{self, Document, all_shown as shown};
+use super::Mode;
+use crate::input::{self, Document, Recursion, all_shown as shown};
 use crate::output::print_warning;
 
 /// The UID for a namespace that has none in its file.
 const NO_UID: &str = "00000000-0000-0000-0000-000000000000";
 
 #[derive(Debug)]
-pub(super) struct Input {
+pub(crate) struct Input {
     pub(super) classes: BTreeMap<String, Document>,
-    pub(super) namespaces: Vec<WatchedNamespace>,
+    pub(super) namespaces: Vec<(WatchedNamespace, Document)>,
 }
 
 impl Input {
-    pub(super) fn read(Render { class, namespace, recursion, strict, .. }: &Render) -> Result<Self> {
-        let (own, place) = (input::read(class, *recursion)?, if namespace.is_empty() { class } else { namespace });
-        let others = (place != class).then(|| input::read(place, *recursion)).transpose()?;
-        let classes = by_name("NamespaceClass", &own)?;
+    /// Without files of their own, the namespaces are in those of the classes.
+    pub(crate) fn read(class: &[PathBuf], namespace: &[PathBuf], recursion: Recursion, mode: Mode<'_>) -> Result<Self> {
+        let (own, place) = (input::read(class, recursion)?, if namespace.is_empty() { class } else { namespace });
+        let others = (place != class).then(|| input::read(place, recursion)).transpose()?;
+        let is_class = |it: &&Document| it.value["kind"] == "NamespaceClass" || (mode.is_validate() && it.is_class());
+        let classes = by_name("NamespaceClass", &own.iter().filter(is_class).collect::<Vec<_>>())?;
         ensure!(!classes.is_empty(), "{}: there is no NamespaceClass in it", shown(class));
-        let namespaces = by_name("Namespace", others.as_ref().unwrap_or(&own))?;
+        let namespaces = others.as_ref().unwrap_or(&own).iter().filter(|it| it.value["kind"] == "Namespace");
+        let namespaces = by_name("Namespace", &namespaces.collect::<Vec<_>>())?;
         ensure!(
-            !namespaces.is_empty() || (*strict && others.is_none()),
+            !namespaces.is_empty() || (mode.is_strict() && others.is_none()),
             "{}: there is no Namespace in it",
             shown(place)
         );
-        let namespaces =
-            namespaces.values().map(|found| namespace_of(&found.value).with_context(|| found.place("metadata")));
+        let namespaces = namespaces.into_values().map(|document| Ok((namespace_of(&document)?, document)));
         Ok(Self { classes, namespaces: namespaces.collect::<Result<_>>()? })
     }
 
@@ -43,7 +46,7 @@ impl Input {
     /// requests one of the others.
     pub(super) fn only_class(&self) -> Option<&str> {
         let outer: Vec<_> = self.classes.keys().filter(|name| !is_included(name, self.classes.values())).collect();
-        let (&[class], [namespace]) = (&outer[..], &self.namespaces[..]) else { return None };
+        let (&[class], [(namespace, _)]) = (&outer[..], &self.namespaces[..]) else { return None };
         class_of(namespace).is_none_or(|label| label == class || !self.classes.contains_key(label)).then_some(class)
     }
 }
@@ -54,13 +57,13 @@ fn is_included<'a>(class: &str, documents: impl IntoIterator<Item = &'a Document
 }
 
 /// Only an included class may come twice, because several files can bring it along.
-fn by_name(kind: &str, documents: &[Document]) -> Result<BTreeMap<String, Document>> {
+fn by_name(kind: &str, documents: &[&Document]) -> Result<BTreeMap<String, Document>> {
     let mut all = BTreeMap::new();
-    for document in documents.iter().filter(|document| document.value["kind"] == kind) {
+    for document in documents.iter().copied() {
         let name = name(&document.value, kind).with_context(|| document.place(""))?;
         if let Some(earlier) = all.insert(name.clone(), document.clone()) {
             ensure!(
-                kind == "NamespaceClass" && is_included(&name, documents),
+                kind == "NamespaceClass" && is_included(&name, documents.iter().copied()),
                 "{}: {kind} {name} is also at {}; pass it only once",
                 document.place(""),
                 earlier.place("")
@@ -76,22 +79,16 @@ fn name(object: &Value, kind: &str) -> Result<String> {
     Ok(name.with_context(|| format!("the {kind} has no metadata.name"))?.to_owned())
 }
 
-fn namespace_of(object: &Value) -> Result<WatchedNamespace> {
-    let map = |field: &str| {
-        let value = &object["metadata"][field];
-        if value.is_null() {
-            return Ok(BTreeMap::new());
-        }
-        serde_json::from_value(value.clone()).with_context(|| format!("metadata.{field}: not a map of strings"))
-    };
-    let (name, mut labels) = (name(object, "Namespace")?, map("labels")?);
+fn namespace_of(document: &Document) -> Result<WatchedNamespace> {
+    let object = &document.value;
+    let (name, mut labels) = (name(object, "Namespace")?, document.keys("labels")?);
     // The API server adds this label.
     labels.insert(NAMESPACE_NAME_LABEL.to_owned(), name.clone());
     let metadata = ObjectMeta {
         name: Some(name),
         uid: Some(object["metadata"]["uid"].as_str().unwrap_or(NO_UID).to_owned()),
         labels: Some(labels),
-        annotations: Some(map("annotations")?),
+        annotations: Some(document.keys("annotations")?),
         ..ObjectMeta::default()
     };
     Ok(metadata.into_response_partial())

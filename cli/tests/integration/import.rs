@@ -13,7 +13,7 @@ fn c93_a_template_is_skipped_and_takes_the_proof_away_only_if_it_can_change_mani
         for team in ["a", "b", "c"] {
             let namespace = format!("apiVersion: v1\nkind: Namespace\nmetadata:\n  name: {team}\n");
             let metadata = json!({ "name": "compute", "namespace": team });
-            let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": { "hard": { "pods": "1" } } });
+            let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": { "hard": { "pods": if team == "a" { "2" } else { "1" } } } });
             write(&format!("{team}.yaml"), namespace);
             write(&format!("{team}-quota.json"), quota.to_string());
         }
@@ -34,6 +34,11 @@ fn c93_a_template_is_skipped_and_takes_the_proof_away_only_if_it_can_change_mani
             (serde_json::from_slice::<Value>(&output.stdout).unwrap(), String::from_utf8(output.stderr).unwrap());
         assert!(output.status.success() && said.contains("not YAML: ./template.yaml"), "{said}");
         assert_eq!(printed["report"]["removableFiles"].as_array().unwrap().len(), if is_proved { 3 } else { 0 });
+        let imported = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&imported, &output.stdout).unwrap();
+        let checked =
+            Command::new(env!("CARGO_BIN_EXE_nsclass")).args(["validate", "-f"]).arg(imported.path()).output();
+        assert!(checked.as_ref().unwrap().status.success(), "{checked:?}");
         assert_eq!(import(&["-f", "template.yaml"]).status.code(), Some(2), "a file that is named must be YAML");
         assert_eq!(import(&["--write"]).status.success(), is_proved);
         assert_eq!(fs::read_to_string(directory.path().join("a.yaml")).unwrap().contains("nsclass.io/name"), is_proved);

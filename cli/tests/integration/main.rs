@@ -13,3 +13,4 @@ mod import;
 mod licence;
 mod render;
 mod smoke;
+mod validate;

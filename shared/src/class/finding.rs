@@ -105,6 +105,12 @@ impl Finding {
     pub fn is_error(&self) -> bool {
         self.severity == Severity::Error
     }
+
+    /// Whether this is a warning that a correct class cannot avoid. It has no remedy, or is about who else may own an object, which
+    /// no class can know.
+    pub fn is_note(&self) -> bool {
+        !self.is_error() && (self.remedy.is_empty() || self.reason == Reason::NotOwned)
+    }
 }
 
 /// Path, message and remedy.

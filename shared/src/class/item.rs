@@ -261,6 +261,32 @@ impl<'t> CompiledItem<'t> {
         item
     }
 
+    /// A copy that borrows nothing.
+    pub(super) fn owned(&self) -> CompiledItem<'static> {
+        let name = self.name.clone().map(|name| match name {
+            Name::Constant(text) => Name::Constant(text.into_owned().into()),
+            Name::Made { text, example } => Name::Made { text, example },
+        });
+        let manifest = Json::copied(&self.manifest.to_value(), MAX_LEVELS);
+        let Self { item, gvk, leaves, when, list, repeats, repeat_lists, wait_for, yields_to, included_from, .. } =
+            self.clone();
+        CompiledItem {
+            item,
+            gvk,
+            name,
+            manifest,
+            leaves,
+            when,
+            list,
+            repeats,
+            repeat_lists,
+            wait_for,
+            yields_to,
+            settings: self.settings,
+            included_from,
+        }
+    }
+
     /// Whether every namespace that would get `other` gets this item for the same object.
     pub(super) fn hides(&self, other: &Self) -> bool {
         self.name.is_some()

@@ -5,12 +5,12 @@ use std::fmt;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use std::sync::Arc;
 
-use super::CompiledClass;
 use super::condition::Condition;
 use super::guarded::GuardedKeys;
 use super::inputs::{self, BadValue};
 use super::template::{Input, Operand, Template, Variable};
 use super::variables::Variables;
+use super::{CompiledClass, CompiledItem, render};
 use crate::names::{CLAIMS_PREFIX, GUARDED_PREFIX, INHERITED_ANNOTATION};
 use crate::scope::Selector;
 use crate::text::distance;
@@ -19,7 +19,7 @@ use crate::validity::is_qualified_name;
 /// The most labels, and the most annotations, that are compared with the keys of a class.
 const MAX_CHECKED: usize = 200;
 
-/// What one class reads of its namespaces. It is small, because it has no manifests.
+/// What one class reads of its namespaces. It is small, because it has few manifests or none.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ClassKeys {
     name: String,
@@ -39,6 +39,17 @@ struct Reader {
     object: u64,
     when: Condition,
     inputs: Vec<Arc<Input>>,
+    /// The item, if it is kept for its lists.
+    item: Option<Item>,
+}
+
+#[derive(Debug, Clone)]
+struct Item(CompiledItem<'static>);
+
+impl PartialEq for Item {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.is_same_as(&other.0)
+    }
 }
 
 impl ClassKeys {
@@ -72,11 +83,21 @@ impl ClassKeys {
                 object: hash((item.static_key(), item.target())),
                 when: item.when.clone(),
                 inputs,
+                item: None,
             });
         }
         for (field, (key, _)) in super::namespace_metadata::entries(&class.namespace_metadata) {
             let inputs = class.key_template(field, key).into_iter().flat_map(Template::inputs).cloned().collect();
-            keys.readers.push(Reader { object: hash((field, key)), when: Condition::default(), inputs });
+            keys.readers.push(Reader { object: hash((field, key)), when: Condition::default(), inputs, item: None });
+        }
+        keys
+    }
+
+    /// As [`Self::of`], with what [`KeyCatalog::left_out_elements`] needs.
+    pub fn with_lists(class: &CompiledClass<'_>) -> Self {
+        let mut keys = Self::of(class);
+        for (reader, item) in keys.readers.iter_mut().zip(&class.items) {
+            reader.item = item.can_leave_out().then(|| Item(item.owned()));
         }
         keys
     }
@@ -136,10 +157,34 @@ type Keys = BTreeMap<String, String>;
 impl<'c> KeyCatalog<'c> {
     /// The slips of a namespace that has this class.
     pub fn slips(&self, class: &str, labels: &Keys, annotations: &Keys, guarded: &GuardedKeys) -> Vec<Slip> {
+        self.unread(class, labels, annotations, guarded).into_iter().filter_map(|(_, slip)| slip).collect()
+    }
+
+    /// Its other keys under `var.nsclass.io/` that nothing reads. A home has none while it can claim an unknown class.
+    pub fn unread_keys(&self, class: &str, labels: &Keys, annotations: &Keys, guarded: &GuardedKeys) -> Vec<Variable> {
+        if claimable(labels).any(|class| !self.0.contains_key(class)) {
+            return Vec::new();
+        }
+        let all = self.unread(class, labels, annotations, guarded).into_iter();
+        all.filter_map(|(key, slip)| slip.is_none().then_some(key)).collect()
+    }
+
+    /// Whether the class, or one that it includes, reads a label or an annotation with this key.
+    pub fn reads(&self, class: &str, key: &str) -> bool {
+        self.with_included([class]).iter().flat_map(|class| class.all()).any(|variable| variable.key() == Some(key))
+    }
+
+    fn unread(
+        &self,
+        class: &str,
+        labels: &Keys,
+        annotations: &Keys,
+        guarded: &GuardedKeys,
+    ) -> Vec<(Variable, Option<Slip>)> {
         let variables = Variables::live("", "", labels, annotations, class);
         let own = self.with_included([class]);
         // A home has keys for the classes that it can claim, and its namespaces inherit all of them.
-        let claimable = self.with_included(labels.keys().filter_map(|key| key.strip_prefix(CLAIMS_PREFIX)));
+        let claimable = self.with_included(claimable(labels));
         let inherited: BTreeSet<&str> =
             annotations.get(INHERITED_ANNOTATION).into_iter().flat_map(|keys| keys.split(',')).collect();
         let is_read = |variable: &Variable, key: &str| {
@@ -153,7 +198,7 @@ impl<'c> KeyCatalog<'c> {
                 || inherited.contains(key)
         };
         let wanted: BTreeSet<&Variable> = own.iter().flat_map(|class| class.all()).collect();
-        let slip = |variable: Variable| {
+        let unread = |variable: Variable| {
             let key = variable.key().filter(|key| !is_read(&variable, key))?;
             let candidates = wanted.iter().filter(|meant| ***meant != variable).filter_map(|meant| {
                 let other = meant.key()?;
@@ -161,24 +206,36 @@ impl<'c> KeyCatalog<'c> {
                 let typos = typos(key.strip_prefix(GUARDED_PREFIX)?, other.strip_prefix(GUARDED_PREFIX)?, is_set)?;
                 Some((typos, place(meant) != place(&variable), *meant))
             });
-            let (.., meant) = candidates.min()?;
-            let value = variables.get(&variable)?;
+            let (meant, value) = (candidates.min().map(|(.., meant)| meant), variables.get(&variable)?);
             // A label that repeats its annotation, or the reverse, does no harm.
-            let is_copy = meant.key() == Some(key) && variables.get(meant) == Some(value);
-            (!is_copy).then(|| Slip {
+            let is_copy = meant.is_some_and(|meant| meant.key() == Some(key) && variables.get(meant) == Some(value));
+            let slip = meant.map(|meant| Slip {
                 key: variable.clone(),
                 value: value.to_owned(),
                 meant: meant.clone(),
                 class: class.to_owned(),
-            })
+            });
+            (!is_copy).then_some((variable, slip))
         };
         let all =
             ours(labels).map(Variable::NamespaceLabel).chain(ours(annotations).map(Variable::NamespaceAnnotation));
-        all.filter_map(slip).collect()
+        all.filter_map(unread).collect()
     }
 
     /// The same as [`CompiledClass::bad_values`], for a caller that has no items.
     pub fn bad_values(&self, class: &str, labels: &Keys, annotations: &Keys) -> Vec<BadValue> {
+        let used: BTreeSet<_> = self.readers(class).into_iter().flat_map(|reader| &reader.inputs).collect();
+        inputs::bad_values(used, &Variables::live("", "", labels, annotations, class))
+    }
+
+    /// The same as [`CompiledClass::left_out_elements`], for classes that were read [with their lists](ClassKeys::with_lists).
+    pub fn left_out_elements(&self, class: &str, variables: &Variables<'_>, guarded: &GuardedKeys) -> Vec<BadValue> {
+        let items = self.readers(class).into_iter().filter_map(|reader| Some(&reader.item.as_ref()?.0));
+        render::left_out_elements(items, variables, guarded)
+    }
+
+    /// The readers of a class and of those that it includes, if they have inputs or lists.
+    fn readers(&self, class: &str) -> Vec<&'c Reader> {
         let parts = self.with_included([class]);
         let is_replaced = |reader: &Reader, from: &ClassKeys| {
             let hides = |other: &Reader| {
@@ -189,11 +246,9 @@ impl<'c> KeyCatalog<'c> {
                 self.with_included([rival.name.as_str()]).iter().any(|included| included.name == from.name)
             })
         };
-        let readers = parts.iter().flat_map(|part| {
-            part.readers.iter().filter(|reader| !reader.inputs.is_empty() && !is_replaced(reader, part))
-        });
-        let used: BTreeSet<_> = readers.flat_map(|reader| &reader.inputs).collect();
-        inputs::bad_values(used, &Variables::live("", "", labels, annotations, class))
+        let all = parts.iter().copied().flat_map(|part| part.readers.iter().map(move |reader| (reader, part)));
+        let all = all.filter(|(reader, _)| !reader.inputs.is_empty() || reader.item.is_some());
+        all.filter(|(reader, part)| !is_replaced(reader, part)).map(|(reader, _)| reader).collect()
     }
 
     fn with_included<'n>(&self, names: impl IntoIterator<Item = &'n str>) -> Vec<&'c ClassKeys> {
@@ -206,6 +261,10 @@ impl<'c> KeyCatalog<'c> {
         }
         found.into_values().collect()
     }
+}
+
+fn claimable(labels: &Keys) -> impl Iterator<Item = &str> {
+    labels.keys().filter_map(|key| key.strip_prefix(CLAIMS_PREFIX))
 }
 
 fn ours(keys: &Keys) -> impl Iterator<Item = String> {

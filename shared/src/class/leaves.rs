@@ -1,10 +1,11 @@
 //! Finds the templates in the string values of a manifest. Keys are never templates.
 
-use super::Leaf;
+use super::{Leaf, condition};
 use crate::class::finding::{Finding, ItemRef, MAX_OF_ITEM, Reason};
 use crate::class::path::{FieldPath, Step};
-use crate::class::template::{Declarations, OPEN, Template};
+use crate::class::template::{Declarations, OPEN, Template, helm_block};
 use crate::json::Json;
+use crate::names::WHEN_ANNOTATION;
 use crate::text::excerpt;
 
 /// The templates of a manifest.
@@ -13,7 +14,7 @@ pub(super) struct Found {
     pub(super) leaves: Vec<Leaf>,
     /// Errors in templates, at most one more than are shown.
     pub(super) findings: Vec<Finding>,
-    /// About the first key that looks like a template.
+    /// About the first key that has no effect: one that looks like a template, or a condition.
     pub(super) warning: Option<Finding>,
     /// The number of further errors.
     pub(super) uncounted: usize,
@@ -76,6 +77,12 @@ impl<'v> Walk<'_, 'v> {
                         let remedy = format!("variables work only in values, not in {}", excerpt(key));
                         self.found.warning = Some(self.item.warning(Reason::RenderFailed, &map, message, remedy));
                     }
+                    if key == WHEN_ANNOTATION && self.found.warning.is_none() && !self.here().matches(&condition::PATH)
+                    {
+                        let (message, remedy) = ("a condition has no effect here", "move it to the item's annotations");
+                        self.found.warning =
+                            Some(self.item.warning(Reason::InvalidManifest, &self.here(), message, remedy));
+                    }
                     self.value(inner)?;
                     self.path.pop();
                 }
@@ -116,6 +123,9 @@ impl<'v> Walk<'_, 'v> {
             }
             Ok(template) => self.found.leaves.push(Leaf { path, template }),
             Err(mistakes) => {
+                if let Some((message, remedy)) = helm_block(text).filter(|_| self.found.findings.len() <= MAX_OF_ITEM) {
+                    return self.found.findings.push(self.item.error(Reason::RenderFailed, &path, message, remedy));
+                }
                 let said = mistakes.len().min((MAX_OF_ITEM + 1).saturating_sub(self.found.findings.len()));
                 self.found.uncounted += mistakes.len() - said;
                 let finding = |mistake: crate::class::template::TemplateError| {

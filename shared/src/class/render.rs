@@ -10,6 +10,7 @@ mod copies;
 pub(crate) mod elsewhere;
 mod emptied;
 mod fallback;
+mod left_out;
 mod lists;
 mod object;
 mod unnamed;
@@ -33,6 +34,7 @@ use crate::kinds::{Kinds, Scope};
 use crate::names::FOR_EACH_ANNOTATION;
 pub(crate) use access::gives_access;
 pub(crate) use fallback::{Fallback, Fallbacks};
+pub(super) use left_out::left_out_elements;
 
 /// The result of rendering a class for a namespace.
 #[derive(Debug, Clone, Default, PartialEq)]

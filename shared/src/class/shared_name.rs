@@ -18,6 +18,6 @@ pub(crate) fn warn(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool) ->
         let path = FieldPath::of(["metadata", "name"]);
         let message =
             format!("only one namespace can have this {}object", if is_elsewhere { "" } else { "cluster-scoped " });
-        item.item_ref().warning(Reason::InvalidManifest, &path, message, "add {{ .Namespace.Name }} to the name")
+        item.item_ref().warning(Reason::NotOwned, &path, message, "add {{ .Namespace.Name }} to the name")
     })
 }

@@ -21,6 +21,7 @@ use std::sync::Arc;
 pub use error::{TemplateError, TemplateErrorKind};
 pub use evaluate::EvaluateError;
 use function::Function;
+pub use helm::helm_block;
 pub(crate) use input::{Input, Operand};
 pub(crate) use values::Declarations;
 pub use variable::{Variable, VariableError};

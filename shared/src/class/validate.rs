@@ -64,6 +64,9 @@ impl CompiledClass<'_> {
             mistakes.extend(trust::check(item, scope, is_elsewhere, guarded));
             mistakes.extend(trust::system_prefixes(item));
             mistakes.extend(self.mistaken_role(item));
+            if !mistakes.iter().any(Finding::is_error) {
+                mistakes.extend(item.useless_default());
+            }
             findings.extend(most_of(mistakes));
         }
         findings.sort_by_key(|finding| finding.item.as_ref().map(|item| item.index));

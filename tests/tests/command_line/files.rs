@@ -176,10 +176,13 @@ async fn c121_a_plan_tells_a_good_new_namespace_from_a_bad_one_and_explain_lists
     }
 
     terminal.cp.apply_yaml(&class.to_string()).await?;
-    world.namespace("a").of_class("std").annotation("var.nsclass.io/cpus", "2").create().await?;
+    let namespace = world.namespace("a").of_class("std").annotation("var.nsclass.io/cpus", "2");
+    namespace.annotation("var.nsclass.io/size", "large").create().await?;
     let explain = |more: &str| terminal.nsclass(&format!("explain {}{more}", world.name("a")));
     let words = ["ok cpu: \"8\" (default)", "Cores of the team", "did you mean var.nsclass.io/cpu?"];
-    says(&explain("").exits_with(1).await?, &words)?;
+    let said = explain("").exits_with(1).await?;
+    says(&said, &words)?;
+    says(&said, &["does not read the key var.nsclass.io/size"])?;
     let data: Value = serde_json::from_str(&explain(" -o json").exits_with(1).await?)?;
     ensure!(data["inputs"][0]["value"] == "8" && data["inputs"][0]["source"] == "default", "{data}");
     Ok(())

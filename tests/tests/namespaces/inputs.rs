@@ -65,7 +65,10 @@ async fn c120_c121_a_bad_value_holds_back_first_access_keeps_the_quota_and_lets_
     annotate("cpu", None).await?;
     has("8", Some(2)).await?;
     annotate("cpu", Some("2")).await?;
+    annotate("admins", Some("devs,leavers,system:all")).await?;
     has("2", Some(2)).await?;
+    let (_, said) = super::plan::nsclass(world.cp, &Identity::Admin, &["explain", &world.name("shop")]).await?;
+    says(&said, &["!! admins: ", "ok cpu: "])?;
 
     annotate("cpu", Some("lots")).await?;
     annotate("admins", Some("devs")).await?;

@@ -99,6 +99,6 @@ fn outline(object: &TextObject) -> Outline {
         waits_for_health: class.class.as_ref().is_ok_and(|class| class.compiled.waits_for_health()),
         deleting: object.meta().deletion_timestamp.is_some(),
         to_suspend: to_suspend(&class),
-        keys: class.class.as_ref().ok().map(|class| Arc::new(ClassKeys::of(&class.compiled))),
+        keys: class.class.as_ref().ok().map(|class| Arc::new(ClassKeys::with_lists(&class.compiled))),
     }
 }

@@ -32,8 +32,12 @@ impl ScopeView for NoSnapshot {
 async fn post(max_in_flight: usize, old: &Value, new: &Value) -> (u16, Value) {
     let item = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "a" },
         "data": { "tier": "{{ .Inputs.tier }}" } });
+    let policy = json!({ "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
+        "metadata": { "name": "a", "annotations": { "nsclass.io/when": ".Inputs.tier=prod" } },
+        "spec": { "ingress": [{ "from": [{ "nsclass.io/for-each": ".Inputs.peers", "ipBlock": { "cidr": "{{ .Item }}" } }] }] } });
+    let inputs = json!({ "tier": { "enum": ["dev", "prod"], "default": "prod" }, "peers": { "type": "list", "default": ["x"] } });
     let class = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": "team" },
-        "spec": { "inputs": { "tier": { "enum": ["dev", "prod"], "default": "prod" } }, "resources": [item] } });
+        "spec": { "inputs": inputs, "resources": [item, policy] } });
     let classes = StoredClasses::only(serde_json::from_str(&class.to_string()).unwrap());
     let config = Config::parse("scope: { namespaceSelector: { matchLabels: { zone: ours } } }").unwrap();
     let (settings, metrics) = (Arc::new(ArcSwap::from_pointee(config.settings().unwrap())), Metrics::new().unwrap());
@@ -74,6 +78,20 @@ async fn a29_a_bad_value_is_new_after_a_change_of_the_value_the_class_or_the_sco
     }
     for new in [bad.clone(), namespace("theirs", "team", "x"), namespace("ours", "missing", "x")] {
         assert!(allowed_with(&bad, &new).await.is_empty(), "{new}");
+    }
+}
+
+#[tokio::test]
+async fn a29_an_element_that_is_left_out_is_named_unless_it_is_a_default() {
+    let with_peers = |tier| {
+        let mut namespace = namespace("ours", "team", tier);
+        namespace["metadata"]["annotations"]["var.nsclass.io/peers"] = json!("192.0.2.1/32,192.0.2.2");
+        namespace
+    };
+    let warning = r#"var.nsclass.io/peers has the element "192.0.2.2", which is left out; see nsclass explain shop"#;
+    assert_eq!(allowed_with(&Value::Null, &with_peers("prod")).await, [warning]);
+    for new in [with_peers("dev"), namespace("ours", "team", "prod")] {
+        assert!(allowed_with(&Value::Null, &new).await.is_empty(), "{new}");
     }
 }
 

@@ -17,6 +17,7 @@ use nsclass_shared::kinds::Scope;
 use nsclass_shared::names::{FOR_EACH_ANNOTATION, WHEN_ANNOTATION};
 use serde_json::{Value, json};
 
+use super::inputs::{MAX_INPUTS, declarations, reference};
 use super::item::{Item, When};
 use super::keys::Keys;
 use super::peers::admits_outsider;
@@ -82,8 +83,13 @@ pub(super) fn items<'p>(
         let mut with_keys = names.clone();
         let item = Item::of(&kind, &name, members.collect(), selected, &mut with_keys);
         let Some(mut item) = item.filter(|item| is_frequent(item.members.len(), selected)) else { continue };
-        if let Some(Finding { message, .. }) = mistake(&item.manifest, platform.is_live) {
+        if let Some(Finding { message, .. }) = mistake(&item, platform.is_live) {
             refused.push(format!("{}: {message}", item.title()));
+            continue;
+        }
+        // It can need one more for its condition.
+        if declarations(items.iter().chain([&item]), 0).len() >= MAX_INPUTS {
+            refused.push(format!("{}: a class can have at most {MAX_INPUTS} inputs", item.title()));
             continue;
         }
         names = with_keys;
@@ -116,8 +122,9 @@ pub(super) fn items<'p>(
 }
 
 /// Why the operator or the API server would refuse an item. What an API server has stored fits its schema.
-fn mistake(manifest: &Value, is_live: bool) -> Option<Finding> {
-    let class = ReadClass::of_value("imported", json!({ "resources": [manifest] })).ok()?;
+fn mistake(item: &Item<'_>, is_live: bool) -> Option<Finding> {
+    let spec = json!({ "inputs": declarations([item], 0), "resources": [item.manifest] });
+    let class = ReadClass::of_value("imported", spec).ok()?;
     let findings = class.validate(&Policy::default(), &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
     let items = class.compiled.items().iter().filter(|_| !is_live);
     let fields = items.flat_map(|item| Schemas::compiled_in().check(item, Scope::Namespaced));
@@ -134,8 +141,8 @@ fn annotate(item: &mut Item<'_>, appliers: &BTreeSet<Applier>) {
     }
     match &item.when {
         When::Always => {}
-        When::Only(key) => metadata["annotations"][WHEN_ANNOTATION] = json!(format!("{key}=true")),
-        When::Unless(key) => metadata["annotations"][WHEN_ANNOTATION] = json!(format!("{key}!=false")),
+        When::Only(key) => metadata["annotations"][WHEN_ANNOTATION] = json!(format!("{}=true", reference(key))),
+        When::Unless(key) => metadata["annotations"][WHEN_ANNOTATION] = json!(format!("{}!=false", reference(key))),
     }
 }
 
@@ -148,13 +155,18 @@ pub(super) fn about_patches() -> String {
 }
 
 impl Class {
-    pub(super) fn new(name: &str, items: &[Item<'_>]) -> Result<Self> {
+    pub(super) fn new(name: &str, items: &[Item<'_>], namespaces: usize) -> Result<Self> {
         let mut text = format!(
             "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceClass\nmetadata: {{ name: {} }}\nspec:\n  adoption: Adopt\n  \
              # The objects stay when a namespace leaves the class. Remove this when you have moved for good.\n  \
-             onDelete: Orphan\n  resources:",
+             onDelete: Orphan",
             flow(&json!(name))
         );
+        let inputs = declarations(items, namespaces);
+        if !inputs.is_empty() {
+            text.extend(["\n  inputs:", &block(&inputs.into(), 4)]);
+        }
+        text.push_str("\n  resources:");
         for item in items {
             text.extend(["\n    - ", block(&item.manifest, 6).trim_start()]);
         }

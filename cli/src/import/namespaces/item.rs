@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use nsclass_shared::api::InputType;
 use nsclass_shared::class::path::{FieldPath, Step};
 use nsclass_shared::identity::GroupKind;
 use nsclass_shared::names::FOR_EACH_ANNOTATION;
 use nsclass_shared::plan::content::content;
 use serde_json::{Value, json};
 
+use super::inputs::reference;
 use super::keys::Keys;
 use super::platform::Member;
 use super::stored::{has_quantities, quantity};
@@ -40,6 +42,7 @@ const OF_TOOLS: [&str; 14] = [
 /// A value that differs between namespaces.
 pub(super) struct Key {
     pub(super) name: String,
+    pub(super) kind: InputType,
     pub(super) default: Option<String>,
 }
 
@@ -128,19 +131,19 @@ impl<'p> Item<'p> {
                 _ => Rule::Default,
             };
             let known = keys.len();
-            let value = column(&mut members, path, rule, |default| {
+            let value = column(&mut members, path, rule, |kind_of_key, default| {
                 let field = if path.matches(&["roleRef", "name"]) { &FieldPath::of(["role"]) } else { path };
-                keys.push(Key { name: names.for_field(&kind.kind, name, field), default });
+                keys.push(Key { name: names.for_field(&kind.kind, name, field), kind: kind_of_key, default });
                 keys[keys.len() - 1].name.clone()
             });
             *path.find_mut(&mut manifest)? = value?;
             if let (Rule::List { .. }, Some(peer), Some(key)) = (rule, peer, keys.get(known)) {
-                peer.find_mut(&mut manifest)?[FOR_EACH_ANNOTATION] = json!(key.name);
+                peer.find_mut(&mut manifest)?[FOR_EACH_ANNOTATION] = json!(reference(&key.name));
             }
         }
         if subjects::has_subjects(kind) {
             manifest["subjects"] = subjects::elements(&mut members, |what| {
-                keys.push(Key { name: names.take(&[&format!("{name}-{what}")]), default: None });
+                keys.push(Key { name: names.take(&[&format!("{name}-{what}")]), kind: InputType::List, default: None });
                 keys[keys.len() - 1].name.clone()
             });
         }
@@ -205,20 +208,21 @@ fn can_vary(path: &FieldPath) -> bool {
     }
 }
 
-/// The value or template for one field. Members get the key that `new_key` names for a default, or are dropped.
+/// The value or template for one field. Members get the key that `new_key` names for a type and a default, or are dropped.
 fn column(
     members: &mut Vec<Member<'_>>,
     path: &FieldPath,
     rule: Rule,
-    new_key: impl FnOnce(Option<String>) -> String,
+    new_key: impl FnOnce(InputType, Option<String>) -> String,
 ) -> Option<Value> {
     let value = |member: &Member<'_>| path.find(member.object).cloned().unwrap_or_default();
-    let is_quantity = has_quantities(members.first()?.object) && quantity(&value(&members[0])).is_some();
+    let is_quantity = has_quantities(members.first()?.object)
+        && (path.matches(&["spec", "hard", "*"]) || path.matches(&["spec", "limits", "*", "*", "*"]));
     let votes = |member: &Member<'_>| spellings_of(&value(member), member.namespace);
     let (elected, _) = elect(members.iter().map(votes))?;
     let usual: Value = serde_json::from_str(&elected).ok()?;
     let is_usual = |member: &Member<'_>| {
-        votes(member).contains(&elected) || (is_quantity && quantity(&value(member)) == quantity(&usual))
+        votes(member).contains(&elected) || (is_quantity && is_same_amount(&value(member), &usual))
     };
     let (all, others) = (members.len(), members.iter().filter(|member| !is_usual(member)).count());
     let is_role = path.matches(&["roleRef", "name"]);
@@ -234,19 +238,26 @@ fn column(
     let (default, count) = counts.into_iter().min_by_key(|(_, count)| std::cmp::Reverse(*count))?;
     // A value that only one namespace has is that of its team, and no default for new ones.
     let default = (rule == Rule::Default && (count > 1 || is_quantity)).then_some(default);
-    let key = new_key(default.clone());
+    let (kind, cast) = match usual {
+        _ if matches!(rule, Rule::List { .. }) => (InputType::List, ""),
+        _ if is_quantity => (InputType::Quantity, ""),
+        Value::Number(_) => (InputType::Integer, " | int"),
+        Value::Bool(_) => (InputType::Boolean, " | bool"),
+        _ => (InputType::String, ""),
+    };
+    let key = new_key(kind, default.clone());
     for member in members.iter_mut() {
         let is_default = |default: &String| {
-            *default == text(value(member)) || (is_quantity && quantity(&json!(default)) == quantity(&value(member)))
+            *default == text(value(member)) || (is_quantity && is_same_amount(&json!(default), &value(member)))
         };
         if !default.as_ref().is_some_and(is_default) {
             member.keys.push((key.clone(), text(value(member))));
         }
     }
-    if matches!(rule, Rule::List { .. }) {
-        return Some(json!("{{ .Item }}"));
-    }
-    let default = default.map(|default| format!(" | default {}", json!(default))).unwrap_or_default();
-    let cast = [(usual.is_number(), " | int"), (usual.is_boolean(), " | bool")].into_iter().find(|it| it.0);
-    Some(json!(format!("{{{{ .Namespace.Annotations.{key}{default}{} }}}}", cast.map_or("", |it| it.1))))
+    let variable = if kind == InputType::List { ".Item".to_owned() } else { reference(&key) };
+    Some(json!(format!("{{{{ {variable}{cast} }}}}")))
+}
+
+fn is_same_amount(one: &Value, other: &Value) -> bool {
+    quantity(one).is_some() && quantity(one) == quantity(other)
 }

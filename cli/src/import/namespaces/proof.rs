@@ -44,7 +44,7 @@ pub(super) fn import<'p>(platform: &'p Platform, name: &str) -> Result<Import<'p
     let mut wrong = BTreeSet::new();
     loop {
         let (items, refused) = class::items(platform, &places, &wrong);
-        let import = Import { class: Class::new(name, &items)?, items, places, refused };
+        let import = Import { class: Class::new(name, &items, places.len())?, items, places, refused };
         if import.items.is_empty() {
             return Ok(Import { places: Vec::new(), ..import });
         }

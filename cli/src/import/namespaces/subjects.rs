@@ -7,6 +7,7 @@ use nsclass_shared::identity::GroupKind;
 use nsclass_shared::names::FOR_EACH_ANNOTATION;
 use serde_json::{Value, json};
 
+use super::inputs::reference;
 use super::platform::Member;
 use super::votes::{FEWEST_FOR_FIXED, NAME, elect, literal, spellings};
 
@@ -58,7 +59,7 @@ pub(super) fn elements(members: &mut [Member<'_>], mut new_key: impl FnMut(&str)
             let names = list.iter().filter(|it| form(it, namespace) == element).filter_map(|it| it["name"].as_str());
             member.keys.extend(written(&names.collect::<Vec<_>>()).map(|list| (key.clone(), list)));
         }
-        (element[FOR_EACH_ANNOTATION], element["name"]) = (json!(key), json!("{{ .Item }}"));
+        (element[FOR_EACH_ANNOTATION], element["name"]) = (json!(reference(&key)), json!("{{ .Item }}"));
         first.push(element);
     }
     first.into_iter().chain(last).collect()

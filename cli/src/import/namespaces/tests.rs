@@ -2,6 +2,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use nsclass_shared::class::ReadClass;
+use nsclass_shared::class::finding::Finding;
 use nsclass_shared::class::guarded::GuardedKeys;
 use nsclass_shared::class::policy::Policy;
 use nsclass_shared::class::variables::Variables;
@@ -108,12 +109,16 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
       adoption: Adopt
       # The objects stay when a namespace leaves the class. Remove this when you have moved for good.
       onDelete: Orphan
+      inputs:
+        admin-groups: { type: list }
+        admin-users: { type: list }
+        deployer: { type: boolean, default: false }
+        quota-requests-cpu: { type: quantity, default: 1000m }
       resources:
         - apiVersion: v1
           kind: ResourceQuota
           metadata: { name: compute, annotations: { kustomize.toolkit.fluxcd.io/prune: disabled } }
-          spec:
-            hard: { requests.cpu: '{{ .Namespace.Annotations.var.nsclass.io/quota-requests-cpu | default "1000m" }}' }
+          spec: { hard: { requests.cpu: '{{ .Inputs.quota-requests-cpu }}' } }
         - apiVersion: networking.k8s.io/v1
           kind: NetworkPolicy
           metadata: { name: allow-ingress, annotations: { kustomize.toolkit.fluxcd.io/prune: disabled } }
@@ -126,20 +131,14 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
           metadata: { name: '{{ .Namespace.Name }}-admin', annotations: { kustomize.toolkit.fluxcd.io/prune: disabled } }
           roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin }
           subjects:
-            - nsclass.io/for-each: var.nsclass.io/admin-groups
-              apiGroup: rbac.authorization.k8s.io
-              kind: Group
-              name: '{{ .Item }}'
-            - nsclass.io/for-each: var.nsclass.io/admin-users
-              apiGroup: rbac.authorization.k8s.io
-              kind: User
-              name: '{{ .Item }}'
+            - { nsclass.io/for-each: .Inputs.admin-groups, apiGroup: rbac.authorization.k8s.io, kind: Group, name: '{{ .Item }}' }
+            - { nsclass.io/for-each: .Inputs.admin-users, apiGroup: rbac.authorization.k8s.io, kind: User, name: '{{ .Item }}' }
             - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: on-call }
         - apiVersion: rbac.authorization.k8s.io/v1
           kind: RoleBinding
           metadata:
             name: deployer
-            annotations: { kustomize.toolkit.fluxcd.io/prune: disabled, nsclass.io/when: var.nsclass.io/deployer=true }
+            annotations: { kustomize.toolkit.fluxcd.io/prune: disabled, nsclass.io/when: .Inputs.deployer=true }
           roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit }
           subjects: [{ kind: ServiceAccount, name: ci, namespace: '{{ .Namespace.Name }}' }]
     "#);
@@ -525,11 +524,15 @@ proptest! {
     ) {
         let documents = all.iter().flat_map(|(name, objects)| objects.iter().cloned().chain([namespace(name, &json!({}))]));
         let Imported { object, patches, report, .. } = import(&documents.collect::<Vec<_>>());
-        let (class, mut adopted) = (ReadClass::of_value("team", object["spec"].clone()).unwrap().compiled, 0);
+        let (class, mut adopted) = (ReadClass::of_value("team", object["spec"].clone()).unwrap(), 0);
+        let findings = class.validate(&Policy::default(), &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
+        prop_assert!(findings.iter().all(Finding::is_note), "{findings:?}");
+        let class = class.compiled;
         for (name, objects) in all.iter().filter(|(name, _)| patches.contains_key(*name)) {
             let keys = |map: &str| serde_json::from_value(patches[*name]["metadata"][map].clone()).unwrap_or_default();
             let (labels, annotations): (_, BTreeMap<String, String>) = (keys("labels"), keys("annotations"));
             let variables = Variables::live(name, "", &labels, &annotations, "team");
+            prop_assert_eq!(class.bad_values(&variables), []);
             let rendered = class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
             let exceptions: Vec<&str> = annotations.get("nsclass.io/except").iter().flat_map(|it| it.split(',')).collect();
             let is_managed = |gvk: &Gvk, name: &str| !exceptions.contains(&format!("{}/{name}", gvk.kind).as_str());
@@ -573,4 +576,20 @@ fn c93_a_negated_selector_never_becomes_a_list_of_peers() {
             "{class}"
         );
     }
+}
+
+#[test]
+fn c93_an_input_has_the_type_of_its_field_and_is_required_only_if_all_have_it() {
+    let team = |index: u8| {
+        let (name, group) = (format!("n{index}"), format!("Group {index}"));
+        let mut quota = quota(&name, &json!(format!("{}", index / 3 + 1)));
+        quota["metadata"]["labels"] = json!({ "floor": index.to_string() });
+        let subjects = if index == 0 { vec![&*group, "User ann"] } else { vec![&*group] };
+        [namespace(&name, &json!({})), quota, binding(&name, "team", "edit", &subjects)]
+    };
+    let inputs = json!({
+        "quota-floor": { "type": "string", "required": true }, "quota-requests-cpu": { "type": "quantity", "default": "1" },
+        "team-groups": { "type": "list", "required": true }, "team-users": { "type": "list" },
+    });
+    assert_eq!(import(&(0..5).flat_map(team).collect::<Vec<_>>()).object["spec"]["inputs"], inputs);
 }

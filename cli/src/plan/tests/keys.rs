@@ -71,3 +71,39 @@ fn c86_a_list_that_an_edit_of_the_class_empties_is_a_removal() {
         "the key is renamed in both"
     );
 }
+
+#[test]
+fn c123_a_plan_names_a_key_that_is_no_longer_read_and_a_bad_value_that_stays() {
+    let team = |name: &str| {
+        let item = quota(&format!("{{{{ .Inputs.{name} }}}}"));
+        class("team", &json!({ "inputs": { name: { "type": "quantity", "default": 1 } }, "resources": [item] }))
+    };
+    let cluster = Cluster::settled(&[team("size")], vec![shop("size", "2")]);
+    let note = "in shop, class team no longer reads the key var.nsclass.io/size";
+    assert_eq!(cluster.plan(&edit(team("memory"))).notes, [note]);
+    assert!(cluster.plan(&Edit { changed: [team("memory")].into(), ..set_key("memory", "2") }).notes.is_empty());
+
+    let said = text(&Cluster::settled(&[team("size")], vec![shop("size", "2GB")]).plan(&set_key("size", "2GB")));
+    assert!(said.contains(r#"in shop, a bad value stays: the label var.nsclass.io/size cannot be "2GB""#), "{said}");
+}
+
+#[test]
+fn c123_an_input_is_no_typo_of_another_one() {
+    let team = |default: &str| {
+        let grant = |input: &str| {
+            let subject =
+                json!({ "nsclass.io/for-each": format!(".Inputs.{input}"), "kind": "Group", "name": "{{ .Item }}" });
+            json!({
+                "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": input },
+                "roleRef": { "kind": "ClusterRole", "name": input }, "subjects": [subject],
+            })
+        };
+        let inputs = json!({ "readers": { "type": "list", "default": [default] }, "leaders": { "type": "list" } });
+        class("team", &json!({ "inputs": inputs, "resources": [grant("readers"), grant("leaders")] }))
+    };
+    for (key, is_offered) in [("leaders", false), ("reader", true), ("owners", false)] {
+        let notes = Cluster::settled(&[team("a")], vec![shop(key, "g")]).plan(&edit(team("b"))).notes;
+        let offer = format!("the key var.nsclass.io/readers; did you mean var.nsclass.io/{key}?");
+        assert_eq!(notes.iter().any(|note| note.contains(&offer)), is_offered, "{notes:?}");
+    }
+}

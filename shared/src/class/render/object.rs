@@ -8,6 +8,7 @@ use super::RenderedObject;
 use super::access::{bad_label, bad_peer, refused_range, subject_of, unnamed_subjects};
 use super::cilium;
 use super::emptied::EmptyRules;
+use super::left_out::Element;
 use crate::class::budget::{self, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::{FieldPath, Step};
@@ -18,7 +19,7 @@ use crate::class::variables::Variables;
 use crate::class::{
     CompiledItem, Leaf, Repeat, annotations, bad_name, list, placement, repeat, schema, too_large, trust,
 };
-use crate::identity::ObjectIdentity;
+use crate::identity::{Gvk, ObjectIdentity};
 use crate::kinds::{Kinds, Scope};
 use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
 use crate::text::{excerpt, first_few};
@@ -32,6 +33,8 @@ pub(super) struct Made {
     pub(super) errors: Vec<Finding>,
     /// Why subjects or rules are left out.
     pub(super) left_out: Vec<Finding>,
+    /// Those of them that are left out whatever other keys the namespace has.
+    pub(super) invalid_elements: Vec<Element>,
     /// Whether a list has ended up empty that must not.
     pub(super) is_emptied: bool,
     /// The elements that such lists keep in an object elsewhere, as entries for `status.values`.
@@ -85,6 +88,17 @@ pub(super) fn make(
         place(item, kinds.scope(item.gvk()), manifest, item.target().as_deref().unwrap_or(variables.namespace()))
     });
     made
+}
+
+/// What is wrong with these fields of an item.
+pub(super) fn check_fields<'l>(
+    item: &CompiledItem<'_>,
+    leaves: impl Iterator<Item = &'l Leaf>,
+    variables: &Variables<'_>,
+) -> Vec<Finding> {
+    let (kinds, empty_rules) = (&|_: &Gvk| Scope::Namespaced, EmptyRules::of(item, &Value::Null));
+    let mut filler = Filler { item, kinds, left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
+    filler.fill(&mut Value::Null, 0, leaves, variables)
 }
 
 /// A role binding that has only its name and these subjects.
@@ -202,6 +216,10 @@ impl Filler<'_> {
                 copies.push(copy);
             } else if is_in("subjects") || is_in("rules") || allows {
                 // The object gives less without it, and the rest must still follow its key.
+                if !leaves.iter().any(|leaf| trust::lacks_key(leaf, &variables.at(Some(element)))) {
+                    let (list, text, why) = (list.clone(), element.clone(), findings[0].clone());
+                    self.made.invalid_elements.push(Element { list, text, why });
+                }
                 self.made.left_out.append(&mut findings);
             } else {
                 return self.made.errors.append(&mut findings);

@@ -5,6 +5,21 @@ use super::{CLOSE, OPEN};
 /// A longer expression would not fit into a message.
 const MAX_LENGTH: usize = 300;
 
+/// The error and its remedy, if a text has Helm's `if` or `range`.
+pub fn helm_block(text: &str) -> Option<(&'static str, &'static str)> {
+    text.split(OPEN).skip(1).find_map(|rest| match rest.trim_start_matches('-').split_whitespace().next()? {
+        "if" => Some((
+            "a class has no {{ if }}",
+            "write an item for each case, with the annotation nsclass.io/when; if the braces are text, set nsclass.io/template: \"false\"",
+        )),
+        "range" => Some((
+            "a class has no {{ range }}",
+            "repeat the item or an element with nsclass.io/for-each; if the braces are text, set nsclass.io/template: \"false\"",
+        )),
+        _ => None,
+    })
+}
+
 /// The expression at this column without `{{-`, `quote`, `required`, `index` and `default X Y`, if it has one of them.
 pub(super) fn our_spelling(source: &str, column: usize) -> Option<String> {
     let (at, _) = source.char_indices().nth(column.checked_sub(1)?)?;

@@ -179,6 +179,7 @@ async fn c49_without_a_cluster_the_charts_roles_are_checked() -> Result<()> {
     let (code, said) = check(&nowhere, &["-f", &class, "--roles", &few]).await?;
     ensure!(code == 1 && said.contains("cannot get, list, watch, create, patch, delete configmaps"), "{code}: {said}");
     // What it prints is enough.
+    ensure!(check(&nowhere, &["-f", &class, "--roles", &few, "--for-apply"]).await?.0 == 0);
     let all = write("all.yaml", &said)?;
     let (code, said) = check(&nowhere, &["-f", &class, "--roles", &all]).await?;
     ensure!(code == 0, "{code}: {said}");

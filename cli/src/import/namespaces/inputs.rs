@@ -1,0 +1,52 @@
+//! Declares the keys of the items as inputs.
+
+use nsclass_shared::api::InputType;
+use nsclass_shared::names::GUARDED_PREFIX;
+use serde_json::{Map, Value, json};
+
+use super::item::{Item, Key, When};
+use super::votes::literal;
+
+/// The most inputs of a class.
+pub(super) const MAX_INPUTS: usize = 100;
+
+/// How an item names the input with this key.
+pub(super) fn reference(key: &str) -> String {
+    format!(".Inputs.{}", name(key))
+}
+
+fn name(key: &str) -> &str {
+    key.strip_prefix(GUARDED_PREFIX).unwrap_or(key)
+}
+
+/// The value of `spec.inputs` for a class that this many namespaces get.
+pub(super) fn declarations<'i, 'p: 'i>(
+    items: impl IntoIterator<Item = &'i Item<'p>>,
+    namespaces: usize,
+) -> Map<String, Value> {
+    let mut all = Map::new();
+    for item in items {
+        for key in &item.keys {
+            // A required input that a namespace lacks fails it, also if it does not get the item.
+            let holders = item.members.values().filter(|member| member.keys.iter().any(|(name, _)| *name == key.name));
+            let is_required = item.when == When::Always && holders.count() == namespaces;
+            all.insert(name(&key.name).to_owned(), declaration(key, is_required));
+        }
+        if let When::Only(key) | When::Unless(key) = &item.when {
+            let default = matches!(item.when, When::Unless(_));
+            all.insert(name(key).to_owned(), json!({ "type": InputType::Boolean, "default": default }));
+        }
+    }
+    all
+}
+
+fn declaration(Key { kind, default, .. }: &Key, is_required: bool) -> Value {
+    match default {
+        Some(text) => {
+            let typed = matches!(kind, InputType::Integer | InputType::Boolean).then(|| text.parse::<Value>().ok());
+            json!({ "type": kind, "default": typed.flatten().unwrap_or_else(|| literal(text).into()) })
+        }
+        None if is_required => json!({ "type": kind, "required": true }),
+        None => json!({ "type": kind }),
+    }
+}

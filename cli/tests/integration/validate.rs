@@ -1,0 +1,144 @@
+//! `nsclass validate`, as a user runs it.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+const CLASS: &str = "apiVersion: nsclass.io/v1alpha1
+kind: NamespaceClass
+metadata: { name: team }
+spec:
+  adoption: Adopt
+  includes:
+  inputs:
+    size: { enum: [small, large], default: small, description: }
+    groups: { type: list, default: [devs] }
+  resources:
+    - apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      metadata: { name: team, labels: { size: '{{ .Inputs.size }}' } }
+      roleRef: { kind: ClusterRole, name: edit }
+      subjects:
+        - { nsclass.io/for-each: .Inputs.groups, kind: Group, name: '{{ .Item }}' }
+";
+const NAMESPACE: &str = "apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+  labels: { nsclass.io/name: team }
+  annotations:
+    var.nsclass.io/size: large
+    var.nsclass.io/groups:
+";
+
+/// The exit code, and what is printed to standard error.
+fn nsclass(files: &[(&str, &str)], arguments: &str) -> (i32, String) {
+    let directory = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        fs::write(directory.path().join(name), text).unwrap();
+    }
+    let mut command = Command::new(env!("CARGO_BIN_EXE_nsclass"));
+    let output = command.args(arguments.split_whitespace()).current_dir(&directory).output().unwrap();
+    assert!(!arguments.starts_with("validate") || output.stdout.is_empty());
+    (output.status.code().unwrap(), String::from_utf8(output.stderr).unwrap())
+}
+
+fn with(right: &str, wrong: &str, arguments: &str) -> (i32, String) {
+    let [class, namespace] = [CLASS, NAMESPACE].map(|text| text.replace(right, wrong));
+    nsclass(&[("c.yaml", &class), ("n.yaml", &namespace)], arguments)
+}
+
+#[test]
+fn c124_a_note_fails_no_check_and_a_field_without_a_value_is_absent() {
+    for arguments in ["validate -f c.yaml", "validate -f .", "render --strict -f ."] {
+        let (code, said) = with("", "", arguments);
+        assert!(code == 0 && said.starts_with("note: ") && said.lines().count() == 1, "{arguments}: {said}");
+    }
+}
+
+#[test]
+fn c124_each_mistake_is_one_finding_with_its_file_and_line() {
+    for (right, wrong, code, place, words) in [
+        ("size: large", "size: huge", 1, "n.yaml:7", "var.nsclass.io/size cannot be \"huge\""),
+        ("size: large", "szie: large", 1, "n.yaml:7", "did you mean var.nsclass.io/size?"),
+        ("size: large", "tier: large", 1, "n.yaml:7", "does not read var.nsclass.io/tier"),
+        ("size: large", "size: 2", 2, "n.yaml:7", "[var.nsclass.io/size] is not a string"),
+        ("io/groups:", "io/groups: system:a", 1, "n.yaml:4", "left out of the object"),
+        ("io/name: team", "io/name: teem", 1, "n.yaml:5", "did you mean team?"),
+        ("kind: NamespaceClass", "kind: NamespaceClas", 1, "c.yaml:2", "must be NamespaceClass"),
+        ("includes:", "optOutDelay: soon", 1, "c.yaml:6", "spec.optOutDelay: \"soon\""),
+        ("includes:", "drift: Mend", 1, "c.yaml:6", "spec.drift: must be Repair"),
+        ("includes:", "{{- if .Values.a }}", 2, "c.yaml:6", "nsclass.io/when"),
+        ("name: edit", "name: '{{ range .Inputs.groups }}{{ . }}{{ end }}'", 1, "c.yaml:14", "nsclass.io/for-each"),
+        ("[devs]", "['system:a']", 1, "c.yaml:16", "a default can never work"),
+        ("{ size: '{{ .Inputs.size }}", "{ size: '{{ .Inputs.size }} x", 1, "c.yaml:13", "a default can never work"),
+        ("kind: Group,", "kind: Group, nsclass.io/when: a,", 1, "c.yaml:16", "a condition has no effect here"),
+    ] {
+        let (found, said) = with(right, wrong, "validate -f c.yaml -f n.yaml");
+        let lines: Vec<&str> = said.lines().filter(|line| line.contains(words)).collect();
+        assert!(found == code && lines.len() == 1 && lines[0].contains(&format!(": {place}: ")), "{wrong}: {said}");
+    }
+}
+
+#[test]
+fn c123_only_validate_fails_for_a_key_that_is_no_slip_and_only_without_the_flag() {
+    let code = |arguments| with("size: large", "tier: large", arguments).0;
+    assert_eq!(code("validate -f ."), 1);
+    for arguments in
+        ["render --strict -f .", "validate -f . --other-keys a,tier", "validate -f . --other-keys var.nsclass.io/tier"]
+    {
+        assert_eq!(code(arguments), 0, "{arguments}");
+    }
+}
+
+fn files_below(directory: &Path, end: &str) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let files = entries.flat_map(|path| if path.is_dir() { files_below(&path, end) } else { vec![path] });
+    files.filter(|path| path.extension().is_some_and(|it| it == end)).collect()
+}
+
+/// The documents with a class, by its name.
+fn classes(text: &str) -> impl Iterator<Item = (String, String)> {
+    let documents = text.split("\n---\n").filter(|it| it.lines().any(|line| line == "kind: NamespaceClass"));
+    documents.map(|document| {
+        let name = document.split_once("\nmetadata:").unwrap().1.split_once("name: ").unwrap().1;
+        (name.split([' ', ',', '\n']).next().unwrap().to_owned(), document.to_owned())
+    })
+}
+
+#[test]
+fn c124_every_example_and_every_class_of_the_guide_is_valid() {
+    let read = |path: &PathBuf| fs::read_to_string(path).unwrap();
+    let examples: Vec<String> =
+        files_below(&Path::new(ROOT).join("deploy/examples"), "yaml").iter().map(read).collect();
+    let mut pages = files_below(&Path::new(ROOT).join("docs"), "md");
+    pages.retain(|page| !page.ends_with("reference/examples.md"));
+    pages.sort();
+    let pages: Vec<String> = [Path::new(ROOT).join("README.md")].iter().chain(&pages).map(read).collect();
+    let blocks = pages.iter().flat_map(|page| page.split("```yaml\n").skip(1).filter_map(|it| it.split("```").next()));
+    let all: Vec<_> = examples.iter().map(String::as_str).chain(blocks).flat_map(classes).collect();
+    assert!(all.len() > 40, "only {} classes were found", all.len());
+    let by_name: BTreeMap<_, _> = all.iter().cloned().collect();
+    // The guide says that custom kinds and objects in other namespaces need these two flags.
+    let kinds = "probes example.com/v1 true Probe\nappprojects argoproj.io/v1alpha1 true AppProject\n\
+        certificates cert-manager.io/v1 true Certificate\nciliumnetworkpolicies cilium.io/v2 true CiliumNetworkPolicy\n\
+        kustomizations kustomize.toolkit.fluxcd.io/v1 true Kustomization\n";
+    for (name, class) in &all {
+        let permit = class.lines().find_map(|line| line.split_once("policy.permit: ")).map_or("[]", |it| it.1);
+        let (mut text, config) = (class.clone(), format!("policy: {{ permit: {permit} }}"));
+        let mut included = vec![name.as_str()];
+        while let Some((name, more)) = by_name.iter().find(|(name, _)| {
+            let lists = text.split("includes:").skip(1).filter_map(|rest| rest.split(']').next());
+            !included.contains(&name.as_str())
+                && lists.flat_map(|list| list.split([' ', '[', ','])).any(|it| it == *name)
+        }) {
+            included.push(name);
+            text = format!("{text}\n---\n{more}");
+        }
+        let files = [("c.yaml", text.as_str()), ("config", &config), ("kinds", kinds)];
+        let (code, said) = nsclass(&files, "validate -f c.yaml --config config --api-resources kinds");
+        assert_eq!(code, 0, "{name}: {said}");
+    }
+}

@@ -1,0 +1,88 @@
+//! Names the values that give an item less than they say, before any object is written (class.md C123).
+
+use std::collections::BTreeMap;
+
+use super::object;
+use crate::class::budget::MAX_ITEMS;
+use crate::class::condition::Holds;
+use crate::class::finding::{Finding, Severity};
+use crate::class::guarded::GuardedKeys;
+use crate::class::inputs::BadValue;
+use crate::class::list::List;
+use crate::class::template::Variable;
+use crate::class::variables::Variables;
+use crate::class::{CompiledClass, CompiledItem, Leaf, trust};
+use crate::identity::Gvk;
+use crate::kinds::Scope;
+use crate::names::GUARDED_PREFIX;
+use crate::text::excerpt;
+
+/// An element of a list that an object does without, because the element itself is not valid.
+pub(super) struct Element {
+    pub(super) list: List,
+    pub(super) text: String,
+    pub(super) why: Finding,
+}
+
+impl CompiledClass<'_> {
+    /// The elements of the lists of a namespace that are left out of its objects.
+    pub fn left_out_elements(&self, variables: &Variables<'_>, guarded: &GuardedKeys) -> Vec<BadValue> {
+        left_out_elements(self.items(), variables, guarded)
+    }
+}
+
+pub(in crate::class) fn left_out_elements<'i, 't: 'i>(
+    items: impl IntoIterator<Item = &'i CompiledItem<'t>>,
+    variables: &Variables<'_>,
+    guarded: &GuardedKeys,
+) -> Vec<BadValue> {
+    let bad = |Element { list, text, why }: Element| {
+        // An element of a default is a mistake of the class, and the webhook must not reveal it.
+        let key = list.holders().filter(|holder| variables.get(holder).is_some()).find_map(Variable::key)?;
+        let problem = format!("{key} has the element {}, which is left out", excerpt(&text));
+        let name = key.strip_prefix(GUARDED_PREFIX).unwrap_or(key).to_owned();
+        Some((problem.clone(), BadValue { name, problem, remedy: why.message }))
+    };
+    let items = items.into_iter().filter(|item| item.applies(variables, guarded) == Holds::Yes);
+    let all: BTreeMap<_, _> = items.flat_map(|item| item.invalid_elements(variables)).filter_map(bad).collect();
+    all.into_values().collect()
+}
+
+impl CompiledItem<'_> {
+    /// Whether its object can do without an element of a list.
+    pub(in crate::class) fn can_leave_out(&self) -> bool {
+        !self.repeats().is_empty() && super::gives_access(&self.gvk().group, &self.gvk().kind)
+    }
+
+    fn invalid_elements(&self, variables: &Variables<'_>) -> Vec<Element> {
+        if !self.can_leave_out() {
+            return Vec::new();
+        }
+        object::make(self, &|_: &Gvk| Scope::Namespaced, &self.variables(variables), None).invalid_elements
+    }
+
+    /// Warns about the first default of an input that fails in every namespace that uses it.
+    pub(in crate::class) fn useless_default(&self) -> Option<Finding> {
+        self.content_inputs().find(|input| input.default.is_some())?;
+        let none = BTreeMap::new();
+        let variables = Variables::live("name", "uid", &none, &none, "class");
+        let in_fields = |element: Option<&str>| {
+            let variables = variables.at(element);
+            let reads_default = |leaf: &&Leaf| {
+                let reads = if leaf.uses_item() { element.is_some() } else { leaf.template.inputs().next().is_some() };
+                reads && leaf.template.list().is_empty() && !trust::lacks_key(leaf, &variables)
+            };
+            object::check_fields(self, self.leaves().iter().filter(reads_default), &variables).into_iter().next()
+        };
+        let elements = self.list().in_order(&variables).unwrap_or_default();
+        let why = in_fields(None)
+            .or_else(|| elements.iter().take(MAX_ITEMS).find_map(|element| in_fields(Some(element))))
+            .or_else(|| self.invalid_elements(&variables).into_iter().next().map(|element| element.why))?;
+        Some(Finding {
+            severity: Severity::Warning,
+            message: format!("a default can never work: {}", why.message),
+            remedy: "correct the default, or write its value into the item".to_owned(),
+            ..why
+        })
+    }
+}
