@@ -1,6 +1,9 @@
 //! Reads a directory of hand-written manifests, finds the document of each live object, and edits that document in
 //! place. This crate uses no Kubernetes client and no Git.
 //!
+//! A **folder** is such a directory, and a **document** describes one object in it. A **verdict** says whether the folder can be
+//! edited, and a **plan** has the changed files.
+//!
 //! It works in four steps:
 //! 1. [`scan::scan`] reads the files of a [`source`] and keeps a [`record`] of each.
 //! 2. [`graph`] follows the kustomizations to find the namespace of each file.

@@ -9,6 +9,7 @@ mod inspect;
 mod program;
 mod render;
 mod repository;
+mod unrendered;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -71,8 +72,13 @@ impl Overlay {
         let unused = Arc::new(repository.below(directory).filter(|(path, _)| !files.contains_key(path)).collect());
         let overlay = Self { files, own, neighbours, unused, objects: Arc::default(), kustomize };
         let objects = overlay.render(&overlay.own).map_err(|error| {
-            let remedy = "run `kustomize build` in this directory, and correct what it reports";
-            let (what, remedy) = what_and_remedy(&error, remedy);
+            let remedy = match overlay.own.hidden.first() {
+                Some(Finding { path, what, .. }) => format!(
+                    "if `kustomize build` works in this directory, copy into the repository what is left out here ({path}: {what})"
+                ),
+                None => "run `kustomize build` in this directory, and correct what it reports".to_owned(),
+            };
+            let (what, remedy) = what_and_remedy(&error, &remedy);
             Finding::new(directory, Reason::RenderFailed, what, remedy)
         })?;
         Ok(Self { objects: Arc::new(objects), ..overlay })
@@ -125,8 +131,10 @@ impl Overlay {
 
     /// Renders an application with the files as they are in this overlay.
     pub(crate) fn render(&self, application: &Application) -> Result<Objects, String> {
+        let replaced = self.without_patches_of_unrendered(application);
         let files = self.files.iter().filter(|(path, _)| application.files.contains(*path));
-        self.kustomize.render(files, &application.directory)
+        self.kustomize
+            .render(files.map(|(path, bytes)| (path, replaced.get(path).unwrap_or(bytes))), &application.directory)
     }
 
     /// The overlay with changed, new and (with `None`) deleted files. Its objects are those from before.

@@ -5,10 +5,11 @@ use std::os::unix::fs::chown;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::process::Command;
 
 use crate::control_plane::Port;
+use crate::git_server::KeyPair;
 use crate::process::{Launch, Process, ScratchDir};
 use crate::webhook::ServingFiles;
 use crate::{GENEROUS, assets};
@@ -31,11 +32,11 @@ impl Gitea {
     /// The password of the administrator.
     pub const PASSWORD: &str = "opens-sesame";
 
-    /// Starts it with an empty database. It trusts the signatures of this public SSH key.
+    /// Starts it with an empty database.
     ///
     /// # Errors
     /// When it cannot be downloaded, or does not get ready.
-    pub async fn start(signer: &str) -> Result<Self> {
+    pub async fn start() -> Result<Self> {
         let program = tokio::task::spawn_blocking(assets::find_gitea).await??;
         let (dir, port, files) = (ScratchDir::new("nsclass-gitea-")?, Port::reserve()?, ServingFiles::new()?);
         let home = dir.path();
@@ -45,7 +46,7 @@ impl Gitea {
             fs::copy(files.dir().join(name), home.join(name))?;
         }
         fs::write(home.join("ca.crt"), files.ca())?;
-        fs::write(home.join("app.ini"), configuration(home, port.number, signer))?;
+        fs::write(home.join("app.ini"), configuration(home, port.number))?;
         if rustix::process::geteuid().is_root() {
             for name in [".", "tls.crt", "tls.key", "app.ini"] {
                 chown(home.join(name), Some(NOBODY), Some(NOBODY))?;
@@ -78,17 +79,54 @@ impl Gitea {
     /// # Errors
     /// When the request fails; with the answer.
     pub async fn request(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
+        let (user, body) = (format!("{}:{}", Self::ADMIN, Self::PASSWORD), (!body.is_null()).then(|| body.to_string()));
+        let mut options = vec!["--request", method, "--user", &user];
+        options.extend(body.iter().flat_map(|body| ["--json", body]));
+        let answer = self.curl(&format!("api/v1/{path}"), &options).await?;
+        Ok(serde_json::from_str(&answer).unwrap_or(Value::String(answer)))
+    }
+
+    /// Adds an SSH key to an account with [`Self::PASSWORD`], and verifies it. Only then do its signatures count. The API cannot do that,
+    /// so this fills in the form as a person would.
+    ///
+    /// # Errors
+    /// When a request fails, or the key is not verified in the end.
+    pub async fn add_verified_key(&self, user: &str, key: &KeyPair) -> Result<()> {
+        let added = json!({ "title": "signing", "key": key.public });
+        let added = self.request("POST", &format!("admin/users/{user}/keys"), &added).await?;
+        let fingerprint = added["fingerprint"].as_str().context("no fingerprint")?;
+        let cookies = self.dir.path().join("cookies").display().to_string();
+        let form = async |path: &str, method: &[&str], fields: &[(&str, &str)]| {
+            let fields: Vec<String> = fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
+            let mut options = [&["--location", "--cookie", &cookies, "--cookie-jar", &cookies], method].concat();
+            options.extend(fields.iter().flat_map(|field| ["--data-urlencode", field]));
+            self.curl(path, &options).await
+        };
+        form("user/login", &[], &[("user_name", user), ("password", Self::PASSWORD)]).await?;
+        let page = form("user/settings/keys", &["--get"], &[("verify_ssh", fingerprint)]).await?;
+        let quoted = |before: &str| page.split(before).nth(1)?.split('\'').next();
+        let (token, csrf) = quoted("echo -n '").zip(quoted("csrfToken: '")).context("the form has changed")?;
+        let signature = key.sign("gitea", token)?;
+        let fields = [
+            ("type", "verify_ssh"),
+            ("title", "none"),
+            ("content", &key.public),
+            ("fingerprint", fingerprint),
+            ("signature", &signature),
+            ("_csrf", csrf),
+        ];
+        ensure!(form("user/settings/keys", &[], &fields).await?.contains("Verified Key"), "the key is not verified");
+        Ok(())
+    }
+
+    async fn curl(&self, path: &str, options: &[&str]) -> Result<String> {
         let mut curl = Command::new("curl");
-        curl.args(["--silent", "--show-error", "--fail-with-body", "--noproxy", "*", "--max-time", "60"]);
-        curl.args(["--request", method, "--user", &format!("{}:{}", Self::ADMIN, Self::PASSWORD)]);
-        curl.arg("--cacert").arg(self.dir.path().join("ca.crt")).arg(format!("{}/api/v1/{path}", self.url()));
-        if !body.is_null() {
-            curl.args(["--json", &body.to_string()]);
-        }
+        curl.args(["--silent", "--show-error", "--fail-with-body", "--noproxy", "*", "--max-time", "60"]).args(options);
+        curl.arg("--cacert").arg(self.dir.path().join("ca.crt")).arg(format!("{}/{path}", self.url()));
         let output = curl.output().await.context("curl cannot be run")?;
         let answer = String::from_utf8(output.stdout)?;
-        ensure!(output.status.success(), "{method} {path}: {}{answer}", String::from_utf8_lossy(&output.stderr));
-        Ok(serde_json::from_str(&answer).unwrap_or(Value::String(answer)))
+        ensure!(output.status.success(), "{path}: {}{answer}", String::from_utf8_lossy(&output.stderr));
+        Ok(answer)
     }
 }
 
@@ -108,7 +146,7 @@ fn launch(home: &Path, command: &str) -> Result<Process> {
 }
 
 /// It listens only on loopback, and connects to nothing else.
-fn configuration(home: &Path, port: u16, signer: &str) -> String {
+fn configuration(home: &Path, port: u16) -> String {
     let home = home.display();
     format!(
         "[server]\nPROTOCOL = https\nHTTP_ADDR = 127.0.0.1\nHTTP_PORT = {port}\nDOMAIN = 127.0.0.1\n\
@@ -116,7 +154,6 @@ fn configuration(home: &Path, port: u16, signer: &str) -> String {
          [database]\nDB_TYPE = sqlite3\nSQLITE_JOURNAL_MODE = WAL\nSQLITE_TIMEOUT = 20000\n\
          [security]\nINSTALL_LOCK = true\nDISABLE_WEBHOOKS = true\nDISABLE_GIT_HOOKS = true\n\
          [cron.update_checker]\nENABLED = false\n\
-         [repository.signing]\nSIGNING_NAME = Signer\nSIGNING_EMAIL = signer@example.com\nTRUSTED_SSH_KEYS = {signer}\n\
          [actions]\nENABLED = false\n\
          [oauth2]\nENABLED = false\n"
     )

@@ -3,16 +3,18 @@
 mod commit_message;
 pub(crate) mod prepare;
 pub mod seal;
+mod shared_images;
 mod target_state;
 pub(crate) mod worker;
 mod written;
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     sync::{Arc, Mutex},
 };
 
 use anyhow::bail;
+use nsclass_manifests::identity::LiveId;
 use nsclass_shared::{mutex::lock, runtime::ScopedClient};
 use thiserror::Error;
 use tokio::{
@@ -41,6 +43,7 @@ struct Inner {
     store: Option<Arc<Store>>,
     client: Option<ScopedClient>,
     watched: watch::Sender<Arc<Watched>>,
+    credentials: watch::Sender<Arc<HashSet<LiveId>>>,
     open: Mutex<HashMap<RepositoryKey, Open>>,
     tasks: mpsc::UnboundedSender<Task>,
     /// The workers to start, for [`Workers::run`].
@@ -103,6 +106,7 @@ impl Workers {
             store,
             client,
             watched: watch::Sender::default(),
+            credentials: watch::Sender::default(),
             open: Mutex::default(),
             tasks,
             starting,
@@ -128,8 +132,12 @@ impl Workers {
         }
         let (messages, inbox) = mpsc::channel(QUEUE);
         let (remote, remotes) = watch::channel(Arc::new(remote));
-        let cluster =
-            Cluster { store: self.0.store.clone(), client: self.0.client.clone(), watched: self.0.watched.subscribe() };
+        let cluster = Cluster {
+            store: self.0.store.clone(),
+            client: self.0.client.clone(),
+            watched: self.0.watched.subscribe(),
+            credentials: self.0.credentials.subscribe(),
+        };
         let task = Task::new(key.clone(), self.0.settings.clone(), remotes, inbox, cluster);
         open.insert(key.clone(), Open { remote, messages: messages.clone() });
         // This fails only while the process stops.
@@ -146,6 +154,11 @@ impl Workers {
         if **self.0.watched.borrow() != watched {
             self.0.watched.send_replace(Arc::new(watched));
         }
+    }
+
+    /// Tells all workers which Secrets belong to providers.
+    pub(crate) fn set_credentials(&self, secrets: HashSet<LiveId>) {
+        self.0.credentials.send_replace(Arc::new(secrets));
     }
 
     /// Stops the worker of a repository that no target uses any more. Its pending changes are dropped.

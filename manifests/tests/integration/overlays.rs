@@ -215,6 +215,28 @@ fn f71_remote_parts_are_left_out_and_the_rest_is_managed() {
 }
 
 #[test]
+fn f71_a_patch_is_left_out_only_if_it_can_belong_to_nothing_but_a_remote_part() {
+    let upstream = PATCH.replace("name: web\nspec", "name: upstream\nspec");
+    let with = |more: &str, patches: &str| {
+        let mut files = repository();
+        let text = PROD.replace("- extra.yaml\n", "- extra.yaml\n- https://example.com/more.yaml\n") + more;
+        files.insert("apps/prod/kustomization.yaml".to_owned(), text.into_bytes());
+        files.insert("apps/prod/web.patch.yaml".to_owned(), patches.into());
+        evaluated(&files, "apps/prod", kustomize::find().to_str().unwrap())
+    };
+    for (patches, memory) in [
+        (upstream.clone(), "128Mi"),
+        (format!("{upstream}---\n{PATCH}"), "256Mi"),
+        (format!("{PATCH}---\n{upstream}"), "256Mi"),
+    ] {
+        let web = live(&with("", &patches), "deployments", "web");
+        assert_eq!(web["spec"]["template"]["spec"]["containers"][0]["resources"]["limits"]["memory"], memory);
+    }
+    let message = with("nameSuffix: -a\n", &upstream.replace("upstream", "web-hook")).verdict().message();
+    assert!(message.contains("web-hook") && message.contains("https://example.com/more.yaml"), "{message}");
+}
+
+#[test]
 fn f71_nothing_outside_of_the_repository_is_read() {
     for entry in ["../../../../../../etc", "/etc", "link"] {
         let mut files = repository();

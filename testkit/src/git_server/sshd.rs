@@ -202,6 +202,22 @@ impl KeyPair {
         let read = |name| fs::read_to_string(dir.path().join(name));
         Ok(Self { private: read("key")?, public: read("key.pub")?.trim().to_owned(), programs: find_debian(&SSH)? })
     }
+
+    /// The signature of a text, for this purpose.
+    pub(crate) fn sign(&self, purpose: &str, message: &str) -> Result<String> {
+        let dir = crate::ScratchDir::new("nsclass-key-")?;
+        let [key, file] = ["key", "message"].map(|name| dir.path().join(name));
+        fs::write(&key, &self.private)?;
+        fs::set_permissions(&key, fs::Permissions::from_mode(0o600))?;
+        fs::write(&file, message)?;
+        text(
+            Command::new(self.programs.join("ssh-keygen"))
+                .args(["-Y", "sign", "-n", purpose, "-f"])
+                .arg(key)
+                .arg(&file),
+        )?;
+        Ok(fs::read_to_string(file.with_extension("sig"))?)
+    }
 }
 
 fn keygen(path: &Path, passphrase: &str) -> Result<()> {

@@ -14,6 +14,7 @@ use nsclass_manifests::{
     verdict::Verdict,
 };
 
+use super::shared_images::SharedImages;
 use crate::{
     change::{Prune, Streamed, Target},
     git::Listing,
@@ -45,6 +46,7 @@ pub(crate) struct TargetState {
     /// When the ages of documents without an object were last checked.
     orphans_checked: Instant,
     pub(crate) refused: BTreeMap<LiveId, RefusedObject>,
+    pub(crate) shared_images: SharedImages,
     /// What was resynced since changes were last dropped. Only there does the commit for a change contain nothing from
     /// other authors.
     pub(crate) resynced: BTreeSet<Streamed>,
@@ -92,6 +94,7 @@ impl TargetState {
             watched: None,
             orphans_checked: Instant::now(),
             refused: BTreeMap::new(),
+            shared_images: SharedImages::default(),
             resynced: BTreeSet::new(),
             needed_resync: None,
             last_push: None,

@@ -152,11 +152,11 @@ impl Worker {
                 () = shutdown.cancelled() => break,
                 changed = self.remotes.changed() => match changed {
                     Ok(()) => self.update_remote(),
-                    Err(_) => return,
+                    Err(_) => return self.drop_all(),
                 },
                 message = self.messages.recv() => match message {
                     Some(message) => self.receive_all(message),
-                    None => return,
+                    None => return self.drop_all(),
                 },
                 Ok(()) = self.cluster.watched.changed() => {}
                 () = completed(next_batch) => {}
@@ -168,6 +168,13 @@ impl Worker {
         self.batches.extend(self.window.close().map(Batch::of_window).map(Arc::new));
         if !self.batches.is_empty() && self.repository.is_some() {
             self.try_flush().await;
+        }
+    }
+
+    fn drop_all(&mut self) {
+        self.receive_queued();
+        for target in std::mem::take(&mut self.targets).keys() {
+            self.drop_pending(target);
         }
     }
 

@@ -69,7 +69,10 @@ pub(crate) enum Work {
 
 impl Batch {
     pub(crate) fn of_window(closed: window::Batch<Author, TargetKey, Step>) -> Self {
-        let window::Batch { author, target, changes } = closed;
+        Self::of_changes(closed.target, closed.author, closed.changes)
+    }
+
+    pub(crate) fn of_changes(target: TargetKey, author: Author, changes: Vec<Step>) -> Self {
         let bytes = changes.iter().map(Step::bytes).sum();
         Self { target, author, work: Work::Changes(changes), basis: None, bytes }
     }
@@ -85,6 +88,21 @@ impl Batch {
             Work::Changes(steps) => steps.iter().map(|step| &step.id).collect(),
             Work::Resync(resync) => resync.existing(),
         }
+    }
+
+    /// The changes that it has from watches.
+    pub(crate) fn steps(&self) -> &[Step] {
+        if let Work::Changes(steps) = &self.work { steps } else { &[] }
+    }
+
+    /// The versions of objects in it, in order.
+    pub(crate) fn versions(&self) -> impl Iterator<Item = (&LiveId, &Arc<Value>)> {
+        let listed = if let Work::Resync(list) = &self.work { &list.objects[..] } else { &[] };
+        let changed = self.steps().iter().filter_map(|step| match &step.what {
+            What::Put(object) => Some((&step.id, object)),
+            What::Delete | What::Refuse(_) => None,
+        });
+        listed.iter().map(|(id, object)| (id, object)).chain(changed)
     }
 
     /// The number of changes, or of objects in a resync.

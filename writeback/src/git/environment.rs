@@ -15,7 +15,7 @@ const INHERITED: [&str; 7] = ["PATH", "TMPDIR", "HTTPS_PROXY", "https_proxy", "N
 pub(super) fn variables(home: &Path, repository: &Path) -> Vec<(OsString, OsString)> {
     let mut all: Vec<(OsString, OsString)> =
         INHERITED.iter().filter_map(|name| Some((OsString::from(name), env::var_os(name)?))).collect();
-    let own: [(&str, PathBuf); 13] = [
+    let own: [(&str, PathBuf); 15] = [
         ("HOME", home.to_owned()),
         ("GIT_DIR", repository.to_owned()),
         ("GIT_CONFIG_GLOBAL", home.join("config")),
@@ -25,6 +25,9 @@ pub(super) fn variables(home: &Path, repository: &Path) -> Vec<(OsString, OsStri
         ("GIT_OPTIONAL_LOCKS", "0".into()),
         ("GIT_LITERAL_PATHSPECS", "1".into()),
         ("GIT_NO_REPLACE_OBJECTS", "1".into()),
+        // Our copy must not change with the defaults of git.
+        ("GIT_DEFAULT_HASH", "sha1".into()),
+        ("GIT_DEFAULT_REF_FORMAT", "files".into()),
         ("GIT_SSH_VARIANT", "ssh".into()),
         ("SSH_ASKPASS_REQUIRE", "never".into()),
         // Failures are recognized by the English error messages of git.

@@ -6,7 +6,7 @@ use crate::spec::failure::Failure;
 
 /// Why a git command failed. The text contains no secrets, because the output of git is redacted.
 #[derive(Error, Clone, Debug, PartialEq, Eq)]
-#[error("{}{}", .failure.sentence(), if .detail.is_empty() { String::new() } else { format!(" ({detail})") })]
+#[error("{}{}", .failure.sentence_for(.detail), if .detail.is_empty() { String::new() } else { format!(" ({detail})") })]
 pub struct GitError {
     /// The category.
     pub failure: Failure,

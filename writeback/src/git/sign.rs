@@ -2,6 +2,10 @@
 
 use std::{collections::BTreeMap, ffi::OsString, fmt, fs, path::Path, time::Duration};
 
+use base64::Engine;
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
+use ring::digest::{SHA256, digest};
+
 use super::{GitError, Repository, call::Call, environment::variables, keys::Keys, user};
 use crate::spec::credentials::{CredentialsError, private_key};
 use crate::spec::failure::Failure;
@@ -31,11 +35,12 @@ impl SigningKey {
         Ok(private_key(data, Self::NAME)?.map(Self))
     }
 
-    /// Signs a sample, so that a key which cannot be used shows before the first commit.
-    pub(crate) async fn try_out(&self, directory: &Path) -> Result<(), GitError> {
+    /// Signs a sample, so that a key which cannot be used shows before the first commit. Returns the fingerprint of the key.
+    pub(crate) async fn try_out(&self, directory: &Path) -> Result<String, GitError> {
         fs::create_dir_all(directory).map_err(|error| GitError::io(&error))?;
         let keys = Keys::write(directory.join(format!("signing-{}", std::process::id())), None, &[])?;
-        self.signature(&keys, "sample").await.map(drop)
+        let signature = self.signature(&keys, "sample").await?;
+        fingerprint(&signature).ok_or_else(|| GitError::new(Failure::GitFailed, "its signature cannot be read"))
     }
 
     async fn signature(&self, keys: &Keys, text: &str) -> Result<String, GitError> {
@@ -58,6 +63,14 @@ impl SigningKey {
             )),
         }
     }
+}
+
+/// The fingerprint of the key that made a signature, as `ssh-keygen -l` prints it. The public key follows a version and its length.
+fn fingerprint(signature: &str) -> Option<String> {
+    let bytes = STANDARD.decode(signature.lines().filter(|line| !line.starts_with('-')).collect::<String>()).ok()?;
+    let (length, rest) = bytes.strip_prefix(b"SSHSIG")?.get(4..)?.split_first_chunk()?;
+    let public = rest.get(..usize::try_from(u32::from_be_bytes(*length)).ok()?)?;
+    Some(format!("SHA256:{}", STANDARD_NO_PAD.encode(digest(&SHA256, public))))
 }
 
 impl Repository {

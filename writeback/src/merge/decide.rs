@@ -111,6 +111,11 @@ impl Decider<'_> {
 
     /// Merges every version of an object, because only the versions tell who removed a field.
     fn object(&mut self, id: &LiveId, changes: &[(&LiveId, What)], is_listed: bool) {
+        // Whoever can decrypt the folder could otherwise push to it, and sign as the operator (F69).
+        if self.inputs.present.credentials.contains(id) {
+            self.out.after.clear_findings(id);
+            return self.out.notes.push(format!("{id} is never written, because it is the Secret of a GitProvider"));
+        }
         let mut document = self.documents.take(id);
         let mut step = None;
         self.note_healing(id, changes, document.as_ref());

@@ -9,7 +9,7 @@ use super::{
     hidden::{substituted_keys, variable_texts},
     key::{ABSENT, Key, UNKNOWN},
     record::{Field, Record},
-    shape::{Children, Shape, Step, display, interleave, is_blank, is_collection, is_label, is_replicas},
+    shape::{Children, Shape, Step, display, has_labels, interleave, is_blank, is_collection, is_replicas},
     unseen::{OfApplier, Unseen, new_texts, only_adds_keys, texts},
     writers::{Writer, Writers},
 };
@@ -152,7 +152,9 @@ impl Merge<'_> {
                 None => matches!(self.path.last(), Some(Step::Key(_))) && !self.writers.has_sent(&self.path),
             };
         let has_changed_alone = before.git == now.git && before.live != now.live && before.live != UNKNOWN;
-        let is_added_label = sides.git.is_none() && is_label(&self.path);
+        // What replaces a text of the document can be the value of a placeholder.
+        let is_added_label =
+            has_labels(&self.path) && texts(sides.git).iter().all(|own| texts(Some(wanted)).contains(own));
         (!is_behind && !was_stated && !is_default).then(|| Unseen {
             path: self.path.clone(),
             texts: if is_added_label { Vec::new() } else { new_texts(sides.git, wanted) },

@@ -25,6 +25,8 @@ pub(crate) struct Present {
     /// The commit window.
     pub(crate) window: Duration,
     listed: HashSet<Streamed>,
+    /// The Secrets of all providers.
+    pub(crate) credentials: Arc<HashSet<LiveId>>,
     /// Objects in the version of their documents, if that is not the watched one.
     pub(crate) converted: HashMap<LiveId, Arc<Value>>,
     /// Kind and name of what autoscalers scale in each namespace, or `None` if the operator may not list them.

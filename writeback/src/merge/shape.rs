@@ -34,9 +34,12 @@ pub(super) fn is_replicas(path: &[Step]) -> bool {
     matches!(path, [Step::Key(spec), Step::Key(replicas)] if spec == "spec" && replicas == "replicas")
 }
 
-/// Whether this is a label of the object, or of a template in it.
-pub(super) fn is_label(path: &[Step]) -> bool {
+/// Whether a field is a label, or chooses nodes by their labels and taints. Such values are common words, and no secrets.
+pub(super) fn has_labels(path: &[Step]) -> bool {
+    let places_pods =
+        |step: &Step| matches!(step, Step::Key(key) if ["nodeSelector", "tolerations", "affinity"].contains(&&**key));
     matches!(path, [.., Step::Key(metadata), Step::Key(labels), _] if metadata == "metadata" && labels == "labels")
+        || path.iter().any(places_pods)
 }
 
 /// Whether a value is absent, `null`, `[]` or `{}`.

@@ -47,6 +47,8 @@ struct Cached {
     uid: Option<String>,
     generation: Option<i64>,
     remote: Result<BranchRemote, Fault>,
+    /// Of its signing key.
+    fingerprint: Option<String>,
     until: Instant,
 }
 
@@ -73,7 +75,7 @@ impl Remotes {
             }
         });
         for (provider, data) in read.buffer_unordered(MAX_CONCURRENT_READS).collect::<Vec<_>>().await {
-            let remote = match data {
+            let usable = match data {
                 Ok(data) => self.usable(&provider, data.as_ref(), config).await,
                 Err(ReadError::Missing(fault)) => Err(fault),
                 // Keep the cached Secret if the API server cannot be reached.
@@ -84,30 +86,40 @@ impl Remotes {
                 }
             };
             let (uid, generation) = (provider.uid(), provider.metadata.generation);
-            self.0.insert(name(&provider), Cached { uid, generation, remote, until: now + TTL });
+            let fingerprint = usable.as_ref().ok().and_then(|(_, fingerprint)| fingerprint.clone());
+            let remote = usable.map(|(remote, _)| remote);
+            self.0.insert(name(&provider), Cached { uid, generation, remote, fingerprint, until: now + TTL });
         }
     }
 
-    /// The access data, unless it has a key that cannot sign. Each key is tried once.
+    /// The access data and the fingerprint of its key, unless that cannot sign. Each key is tried once.
     async fn usable(
         &self,
         provider: &Arc<GitProvider>,
         data: Option<&BTreeMap<String, Vec<u8>>>,
         config: &Config,
-    ) -> Result<BranchRemote, Fault> {
+    ) -> Result<(BranchRemote, Option<String>), Fault> {
         let remote = remote(provider, data, config.writeback.allow_local)?;
-        let tried = self.of(&name(provider), None).and_then(|before| before.signing_key);
-        if let Some(key) = remote.signing_key.as_ref().filter(|key| Some(*key) != tried.as_ref()) {
-            key.try_out(&config.writeback.directory).await.map_err(|error| {
-                let why = if error.failure == Failure::ProgramMissing {
-                    format!("a program is missing: {}", error.detail)
-                } else {
-                    error.detail
-                };
-                invalid(provider, format!("its key {} cannot sign commits: {why}", SigningKey::NAME))
-            })?;
+        let Some(key) = &remote.signing_key else { return Ok((remote, None)) };
+        let is_same = |before: &&Cached| before.remote.as_ref().is_ok_and(|it| it.signing_key.as_ref() == Some(key));
+        if let Some(before) = self.0.get(&name(provider)).filter(is_same) {
+            return Ok((remote, before.fingerprint.clone()));
         }
-        Ok(remote)
+        let fingerprint = key.try_out(&config.writeback.directory).await.map_err(|error| {
+            let why = if error.failure == Failure::ProgramMissing {
+                format!("a program is missing: {}", error.detail)
+            } else {
+                error.detail
+            };
+            invalid(provider, format!("its key {} cannot sign commits: {why}", SigningKey::NAME))
+        })?;
+        Ok((remote, Some(fingerprint)))
+    }
+
+    /// Whether the Secret of a provider has a signing key, and its fingerprint. `None` if the Secret has not been read yet.
+    #[allow(clippy::option_option, reason = "unknown, absent and present are three answers")]
+    pub(super) fn fingerprint(&self, provider: &Name) -> Option<Option<&str>> {
+        self.0.get(provider).map(|cached| cached.fingerprint.as_deref())
     }
 
     /// The providers whose Secret is missing or invalid.

@@ -77,6 +77,7 @@ impl Reconciler {
         let due = self.readers.due(used, tokio::time::Instant::now());
         self.ask(due);
         self.publish_watched(&evaluation);
+        self.publish_credentials(&seen.providers);
         self.update_workers(&seen, &evaluation);
         self.write_statuses(&seen, &scope, &evaluation).await;
         self.delete_unused_states(&seen.targets).await;
@@ -161,7 +162,7 @@ impl Reconciler {
             }
         }
         let targets: HashMap<TargetKey, &Arc<GitTarget>> =
-            seen.targets.iter().map(|target| (key_of(target), target)).collect();
+            having(Verdict::InScope, scope, &seen.targets).map(|target| (key_of(target), target)).collect();
         for (key, notice) in self.parts.reports.take_notices() {
             if let Some(target) = targets.get(&key) {
                 let about = kube::Resource::object_ref(&***target, &());
@@ -176,7 +177,10 @@ impl Reconciler {
             let name = Name { namespace: object.namespace().unwrap_or_default(), name: object.name_any() };
             let Some(judged) = evaluation.providers.get(&name) else { continue };
             let reachable = self.reachable(&key(&name));
-            let conditions = status::provider(&judged.faults, judged.targets, reachable.as_ref());
+            let mut conditions = status::provider(&judged.faults, judged.targets, reachable.as_ref());
+            if let Some(fingerprint) = self.remotes.fingerprint(&name) {
+                status::say_whether_it_signs(&mut conditions, fingerprint);
+            }
             let before = json!(object.status);
             drafts.push(Draft::of(&**object, before, conditions, json!({ "targets": judged.targets })));
         }

@@ -3,7 +3,8 @@
 use std::{collections::HashSet, sync::Arc};
 
 use kube::ResourceExt;
-use nsclass_shared::api::GitTarget;
+use nsclass_manifests::identity::LiveId;
+use nsclass_shared::api::{GitProvider, GitTarget};
 
 use super::Reconciler;
 use crate::{
@@ -21,6 +22,15 @@ impl Reconciler {
             (key, Arc::new(target.streams.keys().map(Streamed::of).collect()))
         });
         self.parts.workers.set_watched(watched.collect());
+    }
+
+    /// Publishes the Secrets that providers name, valid or not.
+    pub(super) fn publish_credentials(&self, providers: &[Arc<GitProvider>]) {
+        let secret = |provider: &Arc<GitProvider>| {
+            let (namespace, name) = (provider.namespace()?.into(), provider.spec.secret_ref.as_ref()?.name.as_str());
+            Some(LiveId { group: "".into(), resource: "secrets".into(), namespace: Some(namespace), name: name.into() })
+        };
+        self.parts.workers.set_credentials(providers.iter().filter_map(secret).collect());
     }
 
     /// Deletes the states without a target, at the start and after a target was deleted.

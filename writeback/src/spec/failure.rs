@@ -38,9 +38,17 @@ vocabulary! {
     }
 }
 
+/// What git says about a repository with SHA-256 names, when it fetches and when it pushes.
+const OF_OTHER_HASH: [&str; 2] = ["mismatched algorithms", "does not support this repository's hash algorithm"];
+/// What Gitea, GitHub, GitLab and others say about a commit without a signature that they trust.
+const OF_SIGNATURES: [&str; 5] =
+    ["unverified commit", "verified signature", "must be signed", "not signed", "unsigned commit"];
+
 /// Parts of git's error messages in lower case. The first match counts.
 const PHRASES: &[(&str, Failure)] = &[
     ("no space left on device", Failure::DiskFull),
+    (OF_OTHER_HASH[0], Failure::GitFailed),
+    (OF_OTHER_HASH[1], Failure::GitFailed),
     ("disk quota exceeded", Failure::DiskFull),
     ("host key verification failed", Failure::HostKeyMismatch),
     ("remote host identification has changed", Failure::HostKeyMismatch),
@@ -105,6 +113,21 @@ impl Failure {
     pub fn of(message: &str) -> Self {
         let message = message.to_lowercase();
         PHRASES.iter().find(|(phrase, _)| message.contains(phrase)).map_or(Self::GitFailed, |(_, failure)| *failure)
+    }
+
+    /// [`Self::sentence`], or a more exact one for this message of git.
+    pub(crate) fn sentence_for(self, message: &str) -> &'static str {
+        let says = |phrases: &[&str]| phrases.iter().any(|phrase| message.to_lowercase().contains(phrase));
+        match self {
+            Self::PushRefused if says(&OF_SIGNATURES) => {
+                "the server requires a signature that it trusts; add signing.key to the Secret, register its public key for an account, \
+                 and set spec.commit.email to the address of that account"
+            }
+            Self::GitFailed if says(&OF_OTHER_HASH) => {
+                "the repository has SHA-256 names, which the operator does not support; use a repository with SHA-1 names"
+            }
+            _ => self.sentence(),
+        }
     }
 
     /// A message that says what is wrong and how to fix it.
@@ -244,6 +267,18 @@ mod tests {
             ("something new", Failure::GitFailed),
         ] {
             assert_eq!(Failure::of(message), failure, "{message}");
+        }
+    }
+
+    #[test]
+    fn f69_only_a_refusal_about_signatures_asks_for_a_key() {
+        for (message, asks) in [
+            ("remote: Gitea: branch live is protected from unverified commit 1234", true),
+            ("remote: - Commits must have verified signatures.", true),
+            ("remote: GitLab: Commit must be signed with a GPG key", true),
+            ("remote: branch redesigned needs a Signed-off-by line", false),
+        ] {
+            assert_eq!(Failure::PushRefused.sentence_for(message).contains("signing.key"), asks, "{message}");
         }
     }
 

@@ -6,6 +6,7 @@ mod rule;
 mod target;
 
 pub use provider::provider;
+pub(crate) use provider::say_whether_it_signs;
 pub use rule::{Progress, RuleCounts, rule};
 pub use target::{TargetFacts, target};
 

@@ -20,16 +20,17 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
     }
 }
 
-/// The only entry that pins the old image, changed to the new one.
+/// The only entry that gives the old image, changed to the new one.
 fn changed_entry(parts: &Parts<'_>, one: &Wanted<'_>, field: &Difference) -> Option<(usize, usize, Value)> {
     let [name, tag, digest] = split(field.path.find(&one.rendered.value)?.as_str()?);
     let [new_name, new_tag, new_digest] = split(field.value()?.as_str()?);
     let mut pinning = parts.entries("images").into_iter().filter(|(_, _, entry)| {
         let text = |key: &str| entry[key].as_str();
-        text("newName").or(text("name")) == name && (text("newTag"), text("digest")) == (tag, digest)
+        let pin = (text("newTag"), text("digest"));
+        text("newName").or(text("name")) == name && (pin == (tag, digest) || pin == (None, None))
     });
     let (at, index, entry) = pinning.next()?;
-    if pinning.next().is_some() || tag.or(digest).is_none() || field.path.names().last() != Some(&"image") {
+    if pinning.next().is_some() || field.path.names().last() != Some(&"image") {
         return None;
     }
     let mut entry = entry.as_object()?.clone();

@@ -5,7 +5,7 @@ use super::difference::Difference;
 use super::parts::Parts;
 use super::patch::{self, Form};
 use super::wanted::Wanted;
-use super::{Changes, generator, images, in_place, markers, remove, write};
+use super::{Changes, generator, images, in_place, markers, reach, remove, write};
 use crate::overlay::Overlay;
 use crate::plan::{Policy, Refusal};
 
@@ -70,6 +70,7 @@ pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> 
         }
         compare::rendered(overlay, &files)
             .and_then(|after| compare::verify(overlay, &after, &files, &expected).map(|()| after))
+            .and_then(|after| reach::verify(overlay, &after, &files).map(|()| after))
             .map_err(|what| Refusal::Overlay { object: object.clone(), what })
             .inspect_err(|refusal| failed.push((files, refusal.clone())))
     };

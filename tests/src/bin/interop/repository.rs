@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::ByteString;
+use nsclass_testkit::git_server::KeyPair;
 use nsclass_testkit::{Gitea, eventually};
 use serde_json::{Value, json};
 
@@ -12,12 +13,13 @@ pub struct Repository(Gitea);
 
 impl Repository {
     /// Starts Gitea, and creates a repository with a protected `main`.
-    pub async fn create(signer: &str) -> Result<Self> {
-        let gitea = Gitea::start(signer).await?;
+    pub async fn create(signer: &KeyPair) -> Result<Self> {
+        let gitea = Gitea::start().await?;
         let robot = json!({
             "username": ROBOT, "password": Gitea::PASSWORD, "email": "robot@example.com", "must_change_password": false,
         });
         gitea.request("POST", "admin/users", &robot).await?;
+        gitea.add_verified_key(ROBOT, signer).await?;
         gitea.request("POST", "user/repos", &json!({ "name": "apps", "private": true, "auto_init": true })).await?;
         let repository = Self(gitea);
         repository.send("PUT", &format!("collaborators/{ROBOT}"), json!({ "permission": "write" })).await?;

@@ -33,8 +33,7 @@ impl Stage {
         let screen = Screen::default();
         screen.title("Namespace Class with Gitea and Flux. Each line with a ✓ was checked.");
         let key = KeyPair::new("")?;
-        let (repository, cp) =
-            tokio::try_join!(Repository::create(&key.public), ControlPlane::start(Options::default()))?;
+        let (repository, cp) = tokio::try_join!(Repository::create(&key), ControlPlane::start(Options::default()))?;
         let (flux, copies) = (Flux::start(&cp).await?, ScratchDir::new("nsclass-interop-")?);
         let writeback = json!({ "enabled": true, "allowLocal": true, "directory": copies.path(), "pollSeconds": 5 });
         let permit = ["kustomize.toolkit.fluxcd.io/*/Kustomization", "*/ServiceAccount"]

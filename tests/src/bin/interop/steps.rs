@@ -91,7 +91,7 @@ async fn wait_for_a_class(stage: &Stage) -> Result<()> {
 async fn protected_branch(stage: &Stage) -> Result<()> {
     stage.screen.step("A protected branch", "Only the reviewer may push to main.");
     let provider = json!({
-        "url": stage.repository.url(), "secretRef": { "name": "git" }, "commit": { "window": "1s" },
+        "url": stage.repository.url(), "secretRef": { "name": "git" }, "commit": { "window": "1s", "email": "robot@example.com" },
         "branches": ["main", "live"], "baseBranches": ["main"],
     });
     stage.apply("GitProvider", "origin", provider).await?;
@@ -146,6 +146,8 @@ async fn signed_commits(stage: &Stage) -> Result<()> {
     edit(stage, "size", "huge").await?;
     let refused = async || stage.ready_says("GitTarget", "live", "reason", "PushRefused").await;
     stage.check("without a key, the target reports PushRefused", refused).await?;
+    let asks = async || stage.ready_says("GitTarget", "live", "message", "add signing.key").await;
+    stage.check("its remedy is a key", asks).await?;
     stage.patch("Secret", "git", json!({ "stringData": { "signing.key": stage.key.private } })).await?;
     proposes(stage, "with the key, the branch gets the change", &web("v2", "warn", "huge")).await
 }

@@ -188,6 +188,7 @@ async fn f39_a_refusal_ends_with_its_rule() -> Result<()> {
     let stage = Stage::open("f39-ends").await?;
     let _operator = stage.operator().await?;
     stage.wire().await?;
+    stage.put_secret().await?;
     stage.rule("pay", "secrets", &["secrets"], json!({ "name": "apps" })).await?;
     stage.until("GitTarget", "pay", "apps", "Ready", "False", "ObjectsRefused").await?;
     stage.of::<WatchRule>("pay").delete("secrets", &DeleteParams::default()).await?;

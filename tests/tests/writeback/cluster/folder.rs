@@ -131,13 +131,15 @@ async fn f39_a_secret_is_not_written_and_counted() -> Result<()> {
     stage.provider("pay", json!({})).await?;
     stage.target("pay", "apps", json!({})).await?;
     stage.rule("pay", "both", &["configmaps", "secrets"], json!({ "name": "apps" })).await?;
-    stage.until("WatchRule", "pay", "both", "Ready", "True", "Streaming").await?;
+    stage.has_event("Note", "git is never written, because it is the Secret of a GitProvider").await?;
+    ensure!(stage.ready().await?["refused"] == 0);
+    stage.put_secret().await?;
     stage.put("pay", "one", "debug").await?;
     stage.file_says("apps/settings.yaml", "level: debug").await?;
     eventually("the Secret is counted as refused", async || {
         let targets: kube::Api<GitTarget> = stage.of("pay");
         let status = targets.get("apps").await?.status.unwrap_or_default();
-        ensure!(status.refused >= 1, "{status:?}");
+        ensure!(status.refused == 1, "{status:?}");
         Ok(())
     })
     .await?;

@@ -20,7 +20,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: { name: admins, namespace: pay }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin }
-subjects: [{ kind: User, name: jane }]
+subjects: [{ kind: Group, name: pay-devs }]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -50,6 +50,9 @@ spec:
 #[tokio::test]
 async fn the_page_about_write_back_works_as_printed() -> Result<()> {
     let stage = Stage::open("guide").await?;
+    let person = stage.origin.person("admin")?;
+    person.write("clusters/prod/kustomization.yaml", "resources: []\n")?;
+    person.push("Add a folder")?;
     let _operator = stage.operator().await?;
     let files = ServingFiles::new()?;
     let webhook = Webhook::start(stage.cp, &files, "writeback: { enabled: true, allowLocal: true }").await?;
@@ -64,7 +67,7 @@ async fn the_page_about_write_back_works_as_printed() -> Result<()> {
 
     let rules: Api<WatchRule> = Api::namespaced(stage.cp.admin(), "pay");
     let mut rule: WatchRule = serde_json::from_value(rule.clone())?;
-    rule.spec.author.user = "stranger".to_owned();
+    rule.spec.author.groups.clear();
     let dry = kube::api::PostParams { dry_run: true, ..Default::default() };
     // This author may read nothing, so this shows that the webhook is called.
     until_rule_denies("may not get", async || rules.create(&dry, &rule).await).await?;
@@ -73,7 +76,11 @@ async fn the_page_about_write_back_works_as_printed() -> Result<()> {
         if object["kind"] == "GitProvider" {
             object["spec"]["url"] = json!(stage.server.url());
         }
-        let user = if object["kind"] == "ClusterRole" { stage.cp.admin() } else { stage.cp.impersonate("jane", &[]) };
+        let user = if object["kind"] == "ClusterRole" {
+            stage.cp.admin()
+        } else {
+            stage.cp.impersonate("jane", &["pay-devs"])
+        };
         eventually("the manifest is accepted", async || apply_yaml(&user, &object.to_string()).await).await?;
     }
     eventually("the rule is ready with two kinds", async || {
@@ -84,12 +91,7 @@ async fn the_page_about_write_back_works_as_printed() -> Result<()> {
     })
     .await?;
     stage.file_says("clusters/prod/pay/apps/deployments/web.yaml", "image: web").await?;
-    eventually("the ConfigMap is written", async || {
-        let files = stage.origin.files()?;
-        ensure!(files.keys().any(|path| path.ends_with("/configmaps/web.yaml")), "{:?}", files.keys());
-        Ok(())
-    })
-    .await
+    stage.file_says("clusters/prod/kustomization.yaml", "configmaps/web.yaml").await.map(drop)
 }
 
 /// Creates the namespace `pay` with its objects, and registers the webhook for it.

@@ -107,6 +107,19 @@ async fn f61_an_edit_that_an_applier_undoes_before_its_commit_gets_a_warning() -
 }
 
 #[tokio::test]
+async fn f61_queued_changes_that_a_deleted_secret_drops_are_named_in_a_warning() -> Result<()> {
+    let stage = Stage::open("f61-dropped").await?;
+    let _operator = stage.operator().await?;
+    stage.wire().await?;
+    stage.ready().await?;
+    stage.server.fault(Fault::Broken);
+    stage.put("pay", "one", "queued").await?;
+    stage.until("GitTarget", "pay", "apps", "Ready", "False", "").await?;
+    stage.of::<k8s_openapi::api::core::v1::Secret>("pay").delete("git", &kube::api::DeleteParams::default()).await?;
+    stage.has_event("QueueDropped", "/one are dropped").await
+}
+
+#[tokio::test]
 async fn f61_a_refused_push_is_still_owed_after_a_commit_and_a_restart() -> Result<()> {
     use std::os::unix::fs::PermissionsExt;
     let stage = Stage::open("f61-refused").await?;

@@ -64,6 +64,9 @@ async fn f69_every_commit_is_signed_also_a_merge_and_after_a_lost_race() -> Resu
     for commit in ours.lines() {
         stage.origin.git(["verify-commit", commit])?;
     }
+    let fingerprint = stage.origin.git(["log", "-1", "--format=%GF", ours.lines().next().context("no commit")?])?;
+    let status = stage.status("GitProvider", "pay", "origin").await?.to_string();
+    says(&status, &["signed with the key SHA256:", fingerprint.trim()])?;
     let shown = format!("{history}{}{}", operator.log()?, stage.ready().await?);
     ensure!(key.private.lines().all(|line| line.len() < 20 || !shown.contains(line)), "the key is shown");
     Ok(())
@@ -75,6 +78,7 @@ async fn f69_a_key_that_cannot_be_used_stops_the_provider_and_nothing_is_pushed(
     let _operator = stage.operator_with_programs(std::slice::from_ref(&key.programs)).await?;
     stage.wire().await?;
     stage.ready().await?;
+    says(&stage.status("GitProvider", "pay", "origin").await?.to_string(), &["commits are not signed"])?;
     let commits = stage.commits()?;
     let is_refused = async |words: &str| {
         eventually(words, async || {

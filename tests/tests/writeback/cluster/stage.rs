@@ -156,6 +156,29 @@ impl Stage {
         self.make::<GitProvider>(short, "origin", spec).await
     }
 
+    /// A Secret that belongs to no provider.
+    pub(crate) async fn put_secret(&self) -> Result<()> {
+        let metadata = json!({ "name": "db", "namespace": self.name("pay") });
+        let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": { "a": "opens-sesame" } });
+        self.cp.apply_yaml(&secret.to_string()).await.map(drop)
+    }
+
+    /// Waits for an event in the namespace `pay`.
+    pub(crate) async fn has_event(&self, reason: &str, words: &str) -> Result<()> {
+        eventually(words, async || {
+            let events = self
+                .of::<k8s_openapi::api::core::v1::Event>("pay")
+                .list(&kube::api::ListParams::default())
+                .await?
+                .items;
+            let mut messages =
+                events.iter().filter(|it| it.reason.as_deref() == Some(reason)).flat_map(|it| &it.message);
+            ensure!(messages.any(|message| message.contains(words)), "{events:?}");
+            Ok(())
+        })
+        .await
+    }
+
     /// A target with the name of its folder.
     pub(crate) async fn target(&self, short: &str, path: &str, more: Value) -> Result<()> {
         let mut spec = json!({ "providerRef": { "name": "origin" }, "branch": "main", "path": path });

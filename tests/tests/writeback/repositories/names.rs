@@ -59,3 +59,31 @@ async fn bad20_an_object_whose_name_git_refuses_is_not_written() -> Result<()> {
     origin.person("jane")?.read("README.md")?;
     stage.stop().await
 }
+
+#[tokio::test]
+async fn f56_a_repository_with_sha256_names_is_refused_with_that_cause() -> Result<()> {
+    let origin = Origin::empty()?;
+    std::fs::remove_dir_all(origin.path())?;
+    let mut init = std::process::Command::new("git");
+    ensure!(
+        init.args(["init", "-q", "--bare", "-b", "main", "--object-format=sha256"])
+            .arg(origin.path())
+            .status()?
+            .success()
+    );
+    let tree = origin.git(["hash-object", "-w", "-t", "tree", "/dev/null"])?;
+    let commit = origin.git([
+        "-c",
+        "user.name=a",
+        "-c",
+        "user.email=a@example.com",
+        "commit-tree",
+        "-m",
+        "Begin",
+        tree.trim(),
+    ])?;
+    origin.git(["update-ref", "refs/heads/main", commit.trim()])?;
+    let stage = Stage::start(local(&origin)?, &Live::with(&[("one", "info")]), Wanted::default()).await?;
+    stage.report("the cause is named", |report| report.synced.message.contains("has SHA-256 names")).await?;
+    stage.stop().await
+}

@@ -84,3 +84,43 @@ async fn f76_a_live_change_reaches_the_overlay_and_no_other_one() -> Result<()> 
     ensure!(log.len() == 3 && log[0].subject.contains("web"), "{log:?}");
     stage.stop().await
 }
+
+#[tokio::test]
+async fn f73_objects_that_share_an_image_are_written_once_they_agree() -> Result<()> {
+    let kustomize = tokio::task::spawn_blocking(|| assets::find(&KUSTOMIZE)).await??.join("kustomize");
+    let object = |kind: &str, tag: &str| {
+        let pod = json!({ "spec": { "containers": [{ "name": "app", "image": format!("shop:{tag}") }] } });
+        json!({ "apiVersion": "apps/v1", "kind": kind, "metadata": { "name": "a", "namespace": "team-a" }, "spec": { "template": pod } })
+    };
+    let kinds = [("Deployment", "deployments"), ("DaemonSet", "daemonsets")];
+    let base = kinds.map(|(kind, _)| object(kind, "base").to_string()).join("\n---\n");
+    let origin = Origin::with(&[
+        ("base/kustomization.yaml", "resources: [all.yaml]\n"),
+        ("base/all.yaml", &base),
+        ("prod/kustomization.yaml", "resources: [../base]\nimages:\n- name: shop\n  newTag: v1\n"),
+    ])?;
+    let (server, live) = (Https::start(&origin).await?, Live::with(&[]));
+    let put = |(kind, resource): (&str, &str), tag: &str| {
+        let id = LiveId {
+            group: "apps".into(),
+            resource: resource.into(),
+            namespace: Some("team-a".into()),
+            name: "a".into(),
+        };
+        nsclass_writeback::change::Message::Change(live.put(id, object(kind, tag)))
+    };
+    let wanted = Wanted { path: "prod", overlays: true, kustomize, ..Wanted::default() };
+    let stage = Stage::start(https(&server)?, &live, wanted).await?;
+    stage.report("valid", |report| report.repository_valid.status == Some(true)).await?;
+    for kind in kinds {
+        stage.worker.send(put(kind, "v1")).await?;
+    }
+    stage.taken().await?;
+    stage.worker.send(put(kinds[0], "v2")).await?;
+    stage.report("the first is refused", |report| report.refused.count == 1).await?;
+    stage.worker.send(put(kinds[1], "v2")).await?;
+    stage.report("both are written", |report| report.refused.count == 0 && report.last_push.is_some()).await?;
+    let files = origin.files()?;
+    ensure!(files.len() == 3 && files["prod/kustomization.yaml"].ends_with("newTag: v2\n"), "{files:?}");
+    stage.stop().await
+}

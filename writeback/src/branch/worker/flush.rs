@@ -111,6 +111,7 @@ impl Worker {
         self.assign_authors(false);
         let mut all = BTreeMap::new();
         for (key, mut present) in self.queued() {
+            present.credentials = self.cluster.credentials.borrow().clone();
             if let (Some(client), Some(entry)) = (&self.cluster.client, self.targets.get(&key))
                 && let Err(error) = surroundings::ask(client, entry, &mut present).await
             {
@@ -201,6 +202,14 @@ impl Worker {
             let commit = commit.and_then(|at| made.as_ref()?.get(at));
             self.finish_batch(&batch, prepared, &overwritten, commit.map(String::as_str));
         }
+        // They come first, because queued changes of the same objects are newer.
+        let author = self.default_author();
+        for (key, entry) in &mut self.targets {
+            let steps = entry.shared_images.take_due();
+            if !steps.is_empty() {
+                self.batches.push_front(Arc::new(Batch::of_changes(key.clone(), author.clone(), steps)));
+            }
+        }
         for (key, folder) in folders {
             self.relist(&key, folder).await?;
         }
@@ -227,6 +236,7 @@ impl Worker {
                 entry.refused.insert(id, refused);
             }
         }
+        entry.shared_images.note(batch, &entry.refused);
         if let Some(commit) = commit {
             tracing::info!(git_target = %key, commit, author = %batch.author, objects = prepared.written.len(), "pushed");
             entry.last_push = Some((commit.to_owned(), Timestamp::now()));

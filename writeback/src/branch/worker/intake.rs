@@ -1,7 +1,11 @@
 //! Receives messages, finds the authors of changes, and groups the changes into batches.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
+use nsclass_shared::text::first_few;
 use tokio::time::Instant;
 
 use super::Worker;
@@ -13,6 +17,7 @@ use crate::{
         batch::{Author, Batch, Step, Work},
     },
     merge::Options,
+    report::Notice,
 };
 
 /// How many messages are received before the worker continues with other work.
@@ -132,7 +137,7 @@ impl Worker {
     }
 
     /// The author if no audit event can name one.
-    fn default_author(&self) -> Author {
+    pub(super) fn default_author(&self) -> Author {
         if self.settings.audit.is_some() { Author::Unknown } else { Author::Operator }
     }
 
@@ -164,8 +169,23 @@ impl Worker {
         }
     }
 
-    /// Drops all pending changes of a target.
-    fn drop_pending(&mut self, target: &TargetKey) {
+    /// Drops all pending changes of a target, and says so. The next list finds only those that are still live.
+    pub(super) fn drop_pending(&mut self, target: &TargetKey) {
+        let batched = self.batches.iter().filter(|batch| batch.target == *target).flat_map(|batch| batch.steps());
+        let in_window = self.window.changes().iter().filter(|_| self.window.target() == Some(target));
+        let waiting = self.waiting.iter().filter_map(|waiting| match waiting {
+            Waiting::Change(change, _) if change.target == *target => Some(&change.id),
+            _ => None,
+        });
+        let objects: BTreeSet<_> = batched.chain(in_window).map(|step| &step.id).chain(waiting).collect();
+        if !objects.is_empty() {
+            let message = format!(
+                "the queued changes of {} are dropped. What is still live when the target continues is written, so make an edit again \
+                 if an applier has undone it",
+                first_few(objects, ", ")
+            );
+            self.settings.reports.notice(target, Notice { is_warning: true, reason: "QueueDropped", message });
+        }
         self.batches.retain(|batch| batch.target != *target);
         self.waiting.retain(|waiting| match waiting {
             Waiting::Change(change, _) => change.target != *target,

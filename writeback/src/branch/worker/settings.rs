@@ -1,11 +1,11 @@
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashSet},
     path::PathBuf,
     sync::Arc,
     time::Duration,
 };
 
-use nsclass_manifests::{kinds::KindTable, limits::Limits, overlay::Kustomize};
+use nsclass_manifests::{identity::LiveId, kinds::KindTable, limits::Limits, overlay::Kustomize};
 use nsclass_shared::runtime::ScopedClient;
 use tokio::sync::watch;
 
@@ -59,4 +59,6 @@ pub(crate) struct Cluster {
     pub(crate) store: Option<Arc<Store>>,
     pub(crate) client: Option<ScopedClient>,
     pub(crate) watched: watch::Receiver<Arc<Watched>>,
+    /// The Secrets of all providers.
+    pub(crate) credentials: watch::Receiver<Arc<HashSet<LiveId>>>,
 }

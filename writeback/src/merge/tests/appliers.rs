@@ -196,6 +196,31 @@ fn f63_an_added_label_is_not_written_and_hides_its_value_nowhere_else() {
 }
 
 #[test]
+fn f63_what_is_added_to_the_placement_of_pods_hides_its_value_nowhere_else() {
+    for (field, stated, applied, is_free) in [
+        ("nodeSelector", json!({"os": "linux"}), json!({"os": "linux", "pool": "production"}), true),
+        ("nodeSelector", json!({"pool": "changeme"}), json!({"pool": "production"}), false),
+        ("tolerations", json!([{"value": "spot"}]), json!([{"value": "spot"}, {"value": "production"}]), true),
+        ("affinity", json!({"a": "b"}), json!({"a": "b", "c": {"values": ["production"]}}), true),
+        ("other", json!({"os": "linux"}), json!({"os": "linux", "pool": "production"}), false),
+    ] {
+        let workload = |placement: &Value, mode: &str| object("Deployment", &json!({field: placement, "mode": mode}));
+        let mut world = World::new(&[workload(&stated, "test")]);
+        let keys: Value =
+            applied.as_object().into_iter().flatten().map(|(key, _)| (format!("f:{key}"), json!({}))).collect();
+        let added = manager(FLUX, 1, &json!({"f:spec": {format!("f:{field}"): keys}}));
+        for (mode, by) in [("test", FLUX), ("production", "kubectl")] {
+            world.put(&owned(
+                workload(&applied, mode),
+                &[added.clone(), manager(by, 1, &json!({"f:spec": {"f:mode": {}}}))],
+            ));
+        }
+        let expected = workload(&stated, if is_free { "production" } else { "test" });
+        assert_eq!(world.git.values().collect::<Vec<_>>(), [&expected], "{field}: {stated}");
+    }
+}
+
+#[test]
 fn f63_only_the_replicas_are_free_again_when_applier_and_document_agree() {
     for (field, applied, expected) in
         [("replicas", [2, 3, 2], 4), ("replicas", [2, 3, 3], 2), ("minReadySeconds", [2, 3, 2], 2)]

@@ -32,3 +32,15 @@ pub fn provider(faults: &[Fault], targets: usize, reachable: Option<&Assessment>
     conditions.extend(overall.conditions());
     conditions
 }
+
+/// Adds to the conditions of a valid provider with which key it signs, if any.
+pub(crate) fn say_whether_it_signs(all: &mut Conditions, fingerprint: Option<&str>) {
+    let words = match fingerprint {
+        Some(fingerprint) => format!("; commits are signed with the key {fingerprint}"),
+        None => "; commits are not signed, because no Secret gives it a signing.key".to_owned(),
+    };
+    let is_good = |kind: &str, it: &Assessment| {
+        [conditions::VALIDATED, conditions::READY].contains(&kind) && it.status == Some(true)
+    };
+    all.iter_mut().filter(|(kind, it)| is_good(kind, it)).for_each(|(_, it)| it.message.push_str(&words));
+}

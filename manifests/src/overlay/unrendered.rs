@@ -1,0 +1,100 @@
+//! Leaves out the patches for objects that kustomize may not load (folders.md F71). It fails if a patch without a target finds no object.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use super::{Application, Files, Overlay};
+use crate::kustomization::FILE_NAMES;
+use crate::path::FolderPath;
+use crate::yaml::{self, Reader};
+
+const LISTS: [&str; 2] = ["patches", "patchesStrategicMerge"];
+/// With one of these in a file, an object can get any name.
+const RENAMING: [&str; 4] = ["/metadata/name", "allowNameChange", "allowKindChange", "replacements"];
+
+impl Overlay {
+    /// The kustomizations of an application that have such patches, without them.
+    pub(super) fn without_patches_of_unrendered(&self, application: &Application) -> Files {
+        let texts = || application.files.iter().filter_map(|file| self.text(file));
+        if application.hidden.is_empty() || texts().any(|text| RENAMING.iter().any(|word| text.contains(word))) {
+            return Files::new();
+        }
+        let files = application.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
+        let all: Vec<_> =
+            files.filter_map(|file| Some((file, self.documents(file).into_iter().find(Value::is_object)?))).collect();
+        let local = Local::of(self, &all);
+        let mut changed = Files::new();
+        for (file, old) in &all {
+            let mut new = old.clone();
+            for list in LISTS {
+                if let Some(entries) = new.get_mut(list).and_then(Value::as_array_mut) {
+                    entries.retain_mut(|entry| self.keep_local_patches(file, entry, &local));
+                }
+            }
+            changed.extend((new != *old).then(|| ((*file).clone(), new.to_string().into_bytes().into())));
+        }
+        changed
+    }
+
+    /// Returns whether the entry still has a patch.
+    fn keep_local_patches(&self, kustomization: &FolderPath, entry: &mut Value, local: &Local) -> bool {
+        let named = entry.get("path").or(entry.get("patch")).unwrap_or(entry).as_str();
+        let Some(named) = named.filter(|_| entry.get("target").is_none()) else { return true };
+        let text =
+            kustomization.parent().join(named).ok().and_then(|file| self.text(&file)).unwrap_or(named).to_owned();
+        // The text of the others stays as it is, because YAML can be read in several ways.
+        let Ok(file) = yaml::parse(text.as_bytes()) else { return true };
+        let documents = file.documents.iter().filter(|document| !document.is_empty());
+        let (kept, foreign): (Vec<_>, Vec<_>) = documents
+            .partition(|document| document.to_value(Reader::Kustomize).map_or(true, |patch| local.may_have(&patch)));
+        let kept: Vec<&str> = kept.iter().filter_map(|document| text.get(document.range.range())).collect();
+        let (is_used, patch) = (!kept.is_empty(), json!(kept.concat()));
+        if !foreign.is_empty() {
+            *entry = if entry.is_string() { patch } else { json!({ "patch": patch }) };
+        }
+        is_used || foreign.is_empty()
+    }
+}
+
+/// The objects that the files of an application define.
+struct Local {
+    /// Kind and name, as they are written.
+    objects: BTreeSet<(String, String)>,
+    has_affixes: bool,
+}
+
+impl Local {
+    fn of(overlay: &Overlay, kustomizations: &[(&FolderPath, Value)]) -> Self {
+        let mut local = Self { objects: BTreeSet::new(), has_affixes: false };
+        for (file, kustomization) in kustomizations {
+            let entries = |key: &str| kustomization[key].as_array().cloned().unwrap_or_default();
+            local.has_affixes |= kustomization["namePrefix"].is_string() || kustomization["nameSuffix"].is_string();
+            for entry in ["resources", "bases"].into_iter().flat_map(entries) {
+                let source = entry.as_str().and_then(|entry| file.parent().join(entry).ok());
+                source.iter().flat_map(|source| overlay.documents(source)).for_each(|object| local.add(&object));
+            }
+            for (key, kind) in [("configMapGenerator", "ConfigMap"), ("secretGenerator", "Secret")] {
+                for generator in entries(key) {
+                    local.add(&json!({ "kind": kind, "metadata": generator }));
+                }
+            }
+        }
+        local
+    }
+
+    fn add(&mut self, object: &Value) {
+        self.objects.extend(kind_and_name(object).map(|(kind, name)| (kind.to_owned(), name.to_owned())));
+        object["items"].as_array().into_iter().flatten().for_each(|item| self.add(item));
+    }
+
+    fn may_have(&self, patch: &Value) -> bool {
+        let Some((kind, name)) = kind_and_name(patch) else { return true };
+        let is_named = |own: &str| name == own || (self.has_affixes && name.contains(own));
+        self.objects.iter().any(|(own_kind, own_name)| own_kind == kind && is_named(own_name))
+    }
+}
+
+fn kind_and_name(object: &Value) -> Option<(&str, &str)> {
+    object["kind"].as_str().zip(object["metadata"]["name"].as_str())
+}
