@@ -5,6 +5,8 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value;
+
 use super::attempt::{Attempt, Cause, Failure, Rejection};
 use super::object::{self, Made};
 use super::{NAME, Rendered, RenderedObject, Renderer, Withheld, access, name, unnamed, values};
@@ -250,8 +252,10 @@ impl<'a> Keys<'a> {
         let Self { renderer, item, today, in_binding } = self;
         let mut values = renderer.class.values(&renderer.today);
         copy_keys(keys, in_binding.as_ref(), &mut values);
-        let kept = item.repeated_lists().map(|(_, list)| list.kept_key());
-        values.extend(kept.filter_map(|key| Some((key.clone(), in_binding.as_ref()?.note(&key)?.to_owned()))));
+        // A list that must not be empty keeps the elements that it gave last.
+        for (recorded, (_, list)) in in_binding.iter().cycle().zip(item.repeated_lists()) {
+            values.insert(list.kept_key(), Value::from(list.last_given(recorded)).to_string());
+        }
         let variables = today.with_recorded(&values);
         let is_known = |input: &Input| match variables.keys_of(input) {
             [Some(value), _] | [_, Some(value)] => input.allows(value),

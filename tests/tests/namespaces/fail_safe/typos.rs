@@ -54,13 +54,13 @@ async fn c50_a_tenant_keeps_no_grant_by_removing_a_label_that_its_item_needs() -
     ensure_grants(&world, "pay", &["fixed", "key"]).await?;
 
     world.label("pay", TEAM, Some("green")).await?;
-    eventually("the grant of the old key goes", async || ensure_grants(&world, "pay", &["fixed"]).await).await?;
-    world.class("std", items(&[by_key, item("fixed", &["stays"])])).await?;
-    eventually("the subject goes", async || {
+    let has_only = async |grant: &str, group: &str| {
         let grants = objects(&world, "pay", "rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings");
-        let subjects = grants.get("fixed").await?.data["subjects"].take();
-        ensure!(subjects.as_array().map(Vec::len) == Some(1) && subjects[0]["name"] == "stays", "{subjects}");
+        let subjects = grants.get(grant).await?.data["subjects"].take();
+        ensure!(subjects.as_array().map(Vec::len) == Some(1) && subjects[0]["name"] == group, "{subjects}");
         Ok(())
-    })
-    .await
+    };
+    eventually("the subject follows its key", async || has_only("key", "green").await).await?;
+    world.class("std", items(&[by_key, item("fixed", &["stays"])])).await?;
+    eventually("the subject goes", async || has_only("fixed", "stays").await).await
 }

@@ -76,12 +76,10 @@ async fn c50_a_tenant_keeps_no_subject_by_making_its_role_binding_invalid() -> R
     world.namespace("pay").of_class("std").annotation(TEAMS, "former,stays").annotation("note", "a").create().await?;
     follows(&world, "pay", &class).await?;
     annotate(&world, "pay", "note", "not a label").await?;
-    world.not_ready("pay", "InvalidManifest").await?;
+    world.not_ready("pay", "RenderFailed").await?;
     annotate(&world, "pay", TEAMS, "stays,new").await?;
-    let grant = Object(&world, "pay", GRANT, "crew");
-    grant.has("/subjects", groups(&["stays"])).await?;
+    Object(&world, "pay", GRANT, "crew").has("/subjects", groups(&["stays", "new"])).await?;
     annotate(&world, "pay", "note", "a").await?;
-    grant.has("/subjects", groups(&["stays", "new"])).await?;
     world.ready("pay", "std").await.map(drop)
 }
 
