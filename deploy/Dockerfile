@@ -30,7 +30,10 @@ ARG SOURCE_DATE_EPOCH=0
 ARG PROFILE=dist
 # With `--target` the flags hold for what is put into the image and not for build scripts and macros, which cannot be static. These
 # programs are only for the image: elsewhere, their glibc would load the plug-ins that nsswitch.conf names, and can crash.
-RUN set -eu; \
+# The cache keeps the compiled dependencies. Our own crates are compiled each time, because Cargo knows files only by their dates.
+ARG TARGETARCH
+RUN --mount=type=cache,id=nsclass-${TARGETARCH},target=/src/target,sharing=locked set -eu; \
+    [ -n "${CARGO_TARGET_DIR:-}" ] || touch ./*/src/lib.rs; \
     host=$(rustc -vV | sed -n 's/^host: //p'); \
     cargo_home=${CARGO_HOME:-$HOME/.cargo}; \
     export CARGO_INCREMENTAL=0 CFLAGS="-ffile-prefix-map=$cargo_home=/cargo -ffile-prefix-map=/src=/nsclass"; \

@@ -129,6 +129,7 @@ pub(crate) enum Command {
     /// Test an installation on a cluster, with a temporary class and namespace
     Smoke(Smoke),
     /// Issue, verify and show licences, which gate.mode Hybrid and Strict require
+    #[command(alias = "license")]
     Licence {
         #[command(subcommand)]
         command: LicenceCommand,
@@ -138,7 +139,10 @@ pub(crate) enum Command {
     /// Print the version of this tool
     Version,
     /// Print the completion script for a shell
-    #[command(after_help = "Example:\n  nsclass completions bash > /etc/bash_completion.d/nsclass")]
+    #[command(
+        alias = "completion",
+        after_help = "Example:\n  nsclass completions bash > /etc/bash_completion.d/nsclass"
+    )]
     Completions {
         /// The shell
         shell: Shell,

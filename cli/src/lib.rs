@@ -1,5 +1,11 @@
-//! The command-line tool. Commands that check folders and classes need no API server: they know kinds from a built-in
-//! list, from CRDs in the folder, from a file, or from the cluster.
+//! The command-line tool. Each **command** has a module of its name, and they share these parts:
+//!
+//! - **Documents** are the objects of files, with their lines (`input`).
+//! - The **connection** is the cluster of the kubeconfig (`connection`). `validate`, `render` and `folder` need none.
+//! - A **preview** runs the controller's own decisions without writing, for `plan`, `explain` and `dashboard` (`preview`).
+//! - The **output** has lines for people and data for programs (`output`). `escape` keeps the text of users harmless in both.
+//!
+//! `args` lists the commands, and [`run`] starts one.
 
 mod allow_removals;
 mod applier;

@@ -8,7 +8,7 @@ use clap::Parser;
 /// Shows the main features of Namespace Class on a real control plane, step by step, and checks each result.
 ///
 /// Without options it starts etcd, kube-apiserver and kube-controller-manager on free loopback ports (the first time it downloads them,
-/// or builds them with Go), runs two controllers and two webhooks beside them, shows the classes of deploy/examples, and removes everything
+/// or builds them with Go), runs two controllers and two webhooks beside them, gives a short tour, and removes everything
 /// at the end. Each line with a tick was checked against the API server or a process. The first check that fails ends the demo with exit
 /// code 1.
 #[allow(clippy::doc_markdown, reason = "--help shows the comments as they are")]
@@ -16,6 +16,14 @@ use clap::Parser;
 #[derive(Parser, Debug)]
 #[command(name = "demo", bin_name = "cargo demo --", about, long_about, after_help = EXAMPLES)]
 pub struct Args {
+    /// Start a playground instead: the operator, a few namespaces and the dashboard, until Ctrl-C
+    #[arg(long, conflicts_with_all = ["all", "kubeconfig", "licence", "writeback"])]
+    pub play: bool,
+
+    /// Play all twenty steps, with the classes of deploy/examples, instead of the tour
+    #[arg(long, conflicts_with_all = ["licence", "writeback"])]
+    pub all: bool,
+
     /// Show how live objects are written back to a folder in Git, instead of the classes
     ///
     /// The demo creates a repository from one of the example folders of manifests/tests, on its own Git server. It changes live objects,
@@ -62,6 +70,11 @@ pub struct Args {
 }
 
 impl Args {
+    /// Whether it is the tour or the playground. They need a control plane of their own.
+    pub fn has_shell(&self) -> bool {
+        !(self.all || self.licence || self.writeback || self.kubeconfig.is_some())
+    }
+
     /// How long to wait for a result before its check fails.
     pub fn patience(&self) -> Duration {
         Duration::from_secs(self.patience)
@@ -70,22 +83,28 @@ impl Args {
 
 const EXAMPLES: &str = "Examples:
   cargo demo
-      The whole story in well under a minute, on a control plane of its own.
+      A tour of about a minute, on a control plane of its own.
+
+  cargo demo -- --play
+      A playground with kubectl, nsclass and the dashboard.
+
+  cargo demo -- --all
+      All steps, with copies, claims, and namespaces that move in.
 
   cargo demo -- --download
-      The same, but only on the official releases of Kubernetes and etcd.
+      The tour, but only on the official releases of Kubernetes and etcd.
 
   cargo demo -- --writeback
       Write-back: live objects and a folder in Git.
 
   cargo demo -- --keep
-      The whole story, and leaves everything running; prints the KUBECONFIG and commands to try.
+      The tour, and leaves everything running; prints the KUBECONFIG and commands to try.
 
   cargo demo -- --licence
       gate.mode Hybrid without a licence, with one, and after it has expired.
 
   cargo demo -- --kubeconfig ~/.kube/config --context kind-test
-      The same on an existing cluster, which is cleaned up afterwards.
+      The steps of --all on an existing cluster, which is cleaned up afterwards.
 
 Colours only on a terminal, and not with NO_COLOR set.
 Exit code: 0 all checks passed, 1 a check failed, 130 interrupted.";

@@ -15,12 +15,8 @@ pub fn next(demo: &Demo<'_>) {
     demo.screen.table(
         &["", ""],
         &[
-            pair("cargo demo -- --writeback", "write live objects back to a folder in Git"),
-            pair("cargo demo -- --keep", "the same, and leave the cluster running"),
-            pair("cargo demo -- --licence", "the licence gate and the usage report"),
-            pair("cargo demo -- --help", "other options, such as using your own cluster"),
-            pair("deploy/examples/README.md", "the classes of this demo, explained"),
-            pair("cargo test --workspace", "run all tests, including those on a real control plane"),
+            pair("cargo demo -- --play", "try it yourself, with kubectl, nsclass and the dashboard"),
+            pair("cargo demo -- --help", "longer demos, also on your own cluster"),
         ],
     );
 }

@@ -12,9 +12,11 @@ mod pair;
 mod preflight;
 mod processes;
 mod settings;
+mod shell;
 mod stage;
 mod steps;
 
+use std::cell::OnceCell;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
@@ -26,6 +28,7 @@ use args::Args;
 use cluster::Cluster;
 use demo::Demo;
 use examples::Examples;
+use shell::Shell;
 use stage::Stage;
 
 /// How the demo ended.
@@ -54,11 +57,14 @@ async fn main() -> ExitCode {
 async fn run(args: &Args) -> Result<End> {
     let mut interrupts = Interrupts::new()?;
     let screen = Screen::default();
-    screen.title(
-        "Namespace Class, on a real control plane. Each line with a ✓ was checked against the API server or a process.",
-    );
+    screen.title(if args.play {
+        "A playground for Namespace Class. It starts within a minute."
+    } else {
+        "Namespace Class, on a real control plane. Each line with a ✓ was checked against the API server or a process."
+    });
     let set = async {
         match &args.kubeconfig {
+            None if args.has_shell() => screen.quietly(Stage::own(&screen, args)).await,
             None => Stage::own(&screen, args).await,
             Some(file) => Stage::guest(&screen, file, args).await,
         }
@@ -71,8 +77,22 @@ async fn run(args: &Args) -> Result<End> {
     let cluster = Cluster::new(stage.client.clone());
     let demo = Demo { screen: &screen, cluster, examples, patience: args.patience() };
 
+    let (shell, dashboard) = (OnceCell::new(), OnceCell::new());
+    let playing = async {
+        if !args.has_shell() {
+            return play(args, &demo, &stage).await;
+        }
+        let new = Shell::new(&demo, &stage, args.download).await?;
+        let shell = shell.get_or_init(|| new);
+        if !args.play {
+            return steps::tour::play(&demo, &stage, shell).await;
+        }
+        let running = steps::playground::open(&demo, &stage, shell).await?;
+        dashboard.get_or_init(|| running);
+        std::future::pending().await
+    };
     let end = tokio::select! {
-        played = play(args, &demo, &stage) => ended(played, &stage),
+        played = playing => ended(played, &stage),
         why = stage.process_ended() => ended(Err(why), &stage),
         () = interrupts.next() => End::Interrupted,
     };
@@ -80,7 +100,12 @@ async fn run(args: &Args) -> Result<End> {
         if matches!(end, End::Done) {
             ending::summary(&demo);
         }
-        ending::kept(&demo, &stage);
+        match shell.get() {
+            Some(shell) => {
+                steps::playground::invite(&demo, shell, &["kubectl get nsc,nscb", "nsclass dashboard --open"]);
+            }
+            None => ending::kept(&demo, &stage),
+        }
         interrupts.next().await;
     }
     if let Some(before) = &stage.guest_of {

@@ -13,6 +13,7 @@ mod leave;
 pub mod licence;
 mod move_in;
 mod operator;
+pub mod playground;
 mod project;
 mod protected;
 mod rollout;
@@ -20,6 +21,7 @@ mod scope;
 mod switch;
 mod takeover;
 mod tenant;
+pub mod tour;
 mod writeback;
 
 use anyhow::Result;

@@ -26,6 +26,8 @@ pub struct Screen {
     /// Whether lines may be drawn over.
     live: bool,
     colours: bool,
+    /// Whether only long waits are shown.
+    is_quiet: Cell<bool>,
     steps: Cell<u32>,
     checks: Cell<u32>,
     began: Instant,
@@ -50,6 +52,7 @@ impl Default for Screen {
         Self {
             live,
             colours: live && !is_set("NO_COLOR"),
+            is_quiet: Cell::new(false),
             steps: Cell::new(0),
             checks: Cell::new(0),
             began: now,
@@ -69,6 +72,9 @@ impl Screen {
 
     /// Begins a step with a headline and a short description.
     pub fn step(&self, headline: &str, about: &str) {
+        if self.is_quiet.get() {
+            return;
+        }
         self.end_step();
         self.steps.set(self.steps.get() + 1);
         self.line(&self.painted(Style::Bold, &format!("{}  {headline}", self.steps.get())));
@@ -97,6 +103,33 @@ impl Screen {
         self.line(&self.painted(Style::Cyan, &format!("{INDENT}$ {command}")));
     }
 
+    /// Prints what a command has printed. Only lines that are too long are changed.
+    pub fn output(&self, text: &str) {
+        for line in text.lines() {
+            let fits = line.chars().count() <= layout::WIDTH - INDENT.len() - 2 || !line.trim().contains(' ');
+            let lines = if fits { vec![line.to_owned()] } else { wrap(line, layout::WIDTH - INDENT.len() - 2) };
+            for line in lines {
+                self.line(format!("{INDENT}  {line}").trim_end());
+            }
+        }
+    }
+
+    /// Awaits `work`, and neither prints nor counts its steps, commands and checks.
+    pub fn quietly<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
+        /// Also ends the silence if the work is interrupted.
+        struct Restore<'s>(&'s Cell<bool>, bool);
+        impl Drop for Restore<'_> {
+            fn drop(&mut self) {
+                self.0.set(self.1);
+            }
+        }
+        let work = Box::pin(work);
+        async move {
+            let _restore = Restore(&self.is_quiet, self.is_quiet.replace(true));
+            work.await
+        }
+    }
+
     /// Prints a table with the header `head`.
     pub fn table(&self, head: &[&str], rows: &[Vec<String>]) {
         let mut lines = columns(head, rows).into_iter();
@@ -113,7 +146,7 @@ impl Screen {
 
     /// Prints a check that passed.
     pub fn tick(&self, check: &str) {
-        self.checks.set(self.checks.get() + 1);
+        self.checks.set(self.checks.get() + u32::from(!self.is_quiet.get()));
         let mut lines = wrap(check, layout::WIDTH - INDENT.len() - 2).into_iter();
         self.line(&format!("{INDENT}{} {}", self.painted(Style::Green, "✓"), lines.next().unwrap_or_default()));
         lines.for_each(|line| self.line(&format!("{INDENT}  {line}")));
@@ -155,7 +188,7 @@ impl Screen {
         if self.live {
             self.write(&format!("\r\x1b[2K{}", self.painted(Style::Dim, &format!("{INDENT}{shown}"))));
         } else {
-            self.line(&format!("{INDENT}{shown}"));
+            self.write(&format!("{INDENT}{shown}\n"));
         }
     }
 
@@ -164,7 +197,9 @@ impl Screen {
     }
 
     fn line(&self, line: &str) {
-        self.write(&format!("{line}\n"));
+        if !self.is_quiet.get() {
+            self.write(&format!("{line}\n"));
+        }
     }
 
     #[expect(clippy::unused_self, reason = "a method, so that only a screen can print")]

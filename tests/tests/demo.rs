@@ -21,7 +21,18 @@ use serde_json::json;
 /// Far longer than a demo takes, even on a busy machine.
 const DEADLINE: Duration = Duration::from_secs(600);
 
-/// The headline of each step.
+const TOUR_HEADLINES: [&str; 8] = [
+    "The operator starts",
+    "A label gives a namespace its objects",
+    "The objects stay as the class says",
+    "Another class replaces them",
+    "An edit is planned, halts at its canary, and is undone",
+    "A namespace leaves the scope and returns",
+    "The leader is killed",
+    "A live change goes back to Git",
+];
+
+/// The headline of each step of `--all`.
 const HEADLINES: [&str; 20] = [
     "A control plane",
     "The operator",
@@ -180,8 +191,19 @@ fn ensure_all_steps(out: &str, headlines: &[&str]) -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_demo_plays_all_steps_on_a_control_plane_of_its_own() -> Result<()> {
+async fn the_tour_is_short_and_checks_each_step() -> Result<()> {
     let demo = Program::named("demo").start().await?;
+    let (status, out, err) = end_of(&demo).await?;
+    ensure!(status.success(), "{status}\n{out}\n{err}");
+    // A busy machine adds lines about long waits.
+    let lines = out.lines().filter(|line| !line.trim_start().starts_with('…')).count();
+    ensure!(lines <= 175, "{lines} lines:\n{out}");
+    ensure_all_steps(&out, &TOUR_HEADLINES)
+}
+
+#[tokio::test]
+async fn the_demo_plays_all_steps_on_a_control_plane_of_its_own() -> Result<()> {
+    let demo = Program::named("demo").arg("--all").start().await?;
     let (status, out, err) = end_of(&demo).await?;
     ensure!(status.success(), "{status}\n{out}\n{err}");
     ensure_all_steps(&out, &HEADLINES)

@@ -1,4 +1,7 @@
-//! Write-back: live objects are written back to Git (folders.md F50 to F60). The modules follow its flow:
+//! Write-back: live objects are written back to Git (folders.md F50 to F60).
+//!
+//! A **provider** is a repository, a **target** a folder in it, and a **rule** says which objects go there. The **agreed state** is
+//! how each document and its object last matched, and so tells which side has changed. The modules follow the flow of a change:
 //!
 //! | module | job |
 //! | --- | --- |

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use nsclass_shared::names::NAMESPACE_NAME_LABEL;
 use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::validity::is_dns_label;
 use nsclass_shared::wanted::class_of;
 use serde_json::Value;
 
@@ -26,6 +27,13 @@ pub(crate) struct Input {
 impl Input {
     /// Without files of their own, the namespaces are in those of the classes.
     pub(crate) fn read(class: &[PathBuf], namespace: &[PathBuf], recursion: Recursion, mode: Mode<'_>) -> Result<Self> {
+        let mut names = namespace.iter().filter(|path| !path.exists()).filter_map(|path| path.to_str());
+        if let Some(name) = names.find(|name| is_dns_label(name)) {
+            bail!(
+                "-n wants a file, and there is no file {name}; for the namespace, run: kubectl get namespace {name} -o yaml | nsclass render{} -n -",
+                input::flags(class, recursion)
+            );
+        }
         let (own, place) = (input::read(class, recursion)?, if namespace.is_empty() { class } else { namespace });
         let others = (place != class).then(|| input::read(place, recursion)).transpose()?;
         let is_class = |it: &&Document| it.value["kind"] == "NamespaceClass" || (mode.is_validate() && it.is_class());

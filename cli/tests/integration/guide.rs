@@ -78,3 +78,12 @@ fn every_chart_value_in_the_guide_exists() {
         }
     }
 }
+
+#[test]
+fn the_spellings_of_kubectl_and_of_american_english_work_too() {
+    for (words, name) in
+        [(["nsclass", "completion", "bash"], "completions"), (["nsclass", "license", "show"], "licence")]
+    {
+        assert_eq!(nsclass_cli::command("nsclass").try_get_matches_from(words).unwrap().subcommand_name(), Some(name));
+    }
+}

@@ -7,6 +7,7 @@ use nsclass_shared::api::crds;
 use nsclass_testkit::install::{ensure_namespace, install_crds};
 use nsclass_testkit::policies::POLICIES;
 use nsclass_testkit::{ControlPlane, OPERATOR_NAMESPACE};
+use serde_json::json;
 
 use crate::admission::Admission;
 use crate::demo::Demo;
@@ -53,6 +54,7 @@ async fn start_all(demo: &Demo<'_>, stage: &Stage, plane: &ControlPlane) -> Resu
     let admission = Admission::start(plane, &config(&[], stage.repositories.path())).await?;
     let admission = stage.admission.get_or_init(|| admission);
     start_controllers(demo, stage, &config(&admission.addresses(), stage.repositories.path())).await?;
+    publish(plane, &config(&admission.addresses(), stage.repositories.path())).await?;
     demo.screen.command("kubectl apply -f deploy/webhook-configuration.yaml   # as a ConfigMap, for the leader");
     admission.install_template(plane).await?;
     demo.check("both webhooks are ready: they serve the certificate that the leader issued", async || {
@@ -73,6 +75,15 @@ async fn start_all(demo: &Demo<'_>, stage: &Stage, plane: &ControlPlane) -> Resu
     .await
 }
 
+/// Puts the configuration where the chart has it, so that `nsclass` finds it.
+async fn publish(plane: &ControlPlane, config: &str) -> Result<()> {
+    let labels = json!({ "app.kubernetes.io/name": "nsclass" });
+    let metadata = json!({ "name": "nsclass-config", "namespace": OPERATOR_NAMESPACE, "labels": labels });
+    let map =
+        json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": { "nsclass.yaml": config } });
+    plane.apply_yaml(&map.to_string()).await.map(drop)
+}
+
 /// Starts two, and checks that one leads.
 pub async fn start_controllers(demo: &Demo<'_>, stage: &Stage, config: &str) -> Result<()> {
     demo.screen.command("nsclass-controller   # twice");
@@ -90,7 +101,7 @@ pub async fn start_controllers(demo: &Demo<'_>, stage: &Stage, config: &str) -> 
 }
 
 /// Shows `/readyz` of each process.
-async fn show_processes(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
+pub async fn show_processes(demo: &Demo<'_>, stage: &Stage) -> Result<()> {
     let mut rows = Vec::new();
     for process in stage.processes() {
         let (status, body) = process.get("/readyz?verbose").await?;

@@ -14,7 +14,7 @@ use nsclass_testkit::install::{apply_yaml, ensure_namespace};
 use serde_json::{Value, json};
 
 use crate::demo::Demo;
-use repository::Repository;
+pub(super) use repository::Repository;
 
 /// Long enough to see that nothing is written.
 const A_WHILE: Duration = Duration::from_secs(3);
@@ -53,7 +53,7 @@ async fn make(demo: &Demo<'_>) -> Result<Repository> {
 }
 
 /// Creates provider, target and rule.
-async fn wire(demo: &Demo<'_>, repository: &Repository) -> Result<()> {
+pub(super) async fn wire(demo: &Demo<'_>, repository: &Repository) -> Result<()> {
     demo.screen.step(
         "What is written, and where to",
         "A GitProvider is the repository, a GitTarget a folder of it, and a WatchRule says which objects go there. A rule reads what its \
@@ -151,7 +151,7 @@ fn objects(repository: &Repository) -> [Value; 4] {
     let meta = |name: &str| json!({ "name": name, "namespace": TEAM });
     let object = |kind: &str, name: &str, spec: Value| json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": kind, "metadata": meta(name), "spec": spec });
     let author = json!({ "user": "test-admin", "groups": ["system:masters"] });
-    let rules = json!([{ "apiGroups": [""], "resources": ["configmaps"] }]);
+    let rules = json!([{ "apiGroups": ["", "apps"], "resources": ["configmaps", "deployments"] }]);
     [
         json!({ "apiVersion": "v1", "kind": "Secret", "metadata": meta("git"), "stringData": repository.secret() }),
         object(
@@ -162,7 +162,7 @@ fn objects(repository: &Repository) -> [Value; 4] {
             }),
         ),
         object("GitTarget", "apps", json!({ "providerRef": { "name": "origin" }, "branch": "main", "path": "apps" })),
-        object("WatchRule", "maps", json!({ "targetRef": { "name": "apps" }, "author": author, "rules": rules })),
+        object("WatchRule", "apps", json!({ "targetRef": { "name": "apps" }, "author": author, "rules": rules })),
     ]
 }
 

@@ -6,9 +6,9 @@ use std::{env, ffi::OsString, fs, os::unix::fs::symlink, path::PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{
-    ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, ScratchDir, assets,
+    ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, Program, ScratchDir, assets, eventually,
     install::{STAND_INS, ensure_accepted, ensure_namespace},
-    program,
+    program, says,
 };
 use serde_json::Value;
 use tokio::process::Command;
@@ -55,6 +55,33 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
         reader.follow(page, heading).await?;
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn the_first_pages_show_what_they_describe_in_the_playground_and_undo_their_experiments() -> Result<()> {
+    let playground = Program::named("demo").arg("--play").start().await?;
+    let invitation = async || playground.stdout().and_then(|said| says(&said, &["first-class.md"]).map(|()| said));
+    let said = playground.eventually("the playground is open", invitation).await?;
+    says(&said, &["Dashboard: http://127.0.0.1:"])?;
+    let commands: Vec<&str> = said.lines().filter_map(|line| line.trim_start().strip_prefix("$ ")).collect();
+    let [export, to_try @ ..] = &commands[..] else { anyhow::bail!("{said}") };
+    // The tools come only from that line.
+    let (dir, path) = (ScratchDir::new("nsclass-reader-")?, env::var_os("PATH").unwrap_or_default());
+    let reader = Reader { dir, path, kubeconfig: PathBuf::new(), profile: (*export).to_owned() };
+
+    let expected = ["payments", "Group payments", "denied request", "scratch", "no changes made"];
+    ensure!(to_try.len() == expected.len(), "{said}");
+    for (command, words) in to_try.iter().zip(expected) {
+        says(&reader.run(&format!("export KUBE_EDITOR=true\n(\n{command}\n) 2>&1 || true")).await?, &[words])?;
+    }
+    for page in ["first-class", "classes", "variables", "access", "copies", "change", "rollouts"] {
+        reader.read(page).await.with_context(|| format!("{page}.md"))?;
+    }
+    // What is left is what later pages build on.
+    let left = "kubectl get nsc,namespace -o name; kubectl get namespace checkout -o jsonpath={.metadata.annotations}";
+    let left = reader.run(left).await?;
+    ensure!(["/team\n", "pull-secret", "billing", "platform", "except"].iter().all(|it| !left.contains(it)), "{left}");
+    reader.run("nsclass explain checkout").await.map(drop)
 }
 
 #[tokio::test]
@@ -126,6 +153,8 @@ struct Reader {
     dir: ScratchDir,
     path: OsString,
     kubeconfig: PathBuf,
+    /// Runs before the commands.
+    profile: String,
 }
 
 impl Reader {
@@ -135,7 +164,44 @@ impl Reader {
         let mut path = vec![assets::find(&assets::HELM)?, assets::find(&assets::KUBECTL)?];
         path.extend(program::path("nsclass".to_owned()).await?.parent().map(Into::into));
         path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
-        Ok(Self { dir, path: env::join_paths(path)?, kubeconfig: cp.kubeconfig("reader", &Identity::Admin)? })
+        Ok(Self {
+            dir,
+            path: env::join_paths(path)?,
+            kubeconfig: cp.kubeconfig("reader", &Identity::Admin)?,
+            profile: String::new(),
+        })
+    }
+
+    /// Goes through a page in order. It saves its classes and runs its commands, which must print what the page shows.
+    async fn read(&self, page: &str) -> Result<()> {
+        for (language, block) in all_blocks(&fs::read_to_string(PathBuf::from(ROOT).join(format!("docs/{page}.md")))?) {
+            match &*language {
+                "yaml" if block.contains("kind: NamespaceClass\n") => self.save(&block)?,
+                "sh" => drop(self.run(&block).await?),
+                "console" => {
+                    for (command, shown) in block.split("$ ").filter_map(|part| part.split_once('\n')) {
+                        eventually(command, async || self.prints(command, shown).await).await?;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// `…` stands for any text, and ages do not count.
+    async fn prints(&self, command: &str, shown: &str) -> Result<()> {
+        let is_age = |word: &&str| word.strip_suffix('s').is_some_and(|seconds| seconds.parse::<u8>().is_ok());
+        let spaced = |text: &str| text.split_whitespace().filter(|word| !is_age(word)).collect::<Vec<_>>().join(" ");
+        let printed = spaced(&self.run(&format!("set +x\n{command} 2>&1 || true")).await?);
+        ensure!(shown.split(['…', '\n']).all(|part| printed.contains(&spaced(part))), "{printed}");
+        Ok(())
+    }
+
+    fn save(&self, class: &str) -> Result<()> {
+        let object: Value = serde_saphyr::from_str(class)?;
+        let name = object["metadata"]["name"].as_str().context("a class without a name")?;
+        Ok(fs::write(self.dir.path().join(format!("{name}.yaml")), class)?)
     }
 
     /// Saves each class below a heading as `NAME.yaml`, and runs the commands below it.
@@ -143,9 +209,7 @@ impl Reader {
         let text = fs::read_to_string(PathBuf::from(ROOT).join("docs").join(page))?;
         let (_, text) = text.split_once(heading).with_context(|| format!("{page} has no heading {heading}"))?;
         for class in blocks(text, "yaml").iter().filter(|yaml| yaml.contains("kind: NamespaceClass\n")) {
-            let object: Value = serde_saphyr::from_str(class)?;
-            let name = object["metadata"]["name"].as_str().context("a class without a name")?;
-            fs::write(self.dir.path().join(format!("{name}.yaml")), class)?;
+            self.save(class)?;
         }
         let commands = blocks(text, "sh").concat().replace("NAMESPACE", "payments").replace("REGISTRY", "localhost");
         let commands = commands.replace("cargo run --bin nsclass --", "nsclass");
@@ -178,7 +242,8 @@ impl Reader {
 
     /// Runs commands in a shell until one fails, and returns their output. Helm skips the hooks of the chart, because they are pods.
     async fn run(&self, commands: &str) -> Result<String> {
-        let script = format!("set -eux\nhelm() {{ command helm \"$@\" --no-hooks; }}\n{commands}");
+        let script =
+            format!("{}\nset -euxo pipefail\nhelm() {{ command helm \"$@\" --no-hooks; }}\n{commands}", self.profile);
         let mut bash = Command::new("bash");
         bash.args(["-c", &script]).current_dir(self.dir.path()).env("PATH", &self.path);
         let output = bash.env("KUBECONFIG", &self.kubeconfig).env("HOME", self.dir.path()).output().await?;
@@ -188,19 +253,24 @@ impl Reader {
     }
 }
 
-/// The contents of the code blocks in this language, without the indentation that they have in a list.
+/// The contents of the code blocks in this language.
 pub(crate) fn blocks(markdown: &str, language: &str) -> Vec<String> {
-    let (mut blocks, mut open) = (Vec::new(), None::<(usize, bool, String)>);
+    all_blocks(markdown).into_iter().filter_map(|(own, text)| (own == language).then_some(text)).collect()
+}
+
+/// The code blocks with their languages, and without the indentation that they have in a list.
+fn all_blocks(markdown: &str) -> Vec<(String, String)> {
+    let (mut blocks, mut open) = (Vec::new(), None::<(usize, &str, String)>);
     for line in markdown.lines() {
         let fence = line.trim_start().strip_prefix("```");
         open = match (open, fence) {
-            (None, Some(info)) => Some((line.len() - line.trim_start().len(), info == language, String::new())),
-            (Some((_, is_wanted, text)), Some(_)) => {
-                blocks.extend(is_wanted.then_some(text));
+            (None, Some(language)) => Some((line.len() - line.trim_start().len(), language, String::new())),
+            (Some((_, language, text)), Some(_)) => {
+                blocks.push((language.to_owned(), text));
                 None
             }
-            (Some((indent, is_wanted, text)), None) => {
-                Some((indent, is_wanted, text + line.get(indent..).unwrap_or_default() + "\n"))
+            (Some((indent, language, text)), None) => {
+                Some((indent, language, text + line.get(indent..).unwrap_or_default() + "\n"))
             }
             (None, None) => None,
         };

@@ -35,6 +35,11 @@ impl Repository {
             files.push((format!("apps/{name}"), fs::read_to_string(entry.path())?));
         }
         files.sort();
+        Self::with(files).await
+    }
+
+    /// Creates it with these files, and serves it.
+    pub async fn with(files: Vec<(String, String)>) -> Result<Self> {
         let named: Vec<(&str, &str)> = files.iter().map(|(path, text)| (path.as_str(), text.as_str())).collect();
         let origin = Origin::with(&named)?;
         let server = Https::start(&origin).await?;
@@ -96,6 +101,14 @@ impl Repository {
         let shown = self.origin.git(["show", "--format=", "--unified=2", "main"])?;
         let body = shown.lines().skip_while(|line| !line.starts_with("@@")).map(str::to_owned).collect();
         Ok(body)
+    }
+
+    /// The subject and the changed lines of the last commit.
+    pub fn last_commit(&self) -> Result<String> {
+        let shown = self.origin.git(["show", "--format=%s", "--unified=0", "main"])?;
+        let is_header =
+            |line: &&str| line.is_empty() || ["diff ", "index ", "--- ", "@@"].iter().any(|it| line.starts_with(it));
+        Ok(shown.lines().filter(|line| !is_header(line)).collect::<Vec<_>>().join("\n"))
     }
 
     /// Appends a line to the kustomization and pushes, as a user would; returns the previous text.

@@ -1,0 +1,89 @@
+//! The steps of the tour about classes.
+
+use anyhow::{Context, Result};
+
+use crate::demo::Demo;
+use crate::shell::Shell;
+
+const README: &str = include_str!("../../../../README.md");
+const OBJECTS: &str = "kubectl get networkpolicy,configmap,quota -n checkout -l nsclass.io/managed -o name";
+const PRODUCTION: &str = "\
+apiVersion: nsclass.io/v1alpha1
+kind: NamespaceClass
+metadata: { name: production }
+spec:
+  rollout: { canary: { matchLabels: { kubernetes.io/metadata.name: checkout } } }
+  resources:
+    - { apiVersion: v1, kind: ResourceQuota, metadata: { name: compute }, spec: { hard: { requests.cpu: '8' } } }
+";
+/// A namespace whose team uses most of its quota.
+const PAYMENTS: &str = "\
+apiVersion: v1
+kind: Namespace
+metadata: { name: payments, labels: { nsclass.io/name: production, cost-centre: '42' } }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: api, namespace: payments }
+spec: { containers: [{ name: api, image: api, resources: { requests: { cpu: '6' } } }] }
+";
+
+pub(super) async fn fill(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
+    demo.screen.step("A label gives a namespace its objects", "A class is a list of ordinary manifests.");
+    let class = README.split("```yaml\n").nth(1).and_then(|rest| rest.split("```").next());
+    shell.write("class.yaml", class.context("the README has no class")?)?;
+    shell.run("kubectl create namespace checkout").await?;
+    shell.show("cat class.yaml && kubectl apply -f class.yaml").await?;
+    shell.show("kubectl label namespace checkout nsclass.io/name=team-standard").await?;
+    shell.check("the namespace has both objects", OBJECTS, &["default-deny", "about"]).await
+}
+
+pub(super) async fn guard(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
+    demo.screen.step("The objects stay as the class says", "The tenant tess is an admin of that namespace.");
+    shell.run("kubectl create rolebinding tess -n checkout --clusterrole admin --user tess").await?;
+    shell.until("tess is an admin", "kubectl auth can-i delete networkpolicy -n checkout --as tess").await?;
+    let delete = "kubectl delete networkpolicy default-deny -n checkout --as tess";
+    shell.check("the network policy is locked", delete, &["denied request", "team-standard"]).await?;
+    shell.show(r#"kubectl patch configmap about -n checkout --as tess -p '{"data": {"team": "mine"}}'"#).await?;
+    let read = "kubectl get configmap about -n checkout -o jsonpath={.data}";
+    shell.check("the ConfigMap is repaired", read, &[r#""team":"none""#]).await?;
+    let typo = "kubectl annotate namespace checkout var.nsclass.io/taem=shop";
+    shell.check("a typo gets a warning", typo, &["did you mean var.nsclass.io/team?"]).await?;
+    shell.run("kubectl annotate namespace checkout var.nsclass.io/taem-").await.map(drop)
+}
+
+pub(super) async fn switch(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
+    demo.screen.step("Another class replaces them", "The class production has a quota of 8 CPUs, and nothing else.");
+    shell.write("production.yaml", PRODUCTION)?;
+    shell.run("kubectl apply -f production.yaml").await?;
+    shell.show("kubectl label namespace checkout nsclass.io/name=production --overwrite").await?;
+    shell.until("the old objects are gone", &format!("test \"$({OBJECTS})\" = resourcequota/compute")).await?;
+    let words = ["Class: production", "Ready: True", "ok ResourceQuota compute"];
+    shell.check("only the quota is left", "nsclass explain checkout", &words).await
+}
+
+pub(super) async fn edit(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
+    demo.screen.step(
+        "An edit is planned, halts at its canary, and is undone",
+        "It lowers the quota, and reads a label that checkout lacks. That namespace is the canary: it gets an edit first.",
+    );
+    shell.write("payments.yaml", PAYMENTS)?;
+    shell.until("the pod of payments exists", "kubectl apply -f payments.yaml").await?;
+    let quota = |field: &str, cpu: &str| {
+        format!(r#"kubectl get quota compute -n payments -o jsonpath={{.{field}}} | grep '"requests.cpu":"{cpu}"'"#)
+    };
+    shell.until("its quota counts it", &quota("status.used", "6")).await?;
+    shell.run("nsclass rollout status production").await?;
+    let labelled = "name: compute, labels: { cost-centre: '{{ .Namespace.Labels.cost-centre }}' }";
+    shell.write("production.yaml", &PRODUCTION.replace("'8'", "'4'").replace("name: compute", labelled))?;
+    let words = ["payments: requests.cpu would be 4, but 6 are in use"];
+    let plan = "nsclass plan -f production.yaml | grep -A2 ^Workloads";
+    shell.check("the plan names the team that the new quota would stop", plan, &words).await?;
+    shell.show("kubectl apply -f production.yaml").await?;
+    let status = "nsclass rollout status production --watch=false";
+    shell.check("the rollout halts", status, &["halted: checkout lacks the label cost-centre"]).await?;
+    shell.show("nsclass rollout undo production").await?;
+    shell.run("nsclass rollout status production").await?;
+    let kept = async || shell.run(&quota("spec.hard", "8")).await.map(drop);
+    demo.check_now("both namespaces are ready, and payments has kept its quota", kept).await
+}
