@@ -31,15 +31,24 @@ pub(crate) fn decide(outcome: &Outcome<'_>) -> Vec<Remaining> {
         let can_be_deleted = Rank::of(&object.group, &object.kind) == Rank::Grant && outcome.failure(object).is_some();
         Remaining::new(object, &excess, &outcome.cause(object), can_be_deleted)
     };
-    let unrecorded = outcome.failures.iter().filter(|failure| failure.reason == Reason::Unrecorded);
-    let unrecorded =
-        unrecorded.filter_map(|failure| failure.object.as_ref().filter(|it| gives_access(&it.group, &it.kind)));
+    let unrecorded = outcome.unrecorded().into_iter().filter(|it| gives_access(&it.group, &it.kind));
     let unrecorded = unrecorded.map(|object| remaining(object, Excess::Unknown));
     let recorded = outcome.records.objects.iter();
     unrecorded.chain(recorded.filter_map(|it| Some(remaining(&it.identity, outcome.excess(it)?)))).collect()
 }
 
 impl Outcome<'_> {
+    /// The objects that have our marks and no record. While no whole class is applied, nothing says that any of them is right.
+    fn unrecorded(&self) -> Vec<&ObjectIdentity> {
+        let Self { situation, intent, records, failures, .. } = self;
+        let is_held = matches!(intent, Intent::Hold(..)) || intent.rendering().is_some_and(|it| it.partial.is_some());
+        if is_held && situation.observed.allows_writes(intent) {
+            let seen = situation.unrecorded.iter().map(|object| &object.identity);
+            return seen.filter(|it| records.object(it).is_none() && !situation.exceptions.covers_object(it)).collect();
+        }
+        failures.iter().filter(|it| it.reason == Reason::Unrecorded).filter_map(|it| it.object.as_ref()).collect()
+    }
+
     /// What a recorded object gives beyond its class.
     fn excess(&self, record: &ObjectRecord) -> Option<Excess> {
         let Self { situation, intent, .. } = self;
