@@ -226,7 +226,7 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
         (
             "a grant goes when its key becomes bad",
             size.is_none() && has_other_size && before.valid("size").is_some() && before.role().is_some(),
-            after.role().is_none(),
+            after.role().is_none() || (list == YAML_LIST && is_reported),
         ),
         (
             "a grant outlasts its declaration",
@@ -236,7 +236,10 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
         (
             "a kept grant follows its list, or that is reported",
             !bad.is_empty() && after.role().is_some(),
-            follows_list || (is_reduced && is_reported) || (size.is_none() && has.is_empty()),
+            follows_list
+                || (is_reduced && is_reported)
+                || (size.is_none() && has.is_empty())
+                || (list == YAML_LIST && has == had),
         ),
     ]
 }

@@ -194,14 +194,15 @@ impl World {
     /// inputs and its guardrails after that very request.
     pub fn play(&mut self, event: Event, cut: Option<usize>) -> Option<bool> {
         self.change(event);
-        let mut first_grant = None;
+        // A crash can come between the two requests that change a role. That grant is not the first.
+        let (had_grant, mut first_grant) = (self.has_grant(), None);
         for requests in cut.into_iter().chain([usize::MAX; 3]) {
             for class in ["one", "two"] {
                 self.operator.reconcile_class(class, &self.operator.scope());
             }
             let before = self.clone();
             self.operator.reconcile_namespace(NAMESPACE, requests, None);
-            if !before.has_grant() && self.has_grant() {
+            if !had_grant && !before.has_grant() && self.has_grant() {
                 first_grant = Some(before.at_first_grant().is_guarded());
             }
             if requests != usize::MAX {
@@ -359,8 +360,9 @@ impl World {
         self.key(APP).is_none() || self.key(TEAM).is_none_or(|team| team.contains(' '))
     }
 
+    /// Whether the policy that reads the keys of tenants was ever applied. Until then it holds the removal of other policies back (C36).
     pub fn has_recorded_app(&self) -> bool {
-        self.has_seen_app
+        self.has_seen_app && self.guardrails().contains("in")
     }
 
     pub fn condition(&self, kind: &str) -> Option<&str> {
