@@ -139,10 +139,8 @@ fn annotate(item: &mut Item<'_>, appliers: &BTreeSet<Applier>) {
         let options: Vec<&str> = had.split(',').filter(|option| !option.is_empty()).chain(missing).collect();
         metadata["annotations"][key] = json!(options.join(","));
     }
-    match &item.when {
-        When::Always => {}
-        When::Only(key) => metadata["annotations"][WHEN_ANNOTATION] = json!(format!("{}=true", reference(key))),
-        When::Unless(key) => metadata["annotations"][WHEN_ANNOTATION] = json!(format!("{}!=false", reference(key))),
+    if let Some(condition) = item.when.condition(reference) {
+        metadata["annotations"][WHEN_ANNOTATION] = json!(condition);
     }
 }
 

@@ -26,10 +26,13 @@ pub(super) fn declarations<'i, 'p: 'i>(
 ) -> Map<String, Value> {
     let mut all = Map::new();
     for item in items {
+        let has_list = item.keys.iter().any(|key| key.kind == InputType::List);
         for key in &item.keys {
             // A required input that a namespace lacks fails it, also if it does not get the item.
             let holders = item.members.values().filter(|member| member.keys.iter().any(|(name, _)| *name == key.name));
-            let is_required = item.when == When::Always && holders.count() == namespaces;
+            // A policy with an empty list of peers still isolates, and needs none of the other keys of a peer.
+            let is_needed = key.kind == InputType::List || !has_list;
+            let is_required = is_needed && item.when == When::Always && holders.count() == namespaces;
             all.insert(name(&key.name).to_owned(), declaration(key, is_required));
         }
         if let When::Only(key) | When::Unless(key) = &item.when {

@@ -68,6 +68,17 @@ pub(super) enum When {
     Unless(String),
 }
 
+impl When {
+    /// The text of the condition, with its key as `spell` writes it.
+    pub(super) fn condition(&self, spell: fn(&str) -> String) -> Option<String> {
+        match self {
+            Self::Always => None,
+            Self::Only(key) => Some(format!("{}=true", spell(key))),
+            Self::Unless(key) => Some(format!("{}!=false", spell(key))),
+        }
+    }
+}
+
 pub(super) struct Item<'p> {
     pub(super) kind: GroupKind,
     /// A template.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use nsclass_shared::api::InputType;
 use nsclass_shared::class::rank::Rank;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX};
@@ -305,7 +306,6 @@ fn object_in(item: &Item<'_>, place: &Place) -> ObjectIdentity {
 }
 
 fn common(item: &Item<'_>) -> Common {
-    let when = item.manifest["metadata"]["annotations"][nsclass_shared::names::WHEN_ANNOTATION].as_str();
     let subject = |subject: &Value| {
         let [kind, name] = ["kind", "name"].map(|field| subject[field].as_str().unwrap_or_default());
         let home = subject["namespace"].as_str().map(|home| format!("{home}/")).unwrap_or_default();
@@ -316,20 +316,10 @@ fn common(item: &Item<'_>) -> Common {
     Common {
         object: item.title(),
         namespaces: item.members.len(),
-        when: when.map(str::to_owned),
+        when: item.when.condition(str::to_owned),
         subjects,
         has_peers: item.manifest["subjects"].is_null() && admits_outsider(&item.kind, &item.manifest),
-        needs_key: needs_key(&item.manifest),
-    }
-}
-
-/// Whether a field comes from a key that has no default.
-fn needs_key(value: &Value) -> bool {
-    match value {
-        Value::String(text) => text.contains("{{") && text.contains(GUARDED_PREFIX) && !text.contains(" | default "),
-        Value::Array(elements) => elements.iter().any(needs_key),
-        Value::Object(fields) => fields.iter().any(|(key, value)| key != FOR_EACH_ANNOTATION && needs_key(value)),
-        _ => false,
+        needs_key: item.keys.iter().any(|key| key.default.is_none() && key.kind != InputType::List),
     }
 }
 

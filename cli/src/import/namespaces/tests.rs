@@ -131,8 +131,14 @@ fn c93_common_objects_become_items_and_the_rest_keys_labels_and_exceptions() {
           metadata: { name: '{{ .Namespace.Name }}-admin', annotations: { kustomize.toolkit.fluxcd.io/prune: disabled } }
           roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin }
           subjects:
-            - { nsclass.io/for-each: .Inputs.admin-groups, apiGroup: rbac.authorization.k8s.io, kind: Group, name: '{{ .Item }}' }
-            - { nsclass.io/for-each: .Inputs.admin-users, apiGroup: rbac.authorization.k8s.io, kind: User, name: '{{ .Item }}' }
+            - nsclass.io/for-each: .Inputs.admin-groups
+              apiGroup: rbac.authorization.k8s.io
+              kind: Group
+              name: '{{ .Item }}'
+            - nsclass.io/for-each: .Inputs.admin-users
+              apiGroup: rbac.authorization.k8s.io
+              kind: User
+              name: '{{ .Item }}'
             - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: on-call }
         - apiVersion: rbac.authorization.k8s.io/v1
           kind: RoleBinding
