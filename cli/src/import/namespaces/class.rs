@@ -17,9 +17,9 @@ use nsclass_shared::kinds::Scope;
 use nsclass_shared::names::{FOR_EACH_ANNOTATION, WHEN_ANNOTATION};
 use serde_json::{Value, json};
 
-use super::inputs::{MAX_INPUTS, declarations, reference};
+use super::inputs::{MAX_INPUTS, declarations};
 use super::item::{Item, When};
-use super::keys::Keys;
+use super::keys::{Keys, reference};
 use super::peers::admits_outsider;
 use super::platform::{Member, Place, Platform};
 use super::votes::{is_common, spellings, tally};

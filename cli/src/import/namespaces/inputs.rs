@@ -1,23 +1,14 @@
 //! Declares the keys of the items as inputs.
 
 use nsclass_shared::api::InputType;
-use nsclass_shared::names::GUARDED_PREFIX;
 use serde_json::{Map, Value, json};
 
 use super::item::{Item, Key, When};
+use super::keys::input_name;
 use super::votes::literal;
 
 /// The most inputs of a class.
 pub(super) const MAX_INPUTS: usize = 100;
-
-/// How an item names the input with this key.
-pub(super) fn reference(key: &str) -> String {
-    format!(".Inputs.{}", name(key))
-}
-
-fn name(key: &str) -> &str {
-    key.strip_prefix(GUARDED_PREFIX).unwrap_or(key)
-}
 
 /// The value of `spec.inputs` for a class that this many namespaces get.
 pub(super) fn declarations<'i, 'p: 'i>(
@@ -33,11 +24,11 @@ pub(super) fn declarations<'i, 'p: 'i>(
             // A policy with an empty list of peers still isolates, and needs none of the other keys of a peer.
             let is_needed = key.kind == InputType::List || !has_list;
             let is_required = is_needed && item.when == When::Always && holders.count() == namespaces;
-            all.insert(name(&key.name).to_owned(), declaration(key, is_required));
+            all.insert(input_name(&key.name).to_owned(), declaration(key, is_required));
         }
         if let When::Only(key) | When::Unless(key) = &item.when {
             let default = matches!(item.when, When::Unless(_));
-            all.insert(name(key).to_owned(), json!({ "type": InputType::Boolean, "default": default }));
+            all.insert(input_name(key).to_owned(), json!({ "type": InputType::Boolean, "default": default }));
         }
     }
     all

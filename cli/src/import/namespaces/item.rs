@@ -9,8 +9,7 @@ use nsclass_shared::names::FOR_EACH_ANNOTATION;
 use nsclass_shared::plan::content::content;
 use serde_json::{Value, json};
 
-use super::inputs::reference;
-use super::keys::Keys;
+use super::keys::{Keys, reference};
 use super::platform::Member;
 use super::stored::{has_quantities, quantity};
 use super::votes::{FEWEST_FOR_FIXED, NAME, commonest, elect, is_common, literal, spellings_of, tally};

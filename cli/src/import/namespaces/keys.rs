@@ -58,3 +58,12 @@ fn kebab(text: &str) -> String {
     let name = all[all.len().saturating_sub(LONGEST)..].trim_start_matches('-');
     if name.is_empty() { "value" } else { name }.to_owned()
 }
+
+/// How an item names the input with this key.
+pub(super) fn reference(key: &str) -> String {
+    format!(".Inputs.{}", input_name(key))
+}
+
+pub(super) fn input_name(key: &str) -> &str {
+    key.strip_prefix(GUARDED_PREFIX).unwrap_or(key)
+}

@@ -7,7 +7,7 @@ use nsclass_shared::identity::GroupKind;
 use nsclass_shared::names::FOR_EACH_ANNOTATION;
 use serde_json::{Value, json};
 
-use super::inputs::reference;
+use super::keys::reference;
 use super::platform::Member;
 use super::votes::{FEWEST_FOR_FIXED, NAME, elect, literal, spellings};
 

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::object;
+use super::object::{self, Element};
 use crate::class::budget::MAX_ITEMS;
 use crate::class::condition::Holds;
 use crate::class::finding::{Finding, Severity};
 use crate::class::guarded::GuardedKeys;
 use crate::class::inputs::BadValue;
-use crate::class::list::List;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
 use crate::class::{CompiledClass, CompiledItem, Leaf, trust};
@@ -16,13 +15,6 @@ use crate::identity::Gvk;
 use crate::kinds::Scope;
 use crate::names::GUARDED_PREFIX;
 use crate::text::excerpt;
-
-/// An element of a list that an object does without, because the element itself is not valid.
-pub(super) struct Element {
-    pub(super) list: List,
-    pub(super) text: String,
-    pub(super) why: Finding,
-}
 
 impl CompiledClass<'_> {
     /// The elements of the lists of a namespace that are left out of its objects.

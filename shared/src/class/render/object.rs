@@ -8,7 +8,6 @@ use super::RenderedObject;
 use super::access::{bad_label, bad_peer, refused_range, subject_of, unnamed_subjects};
 use super::cilium;
 use super::emptied::EmptyRules;
-use super::left_out::Element;
 use crate::class::budget::{self, MAX_OBJECT_BYTES};
 use crate::class::finding::{Finding, Reason};
 use crate::class::path::{FieldPath, Step};
@@ -24,6 +23,13 @@ use crate::kinds::{Kinds, Scope};
 use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
 use crate::text::{excerpt, first_few};
 use crate::validity::is_dns_subdomain;
+
+/// An element of a list that an object does without, because the element itself is not valid.
+pub(super) struct Element {
+    pub(super) list: list::List,
+    pub(super) text: String,
+    pub(super) why: Finding,
+}
 
 /// The result for one object.
 #[derive(Default)]

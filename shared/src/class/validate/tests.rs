@@ -113,7 +113,7 @@ fn c19_a_system_name_with_a_variable_is_refused() {
 #[test]
 fn c33_a_cluster_scoped_object_with_a_fixed_name_is_a_warning() {
     let role = |name: &str| verdict(&[manifest(RBAC, "ClusterRole", name, json!({ "rules": [] }))]);
-    insta::assert_snapshot!(role("reader"), @"Warning InvalidManifest: spec.resources[0].metadata.name (rbac.authorization.k8s.io/v1/ClusterRole reader): only one namespace can have this cluster-scoped object; add {{ .Namespace.Name }} to the name");
+    insta::assert_snapshot!(role("reader"), @"Warning NotOwned: spec.resources[0].metadata.name (rbac.authorization.k8s.io/v1/ClusterRole reader): only one namespace can have this cluster-scoped object; add {{ .Namespace.Name }} to the name");
     assert!(role("{{ .Class.Name }}-reader").starts_with("Warning"));
     assert_eq!(role("{{ .Namespace.Name }}-reader"), "");
 }
@@ -142,7 +142,7 @@ fn bad08_denied_kinds_are_errors_and_unknown_kinds_only_warnings() {
     Warning KindNotFound: spec.resources[0].kind (example.com/v1/Widget later): the API server does not serve this kind; correct the kind, or install its CRD
     Error GVKDenied: spec.resources[1].kind (v1/List list): v1/List is denied by a built-in rule: each object must be an item of its own, not part of a list; write each object of the list as an item of its own
     Error GVKDenied: spec.resources[2].kind (v1/Namespace red): v1/Namespace is denied by a built-in rule: a class cannot create namespaces; remove the item, or ask the operator's administrator to add "v1/Namespace" to policy.permit
-    Warning InvalidManifest: spec.resources[2].metadata.name (v1/Namespace red): only one namespace can have this cluster-scoped object; add {{ .Namespace.Name }} to the name
+    Warning NotOwned: spec.resources[2].metadata.name (v1/Namespace red): only one namespace can have this cluster-scoped object; add {{ .Namespace.Name }} to the name
     Error GVKDenied: spec.resources[3].kind (nsclass.io/v1alpha1/NamespaceClassBinding blue): nsclass.io/v1alpha1/NamespaceClassBinding is denied by a built-in rule: a class cannot contain kinds of this operator; remove the item, or ask the operator's administrator to add "nsclass.io/v1alpha1/NamespaceClassBinding" to policy.permit
     Error GVKDenied: spec.resources[4].kind (admissionregistration.k8s.io/v1/ValidatingWebhookConfiguration hook): admissionregistration.k8s.io/v1/ValidatingWebhookConfiguration is denied by a built-in rule: a class cannot change admission for the whole cluster; remove the item, or ask the operator's administrator to add "admissionregistration.k8s.io/v1/ValidatingWebhookConfiguration" to policy.permit
     Error InvalidManifest: spec.resources[5].metadata.finalizers (v1/ConfigMap about): a class cannot set it: the object could not be deleted if no controller removes the finalizer; remove the field
