@@ -80,6 +80,15 @@ pub(crate) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Vec<Docume
     read_or_skip(paths, recursion, None)
 }
 
+/// Fails for a directory in which nothing would be read.
+pub(crate) fn ensure_files(path: &Path, recursion: Recursion) -> Result<()> {
+    let mut files = Vec::new();
+    add_files(path, recursion, &mut files)?;
+    let remedy = if recursion.recursive { "" } else { "; add -R to read the directories within it" };
+    ensure!(!files.is_empty(), "{} has no YAML or JSON file{remedy}", shown(path));
+    Ok(())
+}
+
 /// A file of a directory that is not YAML.
 pub(crate) struct Skipped {
     pub(crate) file: String,

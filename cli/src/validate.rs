@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::Args as ClapArgs;
 
-use crate::input::Recursion;
+use crate::input::{Recursion, ensure_files};
 use crate::output::{Output, has_warned};
 use crate::render::{Input, Knowledge, Mode, render_all};
 
@@ -14,7 +14,7 @@ use crate::render::{Input, Knowledge, Mode, render_all};
 #[command(after_help = "\
 Examples:
   nsclass validate -f class.yaml
-  nsclass validate -f classes/ -f namespaces/ --other-keys owner,budget
+  nsclass validate -R -f classes/ -f namespaces/ --other-keys owner,budget
   kustomize build clusters/prod | nsclass validate -f - --api-resources kinds.txt
 
 Each Namespace is checked with the class of its label, or the one that selects it. Findings are
@@ -35,6 +35,7 @@ pub(crate) struct Validate {
 }
 
 pub(crate) fn run(command: &Validate, out: &mut Output) -> Result<ExitCode> {
+    command.files.iter().try_for_each(|path| ensure_files(path, command.recursion))?;
     let mode = Mode::Validate { other_keys: &command.other_keys };
     let input = Input::read(&command.files, &[], command.recursion, mode)?;
     let result = render_all(&input, &command.knowledge, mode, out)?;

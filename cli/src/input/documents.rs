@@ -193,16 +193,16 @@ impl Document {
         kind == "NamespaceClass" || (is_ours && KINDS.iter().all(|known| known != kind))
     }
 
-    /// Its labels or its annotations. One without a value counts as absent.
+    /// Its labels or its annotations. The API server stores one without a value as an empty one.
     pub(crate) fn keys(&self, field: &str) -> Result<BTreeMap<String, String>> {
         let (map, path) = (&self.value["metadata"][field], format!("metadata.{field}"));
         ensure!(map.is_null() || map.is_object(), "{}: {path} is not a map of strings", self.place(&path));
         let entry = |(key, value): (&String, &Value)| {
             let path = format!("{path}[{key}]");
             let refusal = || anyhow!("{}: {path} is not a string; put its value in double quotes", self.place(&path));
-            Ok((key.clone(), value.as_str().ok_or_else(refusal)?.to_owned()))
+            Ok((key.clone(), value.as_str().or(value.as_null().map(|()| "")).ok_or_else(refusal)?.to_owned()))
         };
-        map.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null()).map(entry).collect()
+        map.as_object().into_iter().flatten().map(entry).collect()
     }
 
     /// The metadata of a Namespace, with the label that the API server adds.

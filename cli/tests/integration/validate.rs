@@ -37,7 +37,9 @@ metadata:
 fn nsclass(files: &[(&str, &str)], arguments: &str) -> (i32, String) {
     let directory = tempfile::tempdir().unwrap();
     for (name, text) in files {
-        fs::write(directory.path().join(name), text).unwrap();
+        let file = directory.path().join(name);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, text).unwrap();
     }
     let mut command = Command::new(env!("CARGO_BIN_EXE_nsclass"));
     let output = command.args(arguments.split_whitespace()).current_dir(&directory).output().unwrap();
@@ -59,9 +61,18 @@ fn c124_a_note_fails_no_check_and_a_field_without_a_value_is_absent() {
 }
 
 #[test]
+fn c124_a_directory_without_a_file_to_read_is_an_error() {
+    let files = [("c.yaml", CLASS), ("teams/shop/n.yaml", NAMESPACE)];
+    let (code, said) = nsclass(&files, "validate -f c.yaml -f teams");
+    assert!(code == 2 && said.contains("teams has no YAML or JSON file") && said.contains("-R"), "{said}");
+    assert_eq!(nsclass(&files, "validate -R -f c.yaml -f teams").0, 0);
+}
+
+#[test]
 fn c124_each_mistake_is_one_finding_with_its_file_and_line() {
     for (right, wrong, code, place, words) in [
         ("size: large", "size: huge", 1, "n.yaml:7", "var.nsclass.io/size cannot be \"huge\""),
+        ("size: large", "size:", 1, "n.yaml:7", "var.nsclass.io/size cannot be \"\""),
         ("size: large", "szie: large", 1, "n.yaml:7", "did you mean var.nsclass.io/size?"),
         ("size: large", "tier: large", 1, "n.yaml:7", "does not read var.nsclass.io/tier"),
         ("size: large", "size: 2", 2, "n.yaml:7", "[var.nsclass.io/size] is not a string"),
