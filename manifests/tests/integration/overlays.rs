@@ -211,7 +211,8 @@ fn f71_remote_parts_are_left_out_and_the_rest_is_managed() {
     // The tag could also be that of an object that we do not see.
     let mut web = live(&folder, "deployments", "web");
     web["spec"]["template"]["spec"]["containers"][0]["image"] = json!("example.com/web:1.2");
-    planned(&folder, false, &[Change::Put(web)]).unwrap_err();
+    let refusal = format!("{:?}", planned(&folder, true, &[Change::Put(web)]).unwrap_err());
+    assert!(refusal.contains("https://example.com/more.yaml"), "{refusal}");
 }
 
 #[test]

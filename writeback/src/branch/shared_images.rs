@@ -42,6 +42,10 @@ impl SharedImages {
         if !others.is_empty() {
             self.due.extend(others.into_iter().map(|(id, _)| id).chain(new.keys().copied()).cloned());
         }
+        // The object that disagreed may be gone.
+        if batch.steps().iter().any(|step| matches!(step.what, What::Delete)) {
+            self.due.extend(self.kept.keys().cloned());
+        }
         let room = MAX_KEPT.saturating_sub(self.kept.len());
         if new.len() > room {
             self.due.clear();

@@ -6,6 +6,8 @@ use super::difference::Difference;
 use super::parts::Parts;
 use super::wanted::Wanted;
 use crate::field_path::{FieldPath, Step};
+use crate::overlay::Overlay;
+use crate::verdict::Finding;
 
 /// Changes the entries, and removes their fields from `open`.
 pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Difference)>) {
@@ -18,6 +20,13 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
     for (at, index, entry) in entries {
         parts.all[at].set(&FieldPath::keys(&["images"]).then(Step::Index(index)), Some(&entry));
     }
+}
+
+/// Why the entry that gives one of these fields cannot be changed.
+pub(super) fn obstacle(overlay: &Overlay, parts: &Parts<'_>, open: &[(&Wanted<'_>, &Difference)]) -> Option<String> {
+    let Finding { path, what, .. } = overlay.own.hidden.first()?;
+    open.iter().find_map(|(one, field)| changed_entry(parts, one, field))?;
+    Some(format!("its entry of images can also apply to what is left out ({path}: {what}); change that entry by hand"))
 }
 
 /// The only entry that gives the old image, changed to the new one.

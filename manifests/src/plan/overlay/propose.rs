@@ -62,6 +62,7 @@ pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> 
     let nearest = supplied.clone().with_documents();
     let expected: Expected<'_> = wanted.iter().map(|one| (&one.identity, one.value.as_ref())).collect();
     let object = expected.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    let obstacle = images::obstacle(overlay, &untouched.parts, &untouched.open);
     let mut failed: Vec<(Changes, Refusal)> = Vec::new();
     let mut attempt = |proposal: &Proposal<'_>, form| {
         let files = proposal.clone().finish(policy, form)?;
@@ -71,7 +72,7 @@ pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> 
         compare::rendered(overlay, &files)
             .and_then(|after| compare::verify(overlay, &after, &files, &expected).map(|()| after))
             .and_then(|after| reach::verify(overlay, &after, &files).map(|()| after))
-            .map_err(|what| Refusal::Overlay { object: object.clone(), what })
+            .map_err(|what| Refusal::Overlay { object: object.clone(), what: obstacle.clone().unwrap_or(what) })
             .inspect_err(|refusal| failed.push((files, refusal.clone())))
     };
     if wanted.len() > 1 {

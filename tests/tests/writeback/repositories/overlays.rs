@@ -7,6 +7,7 @@ use nsclass_manifests::identity::LiveId;
 use nsclass_testkit::assets::{self, KUSTOMIZE};
 use nsclass_testkit::eventually;
 use nsclass_testkit::git_server::{Https, Origin};
+use nsclass_writeback::change::Message;
 use serde_json::json;
 
 use crate::writeback::repositories::stage::{Live, Stage, Wanted, https};
@@ -93,22 +94,21 @@ async fn f73_objects_that_share_an_image_are_written_once_they_agree() -> Result
         json!({ "apiVersion": "apps/v1", "kind": kind, "metadata": { "name": "a", "namespace": "team-a" }, "spec": { "template": pod } })
     };
     let kinds = [("Deployment", "deployments"), ("DaemonSet", "daemonsets")];
-    let base = kinds.map(|(kind, _)| object(kind, "base").to_string()).join("\n---\n");
+    let [base, own] = kinds.map(|(kind, _)| object(kind, "base").to_string());
     let origin = Origin::with(&[
         ("base/kustomization.yaml", "resources: [all.yaml]\n"),
         ("base/all.yaml", &base),
-        ("prod/kustomization.yaml", "resources: [../base]\nimages:\n- name: shop\n  newTag: v1\n"),
+        ("prod/own.yaml", &own),
+        ("prod/kustomization.yaml", "resources:\n- ../base\n- own.yaml\nimages:\n- name: shop\n  newTag: v1\n"),
     ])?;
     let (server, live) = (Https::start(&origin).await?, Live::with(&[]));
-    let put = |(kind, resource): (&str, &str), tag: &str| {
-        let id = LiveId {
-            group: "apps".into(),
-            resource: resource.into(),
-            namespace: Some("team-a".into()),
-            name: "a".into(),
-        };
-        nsclass_writeback::change::Message::Change(live.put(id, object(kind, tag)))
+    let id = |resource: &str| LiveId {
+        group: "apps".into(),
+        resource: resource.into(),
+        namespace: Some("team-a".into()),
+        name: "a".into(),
     };
+    let put = |(kind, resource): (&str, &str), tag: &str| Message::Change(live.put(id(resource), object(kind, tag)));
     let wanted = Wanted { path: "prod", overlays: true, kustomize, ..Wanted::default() };
     let stage = Stage::start(https(&server)?, &live, wanted).await?;
     stage.report("valid", |report| report.repository_valid.status == Some(true)).await?;
@@ -121,6 +121,13 @@ async fn f73_objects_that_share_an_image_are_written_once_they_agree() -> Result
     stage.worker.send(put(kinds[1], "v2")).await?;
     stage.report("both are written", |report| report.refused.count == 0 && report.last_push.is_some()).await?;
     let files = origin.files()?;
-    ensure!(files.len() == 3 && files["prod/kustomization.yaml"].ends_with("newTag: v2\n"), "{files:?}");
+    ensure!(files.len() == 4 && files["prod/kustomization.yaml"].ends_with("newTag: v2\n"), "{files:?}");
+
+    stage.worker.send(put(kinds[0], "v3")).await?;
+    stage.report("the first is refused again", |report| report.refused.count == 1).await?;
+    stage.worker.send(Message::Change(live.remove(&id("daemonsets")).unwrap())).await?;
+    stage.report("it is written when the other one is gone", |report| report.refused.count == 0).await?;
+    let files = origin.files()?;
+    ensure!(files["prod/kustomization.yaml"].ends_with("newTag: v3\n"), "{files:?}");
     stage.stop().await
 }
