@@ -132,6 +132,8 @@ pub const REVISION_LABEL: &str = "nsclass.io/revision-of";
 pub const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
 /// On a revision that has become the latest one again, and so has got a new number: the number that it had at first.
 pub const FIRST_NUMBER_ANNOTATION: &str = "nsclass.io/first-number";
+/// Annotation of a class that an undo has changed: the hash of the revision that it restored.
+pub const RESTORED_ANNOTATION: &str = "nsclass.io/restored";
 /// Annotation of a managed `ServiceAccount`: the entries of `imagePullSecrets` that its class has set.
 pub const PULL_SECRETS_ANNOTATION: &str = "nsclass.io/pull-secrets";
 

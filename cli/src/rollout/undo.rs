@@ -8,14 +8,14 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, FullClassStatus, Revision};
-use nsclass_shared::names::SUSPEND_ANNOTATION;
+use nsclass_shared::names::{RESTORED_ANNOTATION, SUSPEND_ANNOTATION};
 use nsclass_shared::rollout::promote_command;
 use nsclass_shared::wanted::{Catalog, spec_of_revision};
 use serde_json::Value;
 
 use super::appliers::{UNDO_MANAGER, gitops_tool, hand_back};
 use super::including::Known;
-use super::revision::{Named, title, was_taken_back};
+use super::revision::{Named, hash, title, was_taken_back};
 use super::{Class, classes, manifest, object, revisions, specs};
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
@@ -63,6 +63,16 @@ async fn target<'r>(
             finish.unwrap_or_default()
         );
     }
+    // An edit without a revision leaves no trace in the history, and neither does its undo.
+    let is_restored = |now: &Revision| {
+        live.values().flatten().any(|class| class.annotations().get(RESTORED_ANNOTATION) == Some(&now.to_string()))
+    };
+    if named.is_none() && current.as_ref().is_some_and(is_restored) && current != hash(target) {
+        bail!(
+            "the last edit of NamespaceClass {own} was undone already, so nothing was changed. To go further back, add --to-revision {}.",
+            target.revision
+        );
+    }
     Ok(target)
 }
 
@@ -96,7 +106,7 @@ pub(super) async fn run(
             // Its edits since then were no edits of this class.
             out.line(format!("NamespaceClass {name} stays as it is, because it was no longer included"))?;
         } else if !has_spec(class, spec) {
-            is_to_commit |= restore(client, own, class, spec, &params, out).await.with_context(what)?;
+            is_to_commit |= restore(client, (own, target), class, spec, &params, out).await.with_context(what)?;
             let mut after = class.clone();
             after.data["spec"] = with_other_fields(spec.clone(), class);
             restored.push(after);
@@ -164,7 +174,7 @@ fn with_other_fields(mut spec: Value, class: &DynamicObject) -> Value {
 /// Restores the spec of a class, or prints it if another tool would undo that. Returns whether it was printed.
 async fn restore(
     client: &Client,
-    of: &str,
+    (of, revision): (&str, &ControllerRevision),
     class: &DynamicObject,
     spec: &Value,
     params: &PostParams,
@@ -177,6 +187,7 @@ async fn restore(
     }
     let replace = async |mut class: DynamicObject| {
         (class.data["spec"], class.metadata.managed_fields) = (spec.clone(), None);
+        class.annotations_mut().extend(hash(revision).map(|hash| (RESTORED_ANNOTATION.to_owned(), hash.to_string())));
         api.replace(&name, params, &class).await
     };
     let basis = |class: &DynamicObject| (class.data["spec"].clone(), gitops_tool(class));

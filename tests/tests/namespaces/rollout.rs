@@ -201,6 +201,9 @@ async fn c74_undo_takes_back_only_the_last_edit_also_if_it_has_no_revision() -> 
     world.class("std", edit.clone()).await?;
     let (code, said) = rollout(&world, "undo").await?;
     ensure!(code == 0, "{said}");
+    let again = Program::named("nsclass").args(["rollout", "undo", &world.name("std")]);
+    let again = again.env("KUBECONFIG", world.cp.kubeconfig("c74-again", &Identity::Admin)?);
+    says(&again.exits_with(2).await?, &["was undone already"])?;
     let now = world.classes().get(&world.name("std")).await?;
     let now = &now.data["spec"];
     ensure!(now["resources"] == edit["resources"] && now["includes"].is_null(), "{now}");
