@@ -456,6 +456,7 @@ fn compare<'a>(
             .notes
             .extend(timing::delay(class, [&now, &next]).or_else(|| timing::skipped_rollout(class, [&now, &next])));
     }
+    report.notes.extend(edit.changed.keys().filter_map(|class| timing::unfinished(&*next.catalog.get(class)?)));
     let change = canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items };
     report
         .notes

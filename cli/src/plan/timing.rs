@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::ResourceExt;
+use kube::api::DynamicObject;
+use nsclass_shared::api::ClassStatus;
 use nsclass_shared::claims::Life;
 use nsclass_shared::names::{HOME_LABEL, SUSPEND_ANNOTATION};
 use nsclass_shared::plan::is_suspended;
@@ -145,6 +147,16 @@ pub(super) fn delay(class: &str, [now, next]: [&Classes<'_>; 2]) -> Option<Strin
         "a rollout delivers the change of NamespaceClass {class} in steps: {}. {pause}",
         steps.join(", then ")
     ))
+}
+
+/// Warns if a rollout goes on after the change. A plan shows the end only of those that it starts.
+pub(super) fn unfinished(class: &DynamicObject) -> Option<String> {
+    ClassStatus::of(class)?.rollout.map(|_| {
+        format!(
+            "the last rollout of NamespaceClass {} is not over; this plan does not check what that still changes",
+            class.name_any()
+        )
+    })
 }
 
 /// Warns if an edit reaches a class without a rollout through an included class that has one.

@@ -50,3 +50,13 @@ fn c70_c80_canaries_that_have_left_the_scope_make_the_rollout_wait() {
         "the rollout of NamespaceClass team will wait for a promotion, because its canaries have left the scope: first"
     );
 }
+
+#[test]
+fn c80_a_plan_says_that_it_does_not_check_a_rollout_that_goes_on() {
+    let mut cluster = cluster();
+    let revision = cluster.bindings["dev"].status.as_ref().unwrap().revision;
+    cluster.classes.get_mut("team").unwrap().data["status"] =
+        json!({ "revision": revision, "rollout": { "previous": revision } });
+    assert!(notes(&cluster.plan(&edit(sized(5, 50)))).contains("rollout of NamespaceClass team is not over"));
+    assert_eq!(notes(&cluster.plan(&edit(sized(4, 50)))), "");
+}
