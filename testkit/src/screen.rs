@@ -107,9 +107,15 @@ impl Screen {
     pub fn output(&self, text: &str) {
         for line in text.lines() {
             let fits = line.chars().count() <= layout::WIDTH - INDENT.len() - 2 || !line.trim().contains(' ');
-            let lines = if fits { vec![line.to_owned()] } else { wrap(line, layout::WIDTH - INDENT.len() - 2) };
+            let (margin, words) =
+                line.split_at((line.len() - line.trim_start_matches(' ').len()).min(layout::WIDTH / 2));
+            let lines = if fits {
+                vec![words.to_owned()]
+            } else {
+                wrap(words, layout::WIDTH - INDENT.len() - 2 - margin.len())
+            };
             for line in lines {
-                self.line(format!("{INDENT}  {line}").trim_end());
+                self.line(format!("{INDENT}  {margin}{line}").trim_end());
             }
         }
     }

@@ -47,7 +47,7 @@ const WITH_CLUSTER: &[(&str, &str)] = &[
     ("usage", "-n other"),
 ];
 const WITHOUT_CLUSTER: &[&str] =
-    &["completions", "licence issue", "licence keygen", "licence verify", "render", "version"];
+    &["completions", "licence issue", "licence keygen", "licence verify", "render", "validate", "version"];
 
 /// Each command that reads manifests, with its arguments before `-f`, its exit code and a part of its output.
 const WITH_MANIFESTS: &[(&str, &str, i32, &str)] = &[
@@ -57,6 +57,7 @@ const WITH_MANIFESTS: &[(&str, &str, i32, &str)] = &[
     ("plan", "", 1, "ConfigMap settings is new"),
     ("rbac-check", "", 1, "configmaps"),
     ("render", "", 0, "123e4567"),
+    ("validate", "", 0, ""),
 ];
 
 const OBJECTS: &str = "\
@@ -134,7 +135,8 @@ impl Terminal {
 #[tokio::test]
 async fn the_version_is_a_command_and_the_help_begins_with_everyday_commands() -> Result<()> {
     let version = format!("nsclass {}\n", env!("CARGO_PKG_VERSION"));
-    for (word, expected) in [("version", &*version), ("--version", &version), ("--help", "Everyday Commands:\n  plan ")]
+    for (word, expected) in
+        [("version", &*version), ("--version", &version), ("--help", "Everyday Commands:\n  validate ")]
     {
         let program = Program::named("nsclass").arg(word).start().await?;
         ensure!(
@@ -155,7 +157,10 @@ fn every_command_is_in_the_tables() -> Result<()> {
         ensure!(listed.remove(name), "add {name} to WITH_CLUSTER or WITHOUT_CLUSTER");
         let reads_manifests = help.contains("--filename") && !name.starts_with("licence");
         ensure!(reads_manifests == WITH_MANIFESTS.iter().any(|it| it.0 == name), "add {name} to WITH_MANIFESTS");
-        ensure!(help.contains("--output") != ["completions", "dashboard"].contains(&name), "{name}: --output");
+        ensure!(
+            help.contains("--output") != ["completions", "dashboard", "validate"].contains(&name),
+            "{name}: --output"
+        );
     }
     ensure!(listed.is_empty(), "these commands do not exist: {listed:?}");
     Ok(())

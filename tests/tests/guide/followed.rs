@@ -15,8 +15,8 @@ use tokio::process::Command;
 
 use super::{ROOT, pages};
 
-/// Commands that build the image or need a node for it or for pods. They are skipped.
-const FOR_NODES: [&str; 3] = ["docker ", "cargo ", "velero "];
+/// Commands that build or test the project, or need a node for its image or for pods. They are skipped.
+const SKIPPED: [&str; 4] = ["docker ", "cargo ", ".ci/run ", "velero "];
 /// Kinds of configuration files and of other products, which cannot be applied.
 const UNSERVED_KINDS: [&str; 3] = ["AdmissionConfiguration", "Config", "ExternalSecret"];
 /// Stand-ins for the programs that need a container engine; they note their calls. Helm is real, but runs no hook and waits for no pod.
@@ -213,7 +213,7 @@ impl Reader {
         }
         let commands = blocks(text, "sh").concat().replace("NAMESPACE", "payments").replace("REGISTRY", "localhost");
         let commands = commands.replace("cargo run --bin nsclass --", "nsclass");
-        let runs_here = |line: &&str| !FOR_NODES.iter().any(|program| line.trim_start().starts_with(program));
+        let runs_here = |line: &&str| !SKIPPED.iter().any(|program| line.trim_start().starts_with(program));
         let commands = commands.lines().filter(runs_here).collect::<Vec<_>>().join("\n");
         ensure!(!commands.is_empty(), "{page} has no commands");
         self.run(&commands).await.map(drop).with_context(|| page.to_owned())

@@ -16,12 +16,8 @@ spec:
   resources:
     - { apiVersion: v1, kind: ResourceQuota, metadata: { name: compute }, spec: { hard: { requests.cpu: '8' } } }
 ";
-/// A namespace whose team uses most of its quota.
-const PAYMENTS: &str = "\
-apiVersion: v1
-kind: Namespace
-metadata: { name: payments, labels: { nsclass.io/name: production, cost-centre: '42' } }
----
+/// A pod that uses most of the quota of its namespace.
+const POD: &str = "\
 apiVersion: v1
 kind: Pod
 metadata: { name: api, namespace: payments }
@@ -67,11 +63,14 @@ pub(super) async fn edit(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
         "An edit is planned, halts at its canary, and is undone",
         "It lowers the quota, and reads a label that checkout lacks. That namespace is the canary: it gets an edit first.",
     );
-    shell.write("payments.yaml", PAYMENTS)?;
-    shell.until("the pod of payments exists", "kubectl apply -f payments.yaml").await?;
     let quota = |field: &str, cpu: &str| {
         format!(r#"kubectl get quota compute -n payments -o jsonpath={{.{field}}} | grep '"requests.cpu":"{cpu}"'"#)
     };
+    shell.run("kubectl create namespace payments\nkubectl label namespace payments nsclass.io/name=production cost-centre=42").await?;
+    // A pod that is created together with its quota can stay uncounted for minutes.
+    shell.until("payments has its quota", &quota("status.used", "0")).await?;
+    shell.write("pod.yaml", POD)?;
+    shell.until("its pod exists", "kubectl apply -f pod.yaml").await?;
     shell.until("its quota counts it", &quota("status.used", "6")).await?;
     shell.run("nsclass rollout status production").await?;
     let labelled = "name: compute, labels: { cost-centre: '{{ .Namespace.Labels.cost-centre }}' }";
