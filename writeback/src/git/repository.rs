@@ -23,7 +23,10 @@ use super::{
 };
 use crate::{
     change::Remote,
-    spec::{failure::Failure, redact::redact},
+    spec::{
+        failure::{Failure, OF_OTHER_HASH},
+        redact::redact,
+    },
 };
 
 /// The maximum size of a file listing in bytes, which is enough for half a million long paths.
@@ -236,7 +239,9 @@ pub(super) fn failed(ended: &Ended, remote: Option<&Remote>) -> GitError {
     let Some(remote) = remote else { return GitError::new(failure, redact(&ended.stderr, [])) };
     let output = redact(&ended.stderr, remote.credentials.secrets());
     tracing::info!(url = remote.url.as_str(), output, "git failed");
-    GitError::new(failure, http_status(&output).map(|status| format!("HTTP status {status}")).unwrap_or_default())
+    let status = http_status(&output).map(|status| format!("HTTP status {status}"));
+    let of_hash = OF_OTHER_HASH.into_iter().find(|phrase| output.contains(phrase)).map(str::to_owned);
+    GitError::new(failure, status.or(of_hash).unwrap_or_default())
 }
 
 /// The HTTP status in an error message of curl. This is the only part of a server's answer that users may see.

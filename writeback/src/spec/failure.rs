@@ -39,7 +39,8 @@ vocabulary! {
 }
 
 /// What git says about a repository with SHA-256 names, when it fetches and when it pushes.
-const OF_OTHER_HASH: [&str; 2] = ["mismatched algorithms", "does not support this repository's hash algorithm"];
+pub(crate) const OF_OTHER_HASH: [&str; 2] =
+    ["mismatched algorithms", "does not support this repository's hash algorithm"];
 /// What Gitea, GitHub, GitLab and others say about a commit without a signature that they trust.
 const OF_SIGNATURES: [&str; 5] =
     ["unverified commit", "verified signature", "must be signed", "not signed", "unsigned commit"];
