@@ -226,7 +226,7 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
         (
             "a grant goes when its key becomes bad",
             size.is_none() && has_other_size && before.valid("size").is_some() && before.role().is_some(),
-            after.role().is_none() || (list == YAML_LIST && is_reported),
+            after.role().is_none() || (list == YAML_LIST && (is_reported || has.is_empty())),
         ),
         (
             "a grant outlasts its declaration",
@@ -273,6 +273,19 @@ fn c121_a_grant_keeps_its_role_and_groups_only_leave_when_its_default_is_taken_a
     }
     assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b")));
     assert!(world.says("AccessRemains", "RoleBinding team"));
+}
+
+#[test]
+fn c121_a_role_binding_that_outlasts_a_second_bad_value_is_reported_if_it_has_subjects() {
+    for admins in ["a", ""] {
+        let mut world = World::new();
+        let stricter = Event::Declare(Size { default: Some("small"), allows_tiny: false, ..Size::FIRST });
+        for event in [annotate("admins", admins), annotate("admins", YAML_LIST), stricter, annotate("size", "tiny")] {
+            world.play(event, None);
+        }
+        assert_eq!(world.subjects(Item::Grant).as_deref(), Some(admins));
+        assert_eq!(world.says("AccessRemains", "RoleBinding team"), !admins.is_empty());
+    }
 }
 
 #[test]
