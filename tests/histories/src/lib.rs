@@ -52,16 +52,19 @@ fn seed() -> u64 {
     seed.map_or(DEFAULT_SEED, |seed| seed.parse().unwrap())
 }
 
-/// Prints how often the premise of each law has held in this test. The default run fails if one never has. Runs with another seed
-/// or number of histories do not, because they can miss a rare premise by chance.
+/// Whether this run must meet the premise of each law. One with another seed or number of histories can miss a rare one by chance.
+pub fn is_default_run() -> bool {
+    seed() == DEFAULT_SEED && env::var_os("HISTORIES").is_none()
+}
+
+/// Prints how often the premise of each law has held in this test. The default run fails if one never has.
 pub fn check_premises() {
-    let is_default_run = seed() == DEFAULT_SEED && env::var_os("HISTORIES").is_none();
     let counts = laws::list::counts();
     for (count, law) in &counts {
         println!("{count:>7}  {law}");
     }
     let unused: Vec<_> = counts.iter().filter(|(count, _)| *count == 0).map(|(_, law)| law).collect();
-    assert!(!is_default_run || unused.is_empty(), "no history meets the premises of these laws: {unused:#?}");
+    assert!(!is_default_run() || unused.is_empty(), "no history meets the premises of these laws: {unused:#?}");
 }
 
 /// Plays random histories. `HISTORIES` sets how many, instead of `count`. The seed is `HISTORY_SEED`, or else that of all

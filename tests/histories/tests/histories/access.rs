@@ -6,7 +6,7 @@ mod world;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use nsclass_histories::play_random;
+use nsclass_histories::{is_default_run, play_random};
 use proptest::prelude::*;
 use proptest::sample::select;
 use world::{APP, Access, Class, Event, TEAM, UNREADABLE, World};
@@ -128,5 +128,6 @@ fn c50_c121_the_rules_of_access_hold_in_every_history() {
             }
         }
     });
-    assert!(tried.borrow().values().all(|was_tried| *was_tried), "no history meets some premises: {tried:#?}");
+    let has_tried_all = tried.borrow().values().all(|was_tried| *was_tried);
+    assert!(!is_default_run() || has_tried_all, "no history meets some premises: {tried:#?}");
 }

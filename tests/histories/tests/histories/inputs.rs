@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use nsclass_histories::model::{CLASS, Item};
 use nsclass_histories::operator::Operator;
-use nsclass_histories::play_random;
 use nsclass_histories::server::Server;
+use nsclass_histories::{is_default_run, play_random};
 use nsclass_needs::size;
 use nsclass_shared::api::{Host, get_condition};
 use proptest::prelude::*;
@@ -260,7 +260,8 @@ fn c121_a_bad_value_gives_no_access_and_removes_no_guardrail_in_every_history() 
             }
         }
     });
-    assert_eq!(unused.take(), BTreeSet::new(), "no history meets the premises of these laws");
+    let unused = unused.take();
+    assert!(!is_default_run() || unused.is_empty(), "no history meets the premises of these laws: {unused:#?}");
 }
 
 #[test]
