@@ -4,6 +4,7 @@ mod documents;
 pub(crate) mod schema;
 mod url;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -80,13 +81,18 @@ pub(crate) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Vec<Docume
     read_or_skip(paths, recursion, None)
 }
 
-/// Fails for a directory in which nothing would be read.
-pub(crate) fn ensure_files(path: &Path, recursion: Recursion) -> Result<()> {
-    let mut files = Vec::new();
-    add_files(path, recursion, &mut files)?;
+/// The files that only `-R` would read. Fails for a directory in which nothing is read.
+pub(crate) fn unread_files(paths: &[PathBuf], recursion: Recursion) -> Result<BTreeSet<PathBuf>> {
     let remedy = if recursion.recursive { "" } else { "; add -R to read the directories within it" };
-    ensure!(!files.is_empty(), "{} has no YAML or JSON file{remedy}", shown(path));
-    Ok(())
+    let (mut read, mut all) = (Vec::new(), Vec::new());
+    for path in paths {
+        let before = read.len();
+        add_files(path, recursion, &mut read)?;
+        ensure!(read.len() > before, "{} has no YAML or JSON file{remedy}", shown(path));
+        // Without -R, a directory within it need not be readable.
+        let _ = add_files(path, Recursion { recursive: true }, &mut all);
+    }
+    Ok(&BTreeSet::from_iter(all) - &BTreeSet::from_iter(read))
 }
 
 /// A file of a directory that is not YAML.

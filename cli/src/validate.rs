@@ -6,8 +6,8 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::Args as ClapArgs;
 
-use crate::input::{Recursion, ensure_files};
-use crate::output::{Output, has_warned};
+use crate::input::{Recursion, shown, unread_files};
+use crate::output::{Output, Style, has_warned};
 use crate::render::{Input, Knowledge, Mode, render_all};
 
 #[derive(Debug, ClapArgs)]
@@ -35,7 +35,10 @@ pub(crate) struct Validate {
 }
 
 pub(crate) fn run(command: &Validate, out: &mut Output) -> Result<ExitCode> {
-    command.files.iter().try_for_each(|path| ensure_files(path, command.recursion))?;
+    if let Some(file) = unread_files(&command.files, command.recursion)?.first() {
+        let text = format!("files in subdirectories are not checked, such as {}; add -R to check them", shown(file));
+        out.complain(Style::Quiet, "note", &text);
+    }
     let mode = Mode::Validate { other_keys: &command.other_keys };
     let input = Input::read(&command.files, &[], command.recursion, mode)?;
     let result = render_all(&input, &command.knowledge, mode, out)?;

@@ -262,7 +262,7 @@ impl<'a> Run<'a> {
     /// File and line of a key of a Namespace, or else of its name, if this command prints them.
     fn place(&self, namespace: &Document, key: Option<&str>) -> String {
         let of_key = key.and_then(|key| {
-            let has_key = |field: &&str| !namespace.value["metadata"][field][key].is_null();
+            let has_key = |field: &&str| namespace.value["metadata"][field].get(key).is_some();
             Some(format!("metadata.{}[{key}]", ["annotations", "labels"].into_iter().find(has_key)?))
         });
         let path = of_key.as_deref().unwrap_or("metadata.name");

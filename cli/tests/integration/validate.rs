@@ -69,6 +69,17 @@ fn c124_a_directory_without_a_file_to_read_is_an_error() {
 }
 
 #[test]
+fn c124_a_note_names_a_file_that_only_recursion_would_check() {
+    let files = [("c.yaml", CLASS), ("teams/n.yaml", NAMESPACE)];
+    for (arguments, has_note) in
+        [("validate -f .", true), ("validate -R -f .", false), ("validate -f . -f ./teams", false)]
+    {
+        let (code, said) = nsclass(&files, arguments);
+        assert_eq!((code, said.contains("such as ./teams/n.yaml; add -R")), (0, has_note), "{arguments}: {said}");
+    }
+}
+
+#[test]
 fn c124_each_mistake_is_one_finding_with_its_file_and_line() {
     for (right, wrong, code, place, words) in [
         ("size: large", "size: huge", 1, "n.yaml:7", "var.nsclass.io/size cannot be \"huge\""),
