@@ -18,7 +18,9 @@ pub(crate) use input::Input;
 pub(crate) use run::render_all;
 
 #[derive(Debug, ClapArgs)]
-#[command(after_help = "\
+#[command(
+    override_usage = "nsclass render [OPTIONS] --filename <FILE>",
+    after_help = "\
 Examples:
   nsclass render -f class.yaml -n namespace.yaml
   nsclass render -f class.yaml -n namespace.yaml --config nsclass.yaml | kubectl diff -f -
@@ -33,10 +35,11 @@ adds. Errors and warnings are printed to standard error, all of them at once. To
 requests, use nsclass validate.
 
 Exit code 0: rendered; 1: a class is not valid for a namespace, or --strict found a warning;
-2: a file could not be read.")]
+2: a file could not be read."
+)]
 pub(crate) struct Render {
     /// Files, directories or URLs with the classes and those that they include, which can contain other objects too; - for standard input
-    #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
+    #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present = "namespace")]
     class: Vec<PathBuf>,
     #[command(flatten)]
     recursion: crate::input::Recursion,

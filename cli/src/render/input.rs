@@ -29,11 +29,12 @@ impl Input {
     pub(crate) fn read(class: &[PathBuf], namespace: &[PathBuf], recursion: Recursion, mode: Mode<'_>) -> Result<Self> {
         let mut names = namespace.iter().filter(|path| !path.exists()).filter_map(|path| path.to_str());
         if let Some(name) = names.find(|name| is_dns_label(name)) {
+            let flags = if class.is_empty() { " -f CLASS_FILE".to_owned() } else { input::flags(class, recursion) };
             bail!(
-                "-n wants a file, and there is no file {name}; for the namespace, run: kubectl get namespace {name} -o yaml | nsclass render{} -n -",
-                input::flags(class, recursion)
+                "-n wants a file, and there is no file {name}; for the namespace, run: kubectl get namespace {name} -o yaml | nsclass render{flags} -n -"
             );
         }
+        ensure!(!class.is_empty(), "--filename is missing; name the file of the class with -f");
         let (own, place) = (input::read(class, recursion)?, if namespace.is_empty() { class } else { namespace });
         let others = (place != class).then(|| input::read(place, recursion)).transpose()?;
         let is_class = |it: &&Document| it.value["kind"] == "NamespaceClass" || (mode.is_validate() && it.is_class());

@@ -286,4 +286,8 @@ fn c124_a_class_or_namespace_that_comes_twice_is_an_error_unless_it_is_included(
 fn the_name_of_a_namespace_in_place_of_its_file_gets_the_right_command() {
     let (code, _, errors) = render(files(&[("a.yaml", CLASS)]).path(), &["-f", "a.yaml", "-n", "checkout"], "");
     assert!(code == 2 && errors.contains("namespace checkout -o yaml | nsclass render -f a.yaml -n -"), "{errors}");
+    for (namespace, words) in [("checkout", "nsclass render -f CLASS_FILE -n -"), ("a.yaml", "--filename is missing")] {
+        let (code, _, errors) = render(files(&[("a.yaml", CLASS)]).path(), &["-n", namespace], "");
+        assert!(code == 2 && errors.contains(words), "{errors}");
+    }
 }
