@@ -36,7 +36,7 @@ pub async fn open(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> Result<P
     let address = async || dashboard.stdout()?.lines().next().map(str::to_owned).context("it has printed nothing");
     demo.screen.output(&dashboard.eventually("the dashboard has an address", address).await?);
     invite(demo, shell, &TO_TRY);
-    demo.screen.say("The guide works here too. Begin with docs/first-class.md.");
+    demo.screen.say("The guide works here too: begin with docs/first-class.md. No chart is installed, so `nsclass check` fails here.");
     Ok(dashboard)
 }
 

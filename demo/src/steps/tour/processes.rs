@@ -13,7 +13,7 @@ const OUT_OF_SCOPE: &str = r#"nsclass_scope_namespaces{verdict="OutOfScope"}"#;
 pub(super) async fn scope(demo: &Demo<'_>, stage: &Stage, shell: &Shell<'_>) -> Result<()> {
     demo.screen.step(
         "A namespace leaves the scope and returns",
-        &format!("This operator manages the namespaces without the label {UNMANAGED}."),
+        &format!("This operator manages the namespaces without the label {UNMANAGED}. Equal digests mean equal sets of namespaces."),
     );
     let agreed = async |out: Option<u32>| {
         let probe = async || same_metrics(stage, out).await;
