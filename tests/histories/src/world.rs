@@ -204,6 +204,11 @@ impl World {
                     &Event::Recreate { namespace: name, from_backup: false, with_binding: false },
                     Timing::default(),
                 );
+                // Without its exceptions, a guardrail can fail, and the first grants wait for it (C50).
+                if !self.view(name).says("Ready", "True") {
+                    let exceptions = THINGS.into_iter().filter(|thing| thing.is_excepted(&old.labels)).collect();
+                    self.play(&Event::Except(vec![name], exceptions), Timing::default());
+                }
                 let mut new = objects(self, name);
                 new.retain(|thing, _| !thing.is_excepted(&old.labels));
                 for thing in THINGS {
