@@ -89,8 +89,10 @@ pub(crate) fn unread_files(paths: &[PathBuf], recursion: Recursion) -> Result<BT
         let before = read.len();
         add_files(path, recursion, &mut read)?;
         ensure!(read.len() > before, "{} has no YAML or JSON file{remedy}", shown(path));
-        // Without -R, a directory within it need not be readable.
-        let _ = add_files(path, Recursion { recursive: true }, &mut all);
+        if !recursion.recursive {
+            // A directory within it need not be readable.
+            let _ = add_files(path, Recursion { recursive: true }, &mut all);
+        }
     }
     Ok(&BTreeSet::from_iter(all) - &BTreeSet::from_iter(read))
 }

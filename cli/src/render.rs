@@ -53,7 +53,7 @@ pub(crate) struct Render {
     knowledge: Knowledge,
 }
 
-/// What a command without a cluster must be told about it.
+/// The flags that describe the cluster to a command that does not read it.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct Knowledge {
     /// A file with the operator's configuration, for its policy and guarded keys; by default, the default settings

@@ -100,6 +100,11 @@ impl Reason {
         )
     }
 
+    /// The one that a condition names, if this version knows it.
+    pub fn named(word: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|reason| reason.as_str() == word)
+    }
+
     /// What to do about it, for an object of any kind. See [`Self::remedy_for`].
     pub fn remedy(self) -> &'static str {
         match self {

@@ -190,11 +190,17 @@ fn ensure_all_steps(out: &str, headlines: &[&str]) -> Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn the_tour_is_short_and_checks_each_step() -> Result<()> {
-    let demo = Program::named("demo").start().await?;
+/// What a demo prints on a control plane of its own. It must succeed.
+async fn play(args: &[&str]) -> Result<String> {
+    let demo = Program::named("demo").args(args).start().await?;
     let (status, out, err) = end_of(&demo).await?;
     ensure!(status.success(), "{status}\n{out}\n{err}");
+    Ok(out)
+}
+
+#[tokio::test]
+async fn the_tour_is_short_and_checks_each_step() -> Result<()> {
+    let out = play(&[]).await?;
     // A busy machine adds lines about long waits.
     let lines = out.lines().filter(|line| !line.trim_start().starts_with('…')).count();
     ensure!(lines <= 175, "{lines} lines:\n{out}");
@@ -203,25 +209,19 @@ async fn the_tour_is_short_and_checks_each_step() -> Result<()> {
 
 #[tokio::test]
 async fn the_demo_plays_all_steps_on_a_control_plane_of_its_own() -> Result<()> {
-    let demo = Program::named("demo").arg("--all").start().await?;
-    let (status, out, err) = end_of(&demo).await?;
-    ensure!(status.success(), "{status}\n{out}\n{err}");
+    let out = play(&["--all"]).await?;
     ensure_all_steps(&out, &HEADLINES)
 }
 
 #[tokio::test]
 async fn s60_the_licence_demo_shows_namespaces_that_wait_for_a_licence() -> Result<()> {
-    let demo = Program::named("demo").arg("--licence").start().await?;
-    let (status, out, err) = end_of(&demo).await?;
-    ensure!(status.success(), "{status}\n{out}\n{err}");
+    let out = play(&["--licence"]).await?;
     ensure_all_steps(&out, &LICENCE_HEADLINES)
 }
 
 #[tokio::test]
 async fn f43_the_writeback_demo_plays_all_steps() -> Result<()> {
-    let demo = Program::named("demo").arg("--writeback").start().await?;
-    let (status, out, err) = end_of(&demo).await?;
-    ensure!(status.success(), "{status}\n{out}\n{err}");
+    let out = play(&["--writeback"]).await?;
     ensure_all_steps(&out, &WRITEBACK_HEADLINES)
 }
 

@@ -21,7 +21,7 @@ pub(super) fn of_namespace(reason: &str, message: &str, class: &str, namespace: 
             command: Some(format!("nsclass explain {}", shell(namespace))),
         });
     }
-    let reason = *Reason::ALL.iter().find(|known| known.as_str() == reason)?;
+    let reason = Reason::named(reason)?;
     let (class, namespace) = (shell(class), shell(namespace));
     let command = match reason {
         Reason::BindingRecorded | Reason::Applying | Reason::NamespaceTerminating => None,

@@ -286,7 +286,7 @@ impl Namespace {
         let (summary, removal) = (NamespaceSummary::of(&binding), binding.leaves_at());
         let status = binding.status.unwrap_or_default();
         let is_leaving = status.requested_class.is_empty() && !binding.spec.class_name.is_empty();
-        let state = match Reason::ALL.iter().find(|known| known.as_str() == summary.reason) {
+        let state = match Reason::named(&summary.reason) {
             Some(Reason::OutOfScope) => State::OutOfScope,
             Some(reason) if reason.is_failure() => State::Failing,
             None if summary.ready == Some(false) => State::Failing,

@@ -60,8 +60,7 @@ pub(super) fn groups<'c>(namespaces: impl Iterator<Item = &'c Namespace>) -> Vec
     for namespace in namespaces {
         let reason = namespace.summary.reason.as_str();
         // The remedy depends on the kind of the object.
-        let remedy =
-            Reason::ALL.iter().find(|known| known.as_str() == reason).map(|known| known.remedy_in(&namespace.message));
+        let remedy = Reason::named(reason).map(|known| known.remedy_in(&namespace.message));
         let key = (namespace.state, namespace.class.as_str(), reason, remedy);
         groups.entry(key).or_default().push(namespace);
     }

@@ -165,13 +165,9 @@ impl Trial<'_> {
             );
         }
         let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
-        let reason = ready.and_then(|ready| Reason::ALL.into_iter().find(|one| one.as_str() == ready.reason));
-        match reason {
-            Some(reason) if ready.is_some_and(|ready| ready.status == "False") => {
-                reason.remedy_in(ready.map_or("", |ready| &ready.message)).to_owned()
-            }
-            _ => "wait longer with --timeout, or see the controller's log".to_owned(),
-        }
+        let failed = ready.filter(|ready| ready.status == "False");
+        let remedy = failed.and_then(|failed| Some(Reason::named(&failed.reason)?.remedy_in(&failed.message)));
+        remedy.unwrap_or("wait longer with --timeout, or see the controller's log").to_owned()
     }
 }
 

@@ -312,11 +312,8 @@ pub fn count_halted(context: &Context) {
 /// its first reconcile ends.
 fn reason_word(binding: &NamespaceClassBinding) -> &'static str {
     let ready = binding.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
-    if ready.is_none() {
-        return Reason::Applying.as_str();
-    }
-    let mut known = Reason::ALL.iter().map(|reason| reason.as_str());
-    known.find(|word| ready.is_some_and(|ready| ready.reason == *word)).unwrap_or("unknown")
+    let Some(ready) = ready else { return Reason::Applying.as_str() };
+    Reason::named(&ready.reason).map_or("unknown", Reason::as_str)
 }
 
 impl Written {

@@ -170,8 +170,7 @@ impl Messages<'_> {
         if !is_ours && items().any(|item| item.source().is_some() || item.gvk().kind == "Secret") {
             return format!("{name} is not ready ({reason}); nsclass explain shows why");
         }
-        let remedy =
-            Reason::ALL.iter().find(|known| known.as_str() == reason).map(|known| known.remedy_in(&not_ready.message));
+        let remedy = Reason::named(reason).map(|known| known.remedy_in(&not_ready.message));
         let message = before_remedy(&not_ready.message, remedy.unwrap_or_default());
         let cut = message.char_indices().nth(MAX_CAUSE).map_or(message.len(), |(at, _)| at);
         format!("{name} is not ready ({reason}): {}{}", &message[..cut], if cut < message.len() { "…" } else { "" })

@@ -112,8 +112,7 @@ pub(super) fn row_with(view: &View<'_>, namespace: &Namespace, text: &str) -> Ma
 
 /// The message of a binding or of an event up to the remedy of its reason, which is shown once for many.
 pub(super) fn without_remedy<'a>(message: &'a str, reason: &str) -> &'a str {
-    let reason = Reason::ALL.iter().find(|known| known.as_str() == reason);
-    reason.map_or(message, |reason| before_remedy(message, reason.remedy_in(message)))
+    Reason::named(reason).map_or(message, |reason| before_remedy(message, reason.remedy_in(message)))
 }
 
 /// A text that begins with a small letter, as a sentence.

@@ -244,6 +244,10 @@ impl<'a> Keys<'a> {
         keys.into_iter().any(|key| self.in_binding.is_some_and(|recorded| recorded.get(key).is_some()))
     }
 
+    fn has_recorded_unreadable_lists(&self) -> bool {
+        self.unreadable_lists().all(|holders| self.has_recorded(holders))
+    }
+
     /// The object with the recorded values of these keys, and today's values of all others (rule 3).
     ///
     /// A bad value needs a recorded one that is still allowed. A default may never have been in use here, and a value that the class has
@@ -262,7 +266,7 @@ impl<'a> Keys<'a> {
             [None, None] => false,
         };
         let fits = renderer.bad_inputs(item).into_iter().all(is_known)
-            && self.unreadable_lists().all(|holders| self.has_recorded(holders))
+            && self.has_recorded_unreadable_lists()
             && item.applies(&variables, renderer.guarded) == Holds::Yes;
         if fits { object::make(item, renderer.kinds, &variables, Some(today)) } else { Made::default() }
     }
@@ -278,7 +282,7 @@ impl<'a> Keys<'a> {
         // The recorded role could make admins of new subjects (rule 2).
         let object_name = self.name().or_else(|| self.recorded_name()).or_else(|| name(item, today));
         let Some(object_name) = object_name.filter(|_| is_role_binding) else { return Fallback::Frozen };
-        let is_recorded = self.unreadable_lists().all(|holders| self.has_recorded(holders));
+        let is_recorded = self.has_recorded_unreadable_lists();
         let subjects = access::named_subjects(item, today, in_binding.as_ref()).filter(|_| is_recorded);
         let keeps_all = subjects.is_none();
         let named = object::of_subjects(item, renderer.kinds, &object_name, subjects.unwrap_or_default(), today);

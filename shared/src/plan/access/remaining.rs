@@ -11,7 +11,7 @@ use crate::class::render::{Fallback, gives_access};
 use crate::identity::ObjectIdentity;
 use crate::plan::record::Records;
 use crate::plan::record::object::ObjectRecord;
-use crate::plan::{Desired, Failure, Fate, Intent, Refusal, Situation};
+use crate::plan::{Desired, Failure, Fate, Intent, Refusal, Situation, Waiting};
 use crate::reason::Reason;
 
 /// The state at the end of a pass.
@@ -95,15 +95,19 @@ impl Outcome<'_> {
         !(has_todays_keys && of_failed_items.any(|wanted| wanted.identity == *object && is_applied(wanted)))
     }
 
+    fn failed_items(&self) -> &[Waiting] {
+        self.situation.access(self.intent).map_or(&[], |class| &class.waiting)
+    }
+
     fn failure(&self, object: &ObjectIdentity) -> Option<&Failure> {
         self.failures.iter().find(|failure| failure.object.as_ref() == Some(object))
     }
 
     /// Why an object does not follow its class.
     fn cause(&self, object: &ObjectIdentity) -> Refusal {
-        let Self { situation, intent, records, failures, .. } = self;
+        let Self { intent, records, failures, .. } = self;
         let because = |reason: Reason, message: &String| Refusal { reason, message: message.clone() };
-        let items = situation.access(intent).map_or(&[][..], |class| &class.waiting);
+        let items = self.failed_items();
         let item = items.iter().find(|item| item.is_named(object)).or(items.iter().find(|item| item.may_give(object)));
         match (self.failure(object), item, intent) {
             // The item says which key is wrong.
@@ -122,9 +126,8 @@ impl Outcome<'_> {
 
     /// Whether something explains why an object still has an element that its key has lost.
     pub(crate) fn explains(&self, record: &ObjectRecord) -> bool {
-        let items = self.situation.access(self.intent).map_or(&[][..], |class| &class.waiting);
         self.failure(&record.identity).is_some()
-            || items.iter().any(|item| item.may_give(&record.identity))
+            || self.failed_items().iter().any(|item| item.may_give(&record.identity))
             || matches!(self.intent, Intent::Hold(..))
             || record.lifecycle.is_stale
     }

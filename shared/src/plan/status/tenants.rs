@@ -75,7 +75,7 @@ impl Situation {
 
 fn reason(status: &BindingStatus) -> Option<Reason> {
     let ready = get_condition(&status.conditions, conditions::READY)?;
-    Reason::ALL.iter().copied().find(|reason| reason.as_str() == ready.reason)
+    Reason::named(&ready.reason)
 }
 
 /// Nothing is written in a namespace that is suspended, out of scope or being deleted.
