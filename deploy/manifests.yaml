@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -38,10 +38,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -66,10 +66,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -88,10 +88,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -110,10 +110,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -124,10 +124,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -138,10 +138,10 @@ metadata:
   name: nsclass-config
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -200,10 +200,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -399,8 +399,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -665,8 +665,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -922,8 +922,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1281,8 +1281,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1456,8 +1456,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1680,8 +1680,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2422,8 +2422,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2678,10 +2678,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2696,10 +2696,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2720,10 +2720,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2738,10 +2738,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2754,10 +2754,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2770,10 +2770,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2787,10 +2787,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2813,10 +2813,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2830,10 +2830,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2846,10 +2846,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2863,10 +2863,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2880,10 +2880,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2898,10 +2898,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2924,10 +2924,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2950,10 +2950,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2973,10 +2973,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -3028,7 +3028,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.6.0
+        image: nsclass:0.7.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -3073,10 +3073,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -3126,7 +3126,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.6.0
+        image: nsclass:0.7.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -3178,10 +3178,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -3208,10 +3208,10 @@ metadata:
   name: nsclass-controller-default
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -3223,8 +3223,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3268,8 +3268,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3306,8 +3306,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3434,8 +3434,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3489,8 +3489,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3664,8 +3664,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3708,8 +3708,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3800,10 +3800,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -3840,8 +3840,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3857,8 +3857,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3874,8 +3874,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3891,8 +3891,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3908,8 +3908,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3925,8 +3925,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3942,8 +3942,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.6.0
-    helm.sh/chart: nsclass-0.6.0
+    app.kubernetes.io/version: 0.7.0
+    helm.sh/chart: nsclass-0.7.0
   name: nsclass-lock
 spec:
   matchResources:
@@ -4012,10 +4012,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.6.0
+    helm.sh/chart: nsclass-0.7.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: nsclass-default-own-webhook
