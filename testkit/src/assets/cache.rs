@@ -70,9 +70,9 @@ fn lock_file(path: &Path) -> Result<File> {
     Ok(file)
 }
 
-/// Runs a short command. If it fails, the error has its standard error.
-pub(super) fn run(command: &mut Command) -> Result<()> {
+/// Runs a short command, and returns its standard output. If it fails, the error has its standard error.
+pub(super) fn run(command: &mut Command) -> Result<String> {
     let output = command.output().with_context(|| format!("{command:?} cannot be run"))?;
     ensure!(output.status.success(), "{command:?} failed: {}", String::from_utf8_lossy(&output.stderr).trim());
-    Ok(())
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

@@ -1,6 +1,7 @@
 //! Programs of Debian packages: found on `PATH`, or unpacked into the cache with the libraries that this machine lacks. No test installs
 //! anything.
 
+use std::collections::BTreeSet;
 use std::env;
 use std::env::consts::ARCH;
 use std::fs;
@@ -21,31 +22,39 @@ const LAUNCHERS: &str = "launchers";
 #[derive(Debug)]
 pub struct Package {
     name: &'static str,
+    /// The source package. Debian splits some into several packages, of which a machine can have only a part.
+    source: &'static str,
     /// Their paths in the package, or in the packages that it depends on.
     programs: &'static [&'static str],
 }
 
 /// The Prometheus server and its tool.
-pub static PROMETHEUS: Package = Package { name: "prometheus", programs: &["usr/bin/prometheus", "usr/bin/promtool"] };
+pub static PROMETHEUS: Package =
+    Package { name: "prometheus", source: "prometheus", programs: &["usr/bin/prometheus", "usr/bin/promtool"] };
 
 /// The SSH server.
-pub static SSHD: Package = Package { name: "openssh-server", programs: &["usr/sbin/sshd"] };
+pub static SSHD: Package = Package { name: "openssh-server", source: "openssh", programs: &["usr/sbin/sshd"] };
 
 /// The SSH client, and the program that makes keys.
-pub static SSH: Package = Package { name: "openssh-client", programs: &["usr/bin/ssh", "usr/bin/ssh-keygen"] };
+pub static SSH: Package =
+    Package { name: "openssh-client", source: "openssh", programs: &["usr/bin/ssh", "usr/bin/ssh-keygen"] };
 
 /// A registry for images.
-pub static REGISTRY: Package = Package { name: "docker-registry", programs: &["usr/bin/docker-registry"] };
+pub static REGISTRY: Package =
+    Package { name: "docker-registry", source: "docker-registry", programs: &["usr/bin/docker-registry"] };
 
 /// `ps`.
-pub static PS: Package = Package { name: "procps", programs: &["bin/ps"] };
+pub static PS: Package = Package { name: "procps", source: "procps", programs: &["bin/ps"] };
 
 /// `curl`.
-pub static CURL: Package = Package { name: "curl", programs: &["usr/bin/curl"] };
+pub static CURL: Package = Package { name: "curl", source: "curl", programs: &["usr/bin/curl"] };
 
 /// Chromium and its `WebDriver`.
-pub(crate) static BROWSER: Package =
-    Package { name: "chromium-driver", programs: &["usr/lib/chromium/chromium", "usr/bin/chromedriver"] };
+pub(crate) static BROWSER: Package = Package {
+    name: "chromium-driver",
+    source: "chromium",
+    programs: &["usr/lib/chromium/chromium", "usr/bin/chromedriver"],
+};
 
 impl Package {
     fn names(&self) -> impl Iterator<Item = &'static str> {
@@ -54,6 +63,21 @@ impl Package {
 
     fn is_complete(&self, dir: &Path) -> bool {
         self.names().all(|name| dir.join(name).is_file())
+    }
+
+    /// True if `root` has each program and its launcher.
+    fn is_unpacked_in(&self, root: &Path) -> bool {
+        let exists = |program: &&str| root.join(program).is_file() || root.join("usr").join(program).is_file();
+        self.programs.iter().all(exists) && self.is_complete(&root.join(LAUNCHERS))
+    }
+
+    /// The packages to download, given the output of [`list_installed`].
+    ///
+    /// apt leaves out the dependencies that are installed. But a program looks for its files beside itself, and a driver works only with
+    /// the browser of its own version. So the installed packages of the same source are downloaded too.
+    fn downloads<'a>(&'a self, installed: &'a str) -> BTreeSet<&'a str> {
+        let prefix = format!("installed {} ", self.source);
+        installed.lines().filter_map(|line| line.strip_prefix(&prefix)).chain([self.name]).collect()
     }
 
     /// The directory of its unpacked files, which exists only if [`find_debian`] has needed it.
@@ -75,12 +99,16 @@ pub fn find_debian(package: &Package) -> Result<PathBuf> {
         return Ok(dir);
     }
     let unpacked = package.unpacked()?;
-    let is_complete = |dir: &Path| package.is_complete(&dir.join(LAUNCHERS));
-    let fill = |to: &Path| write_launchers(package, to).and_then(|()| unpack(package.name, to));
-    make_once(&unpacked, &format!("{}.lock", package.name), is_complete, fill).with_context(|| {
-        let programs = package.names().collect::<Vec<_>>().join(" and ");
-        format!("{programs} must be on PATH, because the Debian package {} cannot be unpacked", package.name)
-    })?;
+    let fill = |to: &Path| {
+        write_launchers(package, to)?;
+        unpack(&Vec::from_iter(package.downloads(&list_installed()?)), to)
+    };
+    make_once(&unpacked, &format!("{}.lock", package.name), |dir| package.is_unpacked_in(dir), fill).with_context(
+        || {
+            let programs = package.names().collect::<Vec<_>>().join(" and ");
+            format!("{programs} must be on PATH, because the Debian package {} cannot be unpacked", package.name)
+        },
+    )?;
     Ok(unpacked.join(LAUNCHERS))
 }
 
@@ -88,7 +116,12 @@ pub fn find_debian(package: &Package) -> Result<PathBuf> {
 pub(crate) fn find_nss_wrapper() -> Result<PathBuf> {
     let library = format!("usr/lib/{ARCH}-linux-gnu/libnss_wrapper.so");
     let unpacked = cache_dir()?.join("debian/libnss-wrapper");
-    make_once(&unpacked, "libnss-wrapper.lock", |dir| dir.join(&library).is_file(), |to| unpack("libnss-wrapper", to))?;
+    make_once(
+        &unpacked,
+        "libnss-wrapper.lock",
+        |dir| dir.join(&library).is_file(),
+        |to| unpack(&["libnss-wrapper"], to),
+    )?;
     Ok(unpacked.join(library))
 }
 
@@ -122,9 +155,14 @@ fn write_launchers(package: &Package, to: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Unpacks a package, and those of its dependencies that are not installed.
-fn unpack(package: &str, to: &Path) -> Result<()> {
-    progress::say(&format!("downloading the Debian package {package}, once"));
+/// A line for each package that dpkg knows: its state, its source package and its name.
+fn list_installed() -> Result<String> {
+    run(Command::new("dpkg-query").args(["--show", "--showformat=${db:Status-Status} ${source:Package} ${Package}\\n"]))
+}
+
+/// Unpacks packages, and those of their dependencies that are not installed.
+fn unpack(packages: &[&str], to: &Path) -> Result<()> {
+    progress::say(&format!("downloading Debian packages, once: {}", packages.join(", ")));
     // With package lists and a cache of our own, this needs no root and installs nothing.
     let state = ScratchDir::new("nsclass-apt-")?;
     let (lists, archives) = (state.path().join("lists"), state.path().join("archives"));
@@ -140,11 +178,11 @@ fn unpack(package: &str, to: &Path) -> Result<()> {
         command
     };
     run(apt_get().arg("update"))?;
-    run(apt_get().args(["install", "--download-only", "--reinstall", "--no-install-recommends", package]))?;
+    run(apt_get().args(["install", "--download-only", "--reinstall", "--no-install-recommends"]).args(packages))?;
     let mut files: Vec<PathBuf> = archives.read_dir()?.map(|entry| Ok(entry?.path())).collect::<Result<_>>()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "deb"));
     ensure!(!files.is_empty(), "apt-get has downloaded nothing");
-    files.iter().try_for_each(|file| run(Command::new("dpkg-deb").arg("-x").arg(file).arg(to)))
+    files.iter().try_for_each(|file| run(Command::new("dpkg-deb").arg("-x").arg(file).arg(to)).map(drop))
 }
 
 /// Installs packages. Removes none: a machine with another container engine keeps it.
@@ -163,4 +201,44 @@ pub(crate) fn install(packages: &[&str]) -> Result<()> {
         apt_get(&all)?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_installed_parts_of_a_program_are_downloaded_with_the_missing_ones() {
+        let machine =
+            "installed glibc libc6\ninstalled chromium-bsu chromium-bsu\nconfig-files chromium chromium-l10n\n";
+        let chromium = "installed chromium chromium\ninstalled chromium chromium-common\n";
+        for (package, installed, expected) in [
+            (&BROWSER, "", &["chromium-driver"][..]),
+            (&BROWSER, chromium, &["chromium", "chromium-common", "chromium-driver"]),
+            (&PROMETHEUS, chromium, &["prometheus"]),
+            (&PROMETHEUS, "installed prometheus promtool\n", &["prometheus", "promtool"]),
+            (&SSHD, "installed openssh openssh-client\n", &["openssh-client", "openssh-server"]),
+            // It is installed, but not on `PATH`.
+            (&CURL, "installed curl curl\n", &["curl"]),
+        ] {
+            assert_eq!(Vec::from_iter(package.downloads(&format!("{machine}{installed}"))), expected, "{installed}");
+        }
+    }
+
+    #[test]
+    fn a_directory_is_used_only_if_it_has_every_program() -> Result<()> {
+        for package in [&BROWSER, &CURL, &PROMETHEUS, &PS, &REGISTRY, &SSH, &SSHD] {
+            let root = tempfile::tempdir()?;
+            write_launchers(package, root.path())?;
+            for program in package.programs {
+                ensure!(!package.is_unpacked_in(root.path()), "{} is used without {program}", package.name);
+                // As in Debian 13, where all files are below `usr`.
+                let file = root.path().join("usr").join(program.trim_start_matches("usr/"));
+                fs::create_dir_all(file.with_file_name(""))?;
+                fs::write(file, "")?;
+            }
+            ensure!(package.is_unpacked_in(root.path()), "{} is not used", package.name);
+        }
+        Ok(())
+    }
 }

@@ -39,6 +39,7 @@ impl Stage {
         let script = format!("#!/bin/sh\nset -u\n[ \"${{1#--}}\" = version ] && exit\n{parse}\n{script}\n");
         // A file that this process writes cannot be run while the new child of another test still has it open.
         run(Command::new("sh").args(["-c", "printf %s \"$1\" >\"$0\" && chmod +x \"$0\""]).arg(file).arg(script))
+            .map(drop)
     }
 
     fn install_go(&self) -> Result<()> {
