@@ -50,7 +50,7 @@ pub struct Browser {
     session: String,
     driver: Process,
     /// Not a child of the driver, which would leave it running when it is killed.
-    _chromium: Process,
+    chromium: Process,
     _ports: [Port; 2],
     /// Last, so that it is removed after both have ended.
     _dir: ScratchDir,
@@ -87,13 +87,11 @@ impl Browser {
         let address = format!("127.0.0.1:{}", debugged.number);
         let options =
             json!({ "capabilities": { "alwaysMatch": { "goog:chromeOptions": { "debuggerAddress": address } } } });
-        let begin = async || {
-            chromium.ensure_running()?;
-            send(&client, Request::post("/session"), &options).await
-        };
-        let session = driver.eventually("the browser is ready", begin).await?;
+        let begin = async || send(&client, Request::post("/session"), &options).await;
+        // One request can take long, because the driver waits for the browser too.
+        let session = chromium.while_running(driver.eventually("the browser is ready", begin)).await?;
         let session = format!("/session/{}", session["sessionId"].as_str().context("no session")?);
-        Ok(Self { client, session, driver, _chromium: chromium, _ports: [port, debugged], _dir: dir })
+        Ok(Self { client, session, driver, chromium, _ports: [port, debugged], _dir: dir })
     }
 
     /// Opens an address and waits until the page is there.
@@ -171,6 +169,7 @@ impl Browser {
     }
 
     async fn send(&self, path: &str, body: &Value) -> Result<Value> {
+        self.chromium.ensure_running()?;
         self.driver.ensure_running()?;
         send(&self.client, Request::post(format!("{}{path}", self.session)), body).await
     }
@@ -181,12 +180,13 @@ impl Browser {
 /// # Errors
 /// If they are not installed, and cannot be downloaded.
 pub fn programs() -> Result<[PathBuf; 2]> {
-    // Chrome first: on Ubuntu, Chromium is a snap, which cannot be unpacked either.
-    let browser = find_installed("google-chrome").or_else(|| find_installed("chromium"));
+    let is_ubuntu = fs::read_to_string("/etc/os-release").is_ok_and(|release| release.contains("ubuntu"));
+    // On Ubuntu, Chromium is a snap, which cannot be unpacked either. Elsewhere, the driver comes with Chromium and has its version.
+    let names = if is_ubuntu { ["google-chrome", "chromium"] } else { ["chromium", "google-chrome"] };
+    let browser = names.into_iter().find_map(find_installed);
     if let Some(installed) = browser.zip(find_installed("chromedriver")) {
         return Ok(installed.into());
     }
-    let is_ubuntu = fs::read_to_string("/etc/os-release").is_ok_and(|release| release.contains("ubuntu"));
     ensure!(!is_ubuntu, "google-chrome and chromedriver must be on PATH");
     let dir = find_debian(&BROWSER)?;
     Ok([dir.join("chromium"), dir.join("chromedriver")])

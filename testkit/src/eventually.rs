@@ -13,13 +13,19 @@ pub const GENEROUS: Duration = Duration::from_secs(180);
 const FIRST_PAUSE: Duration = Duration::from_millis(40);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
+/// The error for a process that has ended. It does not come back, so waiting is of no use.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(crate) struct Ended(pub(crate) String);
+
 /// Repeats `probe` until it succeeds, for at most [`GENEROUS`], and returns its result.
 ///
-/// A failed probe means "not yet", whatever the reason, so API errors can be returned with `?`. Its error says what it found:
+/// A failed probe means "not yet", so API errors can be returned with `?`. Its error says what it found:
 /// `ensure!(found == 3, "{found} of 3 objects")`.
 ///
 /// # Errors
-/// When the deadline passes. The error says what was awaited, for how long, and the last error of the probe.
+/// When the deadline passes. The error says what was awaited, for how long, and the last error of the probe. At once, if the probe
+/// fails because a process has ended.
 pub async fn eventually<T, F>(what: impl Display, probe: F) -> Result<T>
 where
     F: AsyncFnMut() -> Result<T>,
@@ -42,6 +48,7 @@ where
         // A probe that hangs (on a paused server) must not exceed the deadline either.
         match timeout_at(end, probe()).await {
             Ok(Ok(found)) => return Ok(found),
+            Ok(Err(ended)) if ended.is::<Ended>() => return Err(ended),
             Ok(Err(seen)) => last = Some(seen),
             Err(_) => break,
         }

@@ -135,7 +135,6 @@ impl Operator {
         let admin = address.await?;
         let operator = Self { program, admin, config_file, _dir: dir };
         let ready = eventually("the controller is ready", async || {
-            operator.program.ensure_running()?;
             let (status, body) = operator.get("/readyz").await?;
             anyhow::ensure!(status == 200, "{body}");
             Ok(())
@@ -149,6 +148,7 @@ impl Operator {
     /// # Errors
     /// When it does not answer.
     pub async fn get(&self, path: &str) -> Result<(u16, String)> {
+        self.program.ensure_running()?;
         http_get(self.admin, path).await
     }
 

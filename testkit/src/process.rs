@@ -18,7 +18,7 @@ use nsclass_shared::mutex::lock;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::{Instant, sleep};
 
-use crate::eventually::eventually;
+use crate::eventually::{Ended, eventually};
 
 pub use janitor::ScratchDir;
 pub(crate) use spawner::setpriv;
@@ -104,14 +104,16 @@ impl Process {
         self.look(&mut self.child())
     }
 
-    /// Fails if it has ended; with the end of its log.
+    /// Fails if it has ended; with the end of its log. In a probe of [`eventually`], that error ends the wait.
     ///
     /// # Errors
     /// When it has ended.
     pub fn ensure_running(&self) -> Result<()> {
         match self.exit_status()? {
             None => Ok(()),
-            Some(status) => bail!("{} ended ({status}); the end of its log:\n{}", self.name, self.tail()),
+            Some(status) => {
+                bail!(Ended(format!("{} ended ({status}); the end of its log:\n{}", self.name, self.tail())))
+            }
         }
     }
 
@@ -174,6 +176,16 @@ impl Process {
     /// # Errors
     /// When it ends, and at the deadline; with the end of its log.
     pub async fn eventually<T>(&self, what: impl Display, probe: impl AsyncFnMut() -> Result<T>) -> Result<T> {
+        self.while_running(eventually(what, probe)).await.map_err(|error| {
+            if error.is::<Ended>() {
+                return error;
+            }
+            error.context(format!("{} runs; the end of its log:\n{}", self.name, self.tail()))
+        })
+    }
+
+    /// Waits for `work`, but fails as soon as the process ends.
+    pub(crate) async fn while_running<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
         let ended = async {
             loop {
                 self.ensure_running()?;
@@ -181,9 +193,7 @@ impl Process {
             }
         };
         tokio::select! {
-            found = eventually(what, probe) => {
-                found.with_context(|| format!("{} runs; the end of its log:\n{}", self.name, self.tail()))
-            }
+            result = work => result,
             ended = ended => ended,
         }
     }

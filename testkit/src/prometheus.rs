@@ -76,6 +76,7 @@ impl Prometheus {
     }
 
     async fn get(&self, path: &str) -> Result<(u16, String)> {
+        self.process.ensure_running()?;
         http_get(SocketAddr::from(([127, 0, 0, 1], self.port.number)), path).await
     }
 }

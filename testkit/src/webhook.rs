@@ -112,7 +112,6 @@ impl Webhook {
     /// When it does not become ready; with the failed checks.
     pub async fn until_ready(&self) -> Result<()> {
         let ready = eventually("the webhook is ready", async || {
-            self.program.ensure_running()?;
             let (status, body) = self.get("/readyz").await?;
             ensure!(status == 200, "{body}");
             Ok(())
@@ -135,6 +134,7 @@ impl Webhook {
     /// # Errors
     /// When it does not answer.
     pub async fn get(&self, path: &str) -> Result<(u16, String)> {
+        self.program.ensure_running()?;
         http_get(self.admin, path).await
     }
 

@@ -12,7 +12,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use kube::Api;
 use kube::api::{ListParams, PostParams};
 use nsclass_shared::api::{NamespaceClassBinding, crds};
-use nsclass_testkit::{ControlPlane, Identity, Options, Program, World, eventually, http_get};
+use nsclass_testkit::{ControlPlane, Identity, Options, Program, World, http_get};
 use serde_json::{Value, json};
 
 /// Classes of the namespaces.
@@ -62,16 +62,17 @@ async fn main() -> Result<()> {
         lists = lists.min(start.elapsed());
         let program = dashboard.clone().start().await?;
         let start = Instant::now();
-        eventually("the first page has all namespaces", async || {
-            let said = program.stdout()?;
-            let address =
-                said.split_whitespace().find_map(|word| word.strip_prefix("http://")).context("no address")?;
-            let (listens, root) = address.trim_end_matches('/').split_once('/').context("no token")?;
-            let (_, page) = http_get(listens.parse()?, &format!("/{root}/")).await?;
-            ensure!(page.contains("Classes") && !page.contains("so far"), "not complete: {page}");
-            Ok(())
-        })
-        .await?;
+        program
+            .eventually("the first page has all namespaces", async || {
+                let said = program.stdout()?;
+                let address =
+                    said.split_whitespace().find_map(|word| word.strip_prefix("http://")).context("no address")?;
+                let (listens, root) = address.trim_end_matches('/').split_once('/').context("no token")?;
+                let (_, page) = http_get(listens.parse()?, &format!("/{root}/")).await?;
+                ensure!(page.contains("Classes") && !page.contains("so far"), "not complete: {page}");
+                Ok(())
+            })
+            .await?;
         first = first.min(start.elapsed());
         peak = peak.max(program.peak_memory()?);
     }

@@ -159,11 +159,13 @@ async fn a24_a_fight_over_the_configuration_is_paced_and_does_not_hold_up_certif
     let theirs = json!({ "matchExpressions": [{ "key": "control-plane", "operator": "DoesNotExist" }] });
     let patch = Patch::Strategic(json!({ "webhooks": [{ "name": "things.nsclass.io", "namespaceSelector": theirs }] }));
     let enforce = async || anyhow::Ok(api.patch("enforcer", &PatchParams::default(), &patch).await.map(drop)?);
-    eventually("a repair waits", async || {
-        enforce().await?;
-        says(&operator.log()?, &["keeps changing the webhook configuration"])
-    })
-    .await?;
+    operator
+        .program()
+        .eventually("a repair waits", async || {
+            enforce().await?;
+            says(&operator.log()?, &["keeps changing the webhook configuration"])
+        })
+        .await?;
     holds_for(Duration::from_secs(5), "the enforcer writes", enforce).await?;
     stage.secrets().delete("nsclass-webhook-tls", &DeleteParams::default()).await?;
     eventually("a certificate is issued meanwhile", async || {

@@ -26,7 +26,10 @@ async fn c113_c114_forty_claims_get_five_places_which_outlive_leader_home_and_de
     let names: Vec<String> = (0..40).map(|number| number.to_string()).collect();
     let claiming = try_join_all(names.iter().flat_map(|name| [blue.claim(name, "1h"), red.claim(name, "1h")]));
     let killing = async {
-        eventually("it has begun", async || says(&first.log()?, &["created a claimed namespace"])).await?;
+        first
+            .program()
+            .eventually("it has begun", async || says(&first.log()?, &["created a claimed namespace"]))
+            .await?;
         first.kill_for_good(&cp).await
     };
     tokio::try_join!(claiming, killing)?;
@@ -57,7 +60,10 @@ async fn c113_c114_forty_claims_get_five_places_which_outlive_leader_home_and_de
     .await?;
     let seen = second.log()?.len();
     red.age(&red.alive().await?[0]).await?;
-    eventually("the controller has tried", async || says(&second.log()?[seen..], &["cannot list the claims"])).await?;
+    second
+        .program()
+        .eventually("the controller has tried", async || says(&second.log()?[seen..], &["cannot list the claims"]))
+        .await?;
     let writes = cp.audit().all().await?.by_agent("nsclass-controller").on("namespaces").accepted();
     ensure!(
         writes.verb("delete").is_empty() && blue.alive().await?.len() == 5 && red.alive().await?.len() == 5,

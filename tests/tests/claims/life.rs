@@ -91,21 +91,22 @@ async fn c113_a_namespace_uses_the_budget_until_it_is_gone() -> Result<()> {
         .env("KUBECONFIG", cp.kubeconfig("dashboard", &Identity::Admin)?)
         .start()
         .await?;
-    eventually("the dashboard shows the home", async || {
-        let printed = dashboard.stdout()?;
-        let url = printed.split_whitespace().find_map(|word| word.strip_prefix("http://")?.split_once('/'));
-        let (address, root) = url.context("no address")?;
-        for (page, words) in [
-            ("", "/homes"),
-            ("homes", "/namespaces/red"),
-            ("namespaces/red", used[0]),
-            ("namespaces/red--a", "claimed by red"),
-        ] {
-            says(&http_get(address.parse()?, &format!("/{root}{page}")).await?.1, &[words])?;
-        }
-        Ok(())
-    })
-    .await?;
+    dashboard
+        .eventually("the dashboard shows the home", async || {
+            let printed = dashboard.stdout()?;
+            let url = printed.split_whitespace().find_map(|word| word.strip_prefix("http://")?.split_once('/'));
+            let (address, root) = url.context("no address")?;
+            for (page, words) in [
+                ("", "/homes"),
+                ("homes", "/namespaces/red"),
+                ("namespaces/red", used[0]),
+                ("namespaces/red--a", "claimed by red"),
+            ] {
+                says(&http_get(address.parse()?, &format!("/{root}{page}")).await?.1, &[words])?;
+            }
+            Ok(())
+        })
+        .await?;
 
     team.set("red--a", json!({ "finalizers": ["example.com/hold"] })).await?;
     team.nsclass("claim delete a --yes", 0).await?;

@@ -4,7 +4,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, bail, ensure};
 use nsclass_testkit::{Program, eventually};
 use tempfile::TempDir;
 
@@ -29,8 +29,12 @@ impl Runner {
     /// All its children, once the control plane is ready.
     async fn family(&self) -> Result<Vec<u32>> {
         eventually("the control plane is ready", async || {
-            let output = self.program.stdout()?;
-            let pids = output.lines().find_map(|line| line.strip_prefix("# processes ")).context("not ready")?;
+            // It may end once it is ready, but not before.
+            let (running, output) = (self.program.ensure_running(), self.program.stdout()?);
+            let Some(pids) = output.lines().find_map(|line| line.strip_prefix("# processes ")) else {
+                running?;
+                bail!("not ready");
+            };
             let pids: Vec<u32> = pids.split_whitespace().map(str::parse).collect::<Result<_, _>>()?;
             let children = ps::children(self.program.pid())?;
             // After an intended panic, they may have ended already.

@@ -15,7 +15,7 @@ async fn standard_output_and_error_of_a_program_are_separate() -> Result<()> {
 }
 
 #[tokio::test]
-async fn the_error_for_an_ended_program_has_the_end_of_its_log() -> Result<()> {
+async fn a_wait_for_an_ended_program_fails_at_once_with_the_end_of_its_log() -> Result<()> {
     let program = Program::named("control-plane").arg("--no-such-flag").start().await?;
     program.wait(GENEROUS).await?;
     let Err(error) = program.ensure_running() else { bail!("it runs") };
@@ -24,6 +24,14 @@ async fn the_error_for_an_ended_program_has_the_end_of_its_log() -> Result<()> {
         .eventually("a state that an ended program cannot reach", async || Err::<(), _>(anyhow!("not yet")))
         .await;
     ensure!(waited.is_err_and(|error| error.to_string() == message), "expected the error {message}");
+    // A wait that knows no program ends too, when its probe notices the end.
+    let mut probes = 0;
+    let probe = async || {
+        probes += 1;
+        program.ensure_running().context("the probe has failed")
+    };
+    let Err(error) = eventually("it runs again", probe).await else { bail!("it runs") };
+    ensure!(probes == 1 && error.root_cause().to_string() == message, "after {probes} probes: {error:#}");
     ensure!(
         message.starts_with("control-plane ended (exit status: 2)") && message.contains("--no-such-flag"),
         "{message}"
@@ -57,11 +65,12 @@ async fn a_program_can_be_paused_and_resumed() -> Result<()> {
     })
     .await?;
     program.resume()?;
-    eventually("it is resumed, and becomes ready", async || {
-        ensure!(program.stdout()?.contains("export KUBECONFIG="), "state {}", state()?);
-        Ok(())
-    })
-    .await?;
+    program
+        .eventually("it is resumed, and becomes ready", async || {
+            ensure!(program.stdout()?.contains("export KUBECONFIG="), "state {}", state()?);
+            Ok(())
+        })
+        .await?;
     ensure!(program.terminate().await?.success(), "{program:?}");
     Ok(())
 }

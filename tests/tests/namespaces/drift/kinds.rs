@@ -74,12 +74,15 @@ async fn c34_each_kind_in_use_has_one_watch() -> Result<()> {
         world.leave(short).await?;
         world.unbound(short).await?;
     }
-    eventually("the watch ends", async || {
-        let log = world.operator.log()?;
-        ensure!(log.lines().any(|l| l.contains("stopped the drift watch") && l.contains(&group)), "not logged");
-        Ok(())
-    })
-    .await?;
+    world
+        .operator
+        .program()
+        .eventually("the watch ends", async || {
+            let log = world.operator.log()?;
+            ensure!(log.lines().any(|l| l.contains("stopped the drift watch") && l.contains(&group)), "not logged");
+            Ok(())
+        })
+        .await?;
     Ok(())
 }
 
