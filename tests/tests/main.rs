@@ -3,14 +3,17 @@
 //! The tests of a suite share a control plane: see `ControlPlane::shared`. A test that would disturb others has one to itself for a
 //! while: see `ControlPlane::exclusive`.
 
+#[path = "../helpers/denier.rs"]
+mod denier;
+#[path = "../helpers/front.rs"]
+mod front;
+
 mod api;
 mod certificates;
 mod claims;
 mod command_line;
 mod dashboard;
 mod demo;
-mod denier;
-mod front;
 mod guide;
 mod harness;
 mod installation;
