@@ -1,12 +1,13 @@
 # The operator's image: nsclass-controller, nsclass-webhook and nsclass, linked statically, and nothing else: no shell, no library, no
-# user but the number it runs as. From the root of the repository:
+# user but the number it runs as. It needs BuildKit, podman or buildah, because Docker's old builder refuses `--mount`. `--platform` is
+# that of the nodes. From the root of the repository:
 #
-#   docker build -f deploy/Dockerfile -t nsclass .                                             # podman and buildah take it too
+#   DOCKER_BUILDKIT=1 docker build --platform linux/amd64 -f deploy/Dockerfile -t nsclass .
 #   docker buildx build --platform linux/amd64,linux/arm64 -f deploy/Dockerfile -t nsclass .   # each built where it runs, or emulated
 #
 # Write-back needs other programs too. The target `writeback` has git, ssh, CA roots, sops and kustomize, on Debian:
 #
-#   docker build -f deploy/Dockerfile --target writeback -t nsclass:writeback .
+#   DOCKER_BUILDKIT=1 docker build --platform linux/amd64 -f deploy/Dockerfile --target writeback -t nsclass:writeback .
 #
 # The same source, builder and SOURCE_DATE_EPOCH give the same files: paths of the build are mapped away, dates are fixed. For the same
 # digest fix the dates of the image's own record too: `buildah build --timestamp N`, or `docker buildx build
@@ -28,11 +29,16 @@ COPY . .
 ARG SOURCE_DATE_EPOCH=0
 # A profile of Cargo.toml: `dist` for a release, or `smoke`, which is not optimised and compiles much faster.
 ARG PROFILE=dist
+# Where the builder's Cargo keeps its downloads: `registry` in its CARGO_HOME.
+ARG CARGO_DOWNLOADS=/usr/local/cargo/registry
 # With `--target` the flags hold for what is put into the image and not for build scripts and macros, which cannot be static. These
 # programs are only for the image: elsewhere, their glibc would load the plug-ins that nsswitch.conf names, and can crash.
-# The cache keeps the compiled dependencies. Our own crates are compiled each time, because Cargo knows files only by their dates.
+# The caches keep the downloaded and the compiled dependencies. Our own crates are compiled each time, because Cargo knows files only by
+# their dates.
 ARG TARGETARCH
-RUN --mount=type=cache,id=nsclass-${TARGETARCH},target=/src/target,sharing=locked set -eu; \
+RUN --mount=type=cache,id=nsclass-downloads-${TARGETARCH},target=${CARGO_DOWNLOADS},sharing=locked \
+    --mount=type=cache,id=nsclass-${TARGETARCH},target=/src/target,sharing=locked \
+    set -eu; \
     [ -n "${CARGO_TARGET_DIR:-}" ] || touch ./*/src/lib.rs; \
     host=$(rustc -vV | sed -n 's/^host: //p'); \
     cargo_home=${CARGO_HOME:-$HOME/.cargo}; \

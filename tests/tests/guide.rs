@@ -11,6 +11,9 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+/// The pages outside of `docs/`.
+const OTHER_PAGES: [&str; 5] =
+    ["README.md", "CONTRIBUTING.md", "deploy/examples/README.md", "tests/README.md", "tests/releases/README.md"];
 
 /// Every page below `docs/`.
 fn pages() -> Result<Vec<PathBuf>> {
@@ -34,7 +37,7 @@ fn links(page: &Path) -> Result<Vec<String>> {
 #[test]
 fn links_in_the_guide_lead_to_existing_headings() -> Result<()> {
     let mut pages = pages()?;
-    pages.extend(["README.md", "CONTRIBUTING.md", "deploy/examples/README.md"].map(|name| Path::new(ROOT).join(name)));
+    pages.extend(OTHER_PAGES.map(|name| Path::new(ROOT).join(name)));
     let (mut broken, mut count) = (vec![], 0);
     for page in &pages {
         for link in links(page)? {
@@ -69,6 +72,26 @@ fn the_table_of_contents_has_every_page_and_links_stay_inside_docs() -> Result<(
             );
         }
     }
+    Ok(())
+}
+
+/// No test runs these commands, because they need Docker.
+#[test]
+fn commands_that_build_the_image_use_buildkit_and_name_the_platform_and_this_version() -> Result<()> {
+    let mut builds = 0;
+    for page in pages()?.into_iter().chain([Path::new(ROOT).join("README.md")]) {
+        for line in followed::blocks(&fs::read_to_string(&page)?, "sh").concat().lines() {
+            if line.contains("docker build ") {
+                builds += 1;
+                ensure!(line.starts_with("DOCKER_BUILDKIT=1 docker build --platform "), "{}: {line}", page.display());
+            }
+            if line.contains("docker ") {
+                let mut tags = line.split(' ').filter_map(|word| word.strip_prefix("REGISTRY/nsclass:"));
+                ensure!(tags.all(|tag| tag == env!("CARGO_PKG_VERSION")), "{}: {line}", page.display());
+            }
+        }
+    }
+    ensure!(builds >= 2, "only {builds} commands were found");
     Ok(())
 }
 

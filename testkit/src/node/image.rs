@@ -101,6 +101,8 @@ impl Images {
         ];
         args.extend([format!("--build-arg=BUILDER={BUILDER}"), format!("--build-arg=SOURCE_DATE_EPOCH={EPOCH}")]);
         args.push(format!("--build-arg=PROFILE={}", self.profile));
+        // The machine's own downloads are used, so the cache for them stays empty. Its usual place is below `/usr`, which is read-only.
+        args.push("--build-arg=CARGO_DOWNLOADS=/downloads".to_owned());
         args.extend(mounts.map(|(from, to)| format!("--volume={from}:{to}")));
         args.push(format!("--file={}", workspace.join("deploy/Dockerfile").display()));
         self.build(&format!("{OPERATOR}:{tag}"), &args, &workspace, "building the operator's image", to)

@@ -16,14 +16,17 @@ use tokio::process::Command;
 use super::{ROOT, pages};
 
 /// Commands that build or test the project, or need a node for its image or for pods. They are skipped.
-const SKIPPED: [&str; 4] = ["docker ", "cargo ", ".ci/run ", "velero "];
+const SKIPPED: [&str; 5] = ["docker ", "DOCKER_BUILDKIT=1 docker ", "cargo ", ".ci/run ", "velero "];
 /// Kinds of configuration files and of other products, which cannot be applied.
 const UNSERVED_KINDS: [&str; 3] = ["AdmissionConfiguration", "Config", "ExternalSecret"];
 /// Stand-ins for the programs that need a container engine; they note their calls. Helm is real, but runs no hook and waits for no pod.
 const LOCAL_STAND_INS: &str = r#"
 mkdir bin
 write() { printf '#!/usr/bin/env bash\n%s\n' "$2" >bin/$1; chmod +x bin/$1; }
-write docker 'echo "$*" >>calls'
+write docker 'case $1 in
+    buildx) [ ! -e no-buildx ] ;;
+    build) [ "$DOCKER_BUILDKIT" = 1 ] && [ ! -e no-buildx ] && [ ! -e broken ] && echo "$*" >>calls ;;
+esac'
 write kind 'if [ $1 = get ]; then echo dev; else echo "$*" >>calls; fi'
 write minikube 'if [ $1 = status ]; then [ $3 = minikube ]; else echo "$*" >>calls; fi'
 write helm "$(type -P helm)"' "${@/--wait/--no-hooks}"'
@@ -99,6 +102,13 @@ async fn deploy_local_installs_a_new_image_each_time_and_only_in_kind_or_minikub
     for context in ["production", "kind-other"] {
         let said = deploy(context).await?;
         ensure!(said.contains("is not a running cluster") && said.ends_with("refused\n"), "{said}");
+    }
+    for (context, fault) in [("kind-dev", "no-buildx"), ("minikube", "broken")] {
+        reader.run(&format!("touch {fault}")).await?;
+        let said = deploy(context).await?;
+        ensure!(said.contains("docker failed") && said.ends_with("refused\n"), "{said}");
+        ensure!(said.contains("install the package docker-buildx") == (fault == "no-buildx"), "{said}");
+        reader.run(&format!("rm {fault}")).await?;
     }
     let mut images = Vec::new();
     for (context, load) in [("kind-dev", "load docker-image --name dev"), ("minikube", "image load --profile minikube")]

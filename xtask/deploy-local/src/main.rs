@@ -26,13 +26,25 @@ fn deploy() -> Result<(), String> {
     // With the same tag, the pods would not restart.
     let tag = format!("dev-{}", UNIX_EPOCH.elapsed().unwrap_or_default().as_millis());
     let image = format!("nsclass:{tag}");
-    run(&["docker", "build", "-f", &format!("{ROOT}/deploy/Dockerfile"), "-t", &image, ROOT])?;
+    run(&["docker", "build", "-f", &format!("{ROOT}/deploy/Dockerfile"), "-t", &image, ROOT]).map_err(with_remedy)?;
     run(&[&load[..], &[&image]].concat())?;
     // The current context can change during the build.
     let helm = ["helm", "upgrade", "--install", "nsclass", &format!("{ROOT}/deploy/chart"), "--kube-context", &context];
     let values = format!("--set=image.repository=nsclass,image.tag={tag},image.digest=,image.pullPolicy=IfNotPresent");
     let flags = ["--namespace=nsclass-system", "--create-namespace", "--reset-then-reuse-values", "--wait", &values];
     run(&[&helm[..], &flags].concat())
+}
+
+/// Adds to the error of a build what to install, if Docker has no BuildKit. That is not checked beforehand, because Docker before
+/// version 23 has BuildKit without the plugin.
+fn with_remedy(error: String) -> String {
+    if output(&["docker", "--version"]).is_none() || output(&["docker", "buildx", "version"]).is_some() {
+        return error;
+    }
+    format!(
+        "{error}. The image needs BuildKit. Docker 23 and later has it only with the plugin buildx, which is missing: \
+        install the package docker-buildx, or docker-buildx-plugin from Docker's own repositories"
+    )
 }
 
 /// The command that loads an image into the cluster. The name of a context proves nothing, so the tool must know that cluster.
@@ -54,8 +66,11 @@ fn output(words: &[&str]) -> Option<String> {
 
 fn run(words: &[&str]) -> Result<(), String> {
     eprintln!("+ {}", words.join(" "));
+    let mut command = Command::new(words[0]);
+    // Docker's old builder refuses the Dockerfile.
+    command.args(&words[1..]).env("DOCKER_BUILDKIT", "1");
     // That variable would send Helm to another server than that of the context.
-    let status = Command::new(words[0]).args(&words[1..]).env_remove("HELM_KUBEAPISERVER").status();
-    let status = status.map_err(|error| format!("cannot run {}: {error}", words[0]))?;
+    command.env_remove("HELM_KUBEAPISERVER");
+    let status = command.status().map_err(|error| format!("cannot run {}: {error}", words[0]))?;
     if status.success() { Ok(()) } else { Err(format!("{} failed ({status})", words[0])) }
 }

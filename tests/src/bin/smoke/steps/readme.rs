@@ -29,7 +29,7 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
         .and_then(|block| block.strip_prefix("sh\n"))
         .context("the section Install it has no commands")?;
     let commands: Vec<String> = block.lines().map(|line| line.replace("REGISTRY", REGISTRY)).collect();
-    ensure!(commands.len() == 6 && commands[0].starts_with("docker build -f deploy/Dockerfile "), "{commands:#?}");
+    ensure!(commands.len() == 6 && commands[0].contains(" docker build "), "{commands:#?}");
     for command in &commands[1..] {
         stage.screen.command(command);
         stage.screen.while_waiting("running the command", String::new, run(stage, command)).await?;
