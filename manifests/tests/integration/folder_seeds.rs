@@ -1,30 +1,29 @@
-//! The seeds of the fuzz target `scan` are the example folders. Checks that they are up to date and have the expected
-//! properties.
+//! The seeds of the fuzz target `scan` are the example folders as text. With `NSCLASS_RECORD=1`, the test writes them to
+//! `fuzz/seeds_scan`, which Git ignores.
 
 use std::fs;
 use std::path::Path;
 
 use crate::folder_laws::{fuzz_scan, text_of};
-use crate::support::{examples, world};
+use crate::support::examples::{self, Example};
+use crate::support::world;
+
+/// The folder of an example as text.
+pub(crate) fn seed(example: &Example) -> Vec<u8> {
+    let files = world::load_files(&example.directory.join("folder"));
+    text_of(files.iter().map(|(path, bytes)| (path.as_str(), bytes.as_slice())))
+}
 
 #[test]
-fn every_seed_is_an_example_and_has_the_properties() {
-    let seeds = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/seeds_scan");
-    let mut count = 0;
-    for example in examples::all() {
-        let path = seeds.join(&example.name);
-        if !path.exists() && !examples::records() {
-            continue;
-        }
-        let files = world::load_files(&example.directory.join("folder"));
-        let text = text_of(files.iter().map(|(path, bytes)| (path.as_str(), bytes.as_slice())));
+fn every_seed_has_the_properties() {
+    let (examples, seeds) = (examples::all(), Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/seeds_scan"));
+    assert!(examples.len() > 80, "only {} examples", examples.len());
+    for example in examples {
+        let text = seed(&example);
         if examples::records() {
-            fs::write(&path, &text).unwrap();
+            fs::create_dir_all(&seeds).unwrap();
+            fs::write(seeds.join(&example.name), &text).unwrap();
         }
-        assert!(fs::read(&path).unwrap() == text, "{}: NSCLASS_RECORD=1 writes the seed anew", example.name);
         fuzz_scan(&text);
-        count += 1;
     }
-    assert!(count > 80, "only {count} seeds");
-    assert_eq!(count, fs::read_dir(seeds).unwrap().count(), "a seed has no example");
 }

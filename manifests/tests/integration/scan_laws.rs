@@ -3,7 +3,8 @@
 
 use std::cell::Cell;
 
-use crate::folder_laws::{folder_of, fuzz_scan, text_of};
+use crate::folder_laws::{folder_of, fuzz_scan};
+use crate::folder_seeds::seed;
 use crate::support::examples;
 use crate::support::generate::Dice;
 use crate::support::{kustomize, world};
@@ -23,10 +24,8 @@ fn seeds() -> Vec<Vec<u8>> {
     });
     let mut seeds = Vec::new();
     for example in examples {
-        let files = world::load_files(&example.directory.join("folder"));
-        let text = text_of(files.iter().map(|(path, bytes)| (path.as_str(), bytes.as_slice())));
         // Only valid folders can be compared with kustomize.
-        seeds.extend(std::iter::repeat_n(text, if example.is_supported { 8 } else { 1 }));
+        seeds.extend(std::iter::repeat_n(seed(&example), if example.is_supported { 8 } else { 1 }));
     }
     seeds
 }
