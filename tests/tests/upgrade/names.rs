@@ -6,8 +6,8 @@ use anyhow::{Result, ensure};
 use nsclass_shared::config::Config;
 use nsclass_shared::deprecated::metric_alias;
 use nsclass_testkit::program;
-use nsclass_testkit::released::names::{PROGRAMS, config_with, list};
-use nsclass_testkit::released::{read, releases};
+use nsclass_testkit::released::names::{KINDS, PROGRAMS, Recorded, config_with, list, parse};
+use nsclass_testkit::released::{RELEASES, read, releases};
 use serde_json::Value;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
@@ -40,26 +40,40 @@ async fn every_name_of_every_release_still_exists() -> Result<()> {
     current.extend(aliases.iter().map(|(name, _)| format!("metric {name}")));
     let exists = |name: &str| name.strip_prefix("config ").map_or_else(|| current.contains(name), is_config_key);
 
-    for release in releases()? {
-        let (names, file) = (read(&release.join("names.txt"))?, release.join("removed.txt"));
-        for kind in ["alert", "command", "config", "env", "field", "flag", "key", "metric", "reason", "route", "value"]
-        {
-            ensure!(names.lines().any(|name| name.starts_with(kind)), "{} lists no {kind}", release.display());
-        }
-        let removed = if file.exists() { read(&file)? } else { String::new() };
-        let lost: Vec<&str> = names.lines().filter(|name| !exists(name)).collect();
-        let unexpected: Vec<_> = lost.iter().filter(|name| !removed.lines().any(|it| it == **name)).collect();
-        ensure!(
-            unexpected.is_empty(),
-            "names of {} have disappeared; keep them beside the new names: {unexpected:#?}",
-            release.display()
-        );
-        for name in removed.lines() {
-            ensure!(lost.contains(&name), "{name} exists; delete it from {}", file.display());
-            ensure_explained(name)?;
-        }
+    let (text, removed) = (read_record("names.txt")?, read_record("removed.txt")?);
+    let recorded = parse(&text)?;
+    for kind in KINDS {
+        ensure!(recorded.iter().any(|line| line.name.starts_with(kind)), "names.txt lists no {kind}");
+    }
+    let lost: Vec<_> = recorded.iter().filter(|line| !exists(line.name)).collect();
+    let unexpected: Vec<_> = lost.iter().filter(|line| !removed.lines().any(|name| name == line.name)).collect();
+    ensure!(unexpected.is_empty(), "released names have disappeared; keep them beside the new names: {unexpected:#?}");
+    for name in removed.lines() {
+        ensure!(lost.iter().any(|line| line.name == name), "{name} exists; delete it from tests/releases/removed.txt");
+        ensure_explained(name)?;
     }
     Ok(())
+}
+
+#[test]
+fn the_readme_lists_every_release_in_the_order_in_which_the_names_were_added() -> Result<()> {
+    let (readme, text) = (read_record("README.md")?, read_record("names.txt")?);
+    let listed: Vec<&str> =
+        readme.lines().filter_map(|row| Some(row.strip_prefix("| [")?.split_once(']')?.0)).collect();
+    let mut directories: Vec<PathBuf> = listed.iter().map(|release| Path::new(RELEASES).join(release)).collect();
+    directories.sort();
+    assert_eq!(directories, releases()?);
+    let position = |line: &Recorded<'_>| listed.iter().position(|release| *release == line.since);
+    let positions: Option<Vec<usize>> = parse(&text)?.iter().map(position).collect();
+    ensure!(
+        positions.is_some_and(|all| all.is_sorted()),
+        "names.txt does not have the releases {listed:?}, in that order"
+    );
+    Ok(())
+}
+
+fn read_record(file: &str) -> Result<String> {
+    read(&Path::new(RELEASES).join(file))
 }
 
 /// Fails if using a removed name would be an error, or if the guide does not say what replaces it.

@@ -9,34 +9,40 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
+use nsclass_shared::api::conditions::MISTYPED_KEYS;
 use nsclass_shared::deprecated::config_warnings;
-use nsclass_shared::names::AGREED_STATE_LABEL;
+use nsclass_shared::names::{AGREED_STATE_LABEL, RESTORED_ANNOTATION};
 use nsclass_testkit::git_server::Origin;
 use nsclass_testkit::released::export::{CLONES, Export, REPOSITORY, objects};
 use nsclass_testkit::released::{read, releases};
-use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, ScratchDir, eventually};
+use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, ScratchDir, eventually, says};
 use serde_json::{Value, json};
 
 use super::restore::{restore, times_in};
 
 /// The fields that an upgrade must not change in any object that has them.
-const KEPT: [&str; 23] = [
+const KEPT: [&str; 28] = [
     "/metadata/uid",
     "/metadata/annotations/nsclass.io~1expired",
     "/metadata/annotations/nsclass.io~1expires-at",
+    "/metadata/annotations/nsclass.io~1first-number",
     "/metadata/annotations/nsclass.io~1kept",
+    "/metadata/annotations/nsclass.io~1restored",
     "/metadata/annotations/nsclass.io~1selected",
     "/metadata/labels/nsclass.io~1name",
     "/metadata/labels/pod-security.kubernetes.io~1enforce",
     "/data",
     "/imagePullSecrets",
+    "/revision",
     "/rules",
     "/spec",
     "/subjects",
     "/status/exceptions",
     "/status/fields",
     "/status/haltedBy",
+    "/status/leftInstance",
     "/status/objectsGo/at",
+    "/status/outOfScope",
     "/status/promotion",
     "/status/revision",
     "/status/rollout/previous",
@@ -48,13 +54,19 @@ const KEPT: [&str; 23] = [
 
 #[tokio::test]
 async fn nothing_that_a_release_stored_is_deleted_or_recreated() -> Result<()> {
+    let mut stored = Vec::new();
     for release in releases()? {
-        upgrade(&release).await.with_context(|| format!("upgrade from {}", release.display()))?;
+        stored.extend(upgrade(&release).await.with_context(|| format!("upgrade from {}", release.display()))?);
     }
+    for field in KEPT {
+        ensure!(stored.iter().any(|object| object.pointer(field).is_some()), "no export has {field}");
+    }
+    ensure!(stored.iter().any(|object| condition(object, MISTYPED_KEYS).is_some()), "no export has a mistyped key");
     Ok(())
 }
 
-async fn upgrade(release: &Path) -> Result<()> {
+/// Returns the objects that the release stored.
+async fn upgrade(release: &Path) -> Result<Vec<Value>> {
     let text = read(&release.join("export.json"))?;
     let Export { files, .. } = serde_json::from_str(&text)?;
     let origin = Origin::with(&files.iter().map(|(path, text)| (&**path, &**text)).collect::<Vec<_>>())?;
@@ -80,6 +92,7 @@ async fn upgrade(release: &Path) -> Result<()> {
     ensure!(origin.files()? == files, "the folder has changed: {:?}", origin.files()?);
     // The status of a class follows its bindings a few seconds later.
     eventually("everything is as ready as before", async || ensure_as_ready(&before, &snapshot(&cp).await?)).await?;
+    ensure_undone_only_once(&cp, &before).await?;
     operator.program().terminate().await?;
 
     let after = snapshot(&cp).await?;
@@ -93,6 +106,8 @@ async fn upgrade(release: &Path) -> Result<()> {
             ensure!(old.pointer(field) == new.pointer(field), "{field} of {name} has changed:\n{old}\n{new}");
         }
         ensure!(flagged(old) == flagged(new), "the inventory of {name} has other flags:\n{old}\n{new}");
+        let [had, has] = [old, new].map(|object| condition(object, MISTYPED_KEYS));
+        ensure!(had.is_none() || had == has, "{name} no longer reports its mistyped key:\n{old}\n{new}");
         ensure!(announced(old) == announced(new), "the removal of {name} has another time:\n{old}\n{new}");
     }
     for (name, object) in after.iter().filter(|(name, _)| !before.contains_key(*name)) {
@@ -100,6 +115,17 @@ async fn upgrade(release: &Path) -> Result<()> {
     }
     let deletes = cp.audit().since(mark).await?.verb("delete");
     ensure!(deletes.is_empty(), "{deletes:?}");
+    Ok(before.into_values().collect())
+}
+
+/// The marks of the release's undo stop a second undo, which would bring the edit back or go further back.
+async fn ensure_undone_only_once(cp: &ControlPlane, stored: &BTreeMap<String, Value>) -> Result<()> {
+    for class in stored.values().filter(|object| object["metadata"]["annotations"][RESTORED_ANNOTATION].is_string()) {
+        let name = class["metadata"]["name"].as_str().context("a class has no name")?;
+        let undo = Program::named("nsclass").args(["rollout", "undo", name]);
+        let said = undo.env("KUBECONFIG", cp.kubeconfig("undo", &Identity::Admin)?).exits_with(2).await?;
+        says(&said, &["nothing was changed", "--to-revision"])?;
+    }
     Ok(())
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams};
@@ -17,6 +17,13 @@ use tokio::process::Command;
 
 const CLASS: &str = "NamespaceClass";
 const BINDING: &str = "NamespaceClassBinding";
+
+// A release has a feature if it has this name.
+const CLAIMS: &str = "config claims.enabled";
+const EXCEPTIONS: &str = "field v1alpha1/NamespaceClassBinding status.exceptions";
+const VALUES: &str = "field v1alpha1/NamespaceClass spec.values";
+const INPUTS: &str = "field v1alpha1/NamespaceClass spec.inputs";
+const UNDO_MARKS: &str = "key nsclass.io/restored";
 
 /// The texts of `config.yaml` and `export.json`. `names` tells which features the release has.
 pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String>) -> Result<(String, String)> {
@@ -42,24 +49,25 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         "gate": { "mode": "Strict", "publicKeys": [public_key.trim()] },
         writeback: { "enabled": true, "allowLocal": true, "directory": clones },
     });
-    let has_claims = names.contains("config claims.enabled");
-    if has_claims {
+    if names.contains(CLAIMS) {
         config["claims"] = json!({ "enabled": true });
         cp.apply_yaml(include_str!("claims.yaml")).await?;
     }
-    let has_exceptions = names.contains("field v1alpha1/NamespaceClassBinding status.exceptions");
-    if has_exceptions {
+    if names.contains(EXCEPTIONS) {
         cp.apply_yaml(include_str!("exceptions.yaml")).await?;
     }
-    let has_values = names.contains("field v1alpha1/NamespaceClass spec.values");
-    if has_values {
+    if names.contains(VALUES) {
         config["policy"] = json!({ "permit": ["v1/ConfigMap in tools"] });
         cp.apply_yaml(include_str!("values.yaml")).await?;
     }
-    let has_inputs = names.contains("field v1alpha1/NamespaceClass spec.inputs");
-    if has_inputs {
+    if names.contains(INPUTS) {
         config["policy"] = json!({ "permit": ["v1/ConfigMap in tools", "v1/ServiceAccount in tools"] });
         cp.apply_yaml(include_str!("inputs.yaml")).await?;
+    }
+    if names.contains(UNDO_MARKS) {
+        let managed = json!({ "key": "unmanaged", "operator": "DoesNotExist" });
+        config["scope"] = json!({ "namespaceSelector": { "matchExpressions": [managed] } });
+        cp.apply_yaml(include_str!("undo.yaml")).await?;
     }
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
@@ -70,32 +78,9 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         .kill_on_drop(true)
         .spawn()?;
 
-    begin_removal(&cp).await?;
-    if names.contains("field v1alpha1/NamespaceClassBinding status.objectsGo.classDeleted") {
-        World::new(&cp, "record").classes().delete("retired", &DeleteParams::default()).await?;
-        until(&cp, BINDING, "retiring", |status| status["objectsGo"].is_object()).await?;
-    }
-    if names.contains("field v1alpha1/NamespaceClass spec.rollout") {
-        begin_rollout(&cp, "staged").await?;
-        until(&cp, CLASS, "staged", |status| status["rollout"]["readySince"].is_string()).await?;
-    }
-    if has_claims {
-        serve_claims(&cp).await?;
-    }
-    if has_exceptions {
-        begin_paced_removal(&cp).await?;
-        until(&cp, CLASS, "halted", is_ready).await?;
-        begin_rollout(&cp, "halted").await?;
-        until(&cp, CLASS, "halted", |status| status["haltedBy"].is_array()).await?;
-        expire_and_keep_claims(&cp).await?;
-        until(&cp, CLASS, "production", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
-    }
-    if has_values {
-        bind_missing_role(&cp).await?;
-    }
-    if has_inputs {
-        change_inputs(&cp).await?;
-        promote(&cp, &cli).await?;
+    tokio::select! {
+        changed = make_changes(&cp, &cli, names) => changed?,
+        status = process.wait() => bail!("the controller has ended ({})", status?),
     }
     let committed = eventually("the ConfigMap is in Git", async || {
         let files = origin.files()?;
@@ -108,6 +93,42 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
 
     let export = Export { time: Timestamp::now(), files: committed, objects: objects(&cp.admin()).await? };
     Ok((config.replace(&clones, CLONES), text(&export).replace(&repository, REPOSITORY)))
+}
+
+/// Changes the objects, so that the running controller stores what it otherwise would not.
+async fn make_changes(cp: &ControlPlane, cli: &Path, names: &BTreeSet<String>) -> Result<()> {
+    begin_removal(cp).await?;
+    if names.contains("field v1alpha1/NamespaceClassBinding status.objectsGo.classDeleted") {
+        World::new(cp, "record").classes().delete("retired", &DeleteParams::default()).await?;
+        until(cp, BINDING, "retiring", |status| status["objectsGo"].is_object()).await?;
+    }
+    if names.contains("field v1alpha1/NamespaceClass spec.rollout") {
+        begin_rollout(cp, "staged").await?;
+        until(cp, CLASS, "staged", |status| status["rollout"]["readySince"].is_string()).await?;
+    }
+    if names.contains(CLAIMS) {
+        serve_claims(cp).await?;
+    }
+    if names.contains(EXCEPTIONS) {
+        begin_paced_removal(cp).await?;
+        until(cp, CLASS, "halted", is_ready).await?;
+        begin_rollout(cp, "halted").await?;
+        until(cp, CLASS, "halted", |status| status["haltedBy"].is_array()).await?;
+        expire_and_keep_claims(cp).await?;
+        until(cp, CLASS, "production", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
+    }
+    if names.contains(VALUES) {
+        bind_missing_role(cp).await?;
+    }
+    if names.contains(INPUTS) {
+        change_inputs(cp).await?;
+        promote(cp, cli).await?;
+    }
+    if names.contains(UNDO_MARKS) {
+        undo(cp, cli).await?;
+        leave_scope(cp).await?;
+    }
+    Ok(())
 }
 
 async fn begin_removal(cp: &ControlPlane) -> Result<()> {
@@ -204,6 +225,39 @@ async fn promote(cp: &ControlPlane, cli: &Path) -> Result<()> {
     let promotion = json!({ "revision": class.data["status"]["revision"], "step": 1 });
     classes.patch_status("promoted", &params, &Patch::Merge(json!({ "status": { "promotion": promotion } }))).await?;
     Ok(())
+}
+
+/// An undo marks its class. It also marks a revision, unless the edit that it takes back had none.
+async fn undo(cp: &ControlPlane, cli: &Path) -> Result<()> {
+    let kubeconfig = cp.kubeconfig("undo", &Identity::Admin)?.display().to_string();
+    let edit = async |class: &str, edition: &str| {
+        let data = json!({ "edition": edition });
+        let about = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": data });
+        let patch = Patch::Merge(json!({ "spec": { "resources": [about] } }));
+        World::new(cp, "record").classes().patch(class, &PatchParams::default(), &patch).await
+    };
+    for class in ["undone", "corrected"] {
+        until(cp, CLASS, class, is_ready).await?;
+        edit(class, "second").await?;
+        until(cp, CLASS, class, |status| is_ready(status) && status["observedGeneration"] == 2).await?;
+    }
+    edit("corrected", "{{ .Unknown }}").await?;
+    until(cp, CLASS, "corrected", |status| !is_true(status, "Accepted")).await?;
+    for class in ["undone", "corrected"] {
+        run(cli, ["rollout", "undo", class, "--kubeconfig", &kubeconfig])?;
+    }
+    until(cp, CLASS, "undone", |status| is_ready(status) && status["observedGeneration"] == 3).await?;
+    until(cp, CLASS, "corrected", |status| is_ready(status) && status["observedGeneration"] == 4).await
+}
+
+/// One namespace of the class leaves the scope. The other has a mistyped key.
+async fn leave_scope(cp: &ControlPlane) -> Result<()> {
+    until(cp, BINDING, "mistyped", |status| is_true(status, "MistypedKeys")).await?;
+    until(cp, BINDING, "departed", is_ready).await?;
+    let leave = Patch::Merge(json!({ "metadata": { "labels": { "unmanaged": "true" } } }));
+    World::new(cp, "record").namespaces().patch("departed", &PatchParams::default(), &leave).await?;
+    until(cp, BINDING, "departed", |status| status["leftInstance"].is_string()).await?;
+    until(cp, CLASS, "billed", |status| is_ready(status) && status["outOfScope"] == 1).await
 }
 
 async fn serve_claims(cp: &ControlPlane) -> Result<()> {
