@@ -35,8 +35,8 @@ fn deploy() -> Result<(), String> {
     run(&[&helm[..], &flags].concat())
 }
 
-/// Adds to the error of a build what to install, if Docker has no BuildKit. That is not checked beforehand, because Docker before
-/// version 23 has BuildKit without the plugin.
+/// Adds to the error of a build what to install, if Docker has no `BuildKit`. That is not checked beforehand, because Docker before
+/// version 23 has `BuildKit` without the plugin.
 fn with_remedy(error: String) -> String {
     if output(&["docker", "--version"]).is_none() || output(&["docker", "buildx", "version"]).is_some() {
         return error;
