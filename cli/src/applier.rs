@@ -4,6 +4,7 @@ mod handover;
 
 use std::fmt;
 
+use nsclass_manifests::appliers::{ARGO_CD, FLUX, FLUX_HELM, HELM, Tool};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -38,26 +39,20 @@ impl Applier {
 
     /// Whether the metadata of a live object says that this tool has applied it.
     pub(crate) fn tracks(self, metadata: &Value) -> bool {
-        let has = |map: &str, key: &str| metadata[map][key].is_string();
-        match self {
-            _ if managers(metadata).any(|(manager, _)| self.is_manager(manager)) => true,
-            Self::Flux => has("labels", "kustomize.toolkit.fluxcd.io/name"),
-            Self::ArgoCd => {
-                // Before version 3, Argo CD used only a label that charts set too.
-                let has_label = has("labels", "app.kubernetes.io/instance") && !Self::Helm.tracks(metadata);
-                has("annotations", "argocd.argoproj.io/tracking-id")
-                    || has("labels", "argocd.argoproj.io/instance")
-                    || (has_label && !Self::Flux.tracks(metadata))
-            }
-            Self::Helm => has("annotations", "meta.helm.sh/release-name"),
-        }
+        let has_managed = |tool: &Tool| managers(metadata).any(|(manager, _)| tool.managers.contains(&manager));
+        self.tools().iter().any(|tool| has_managed(tool) || tool.has_marked(metadata))
+            || (self == Self::ArgoCd
+                && ARGO_CD.may_have_marked(metadata)
+                && !Self::Helm.tracks(metadata)
+                && !Self::Flux.tracks(metadata))
     }
 
-    fn is_manager(self, manager: &str) -> bool {
+    /// Flux removes the objects of a `HelmRelease` as Helm does.
+    fn tools(self) -> &'static [Tool] {
         match self {
-            Self::Flux => manager == "kustomize-controller",
-            Self::ArgoCd => manager.starts_with("argocd-"),
-            Self::Helm => ["helm", "helm-controller"].contains(&manager),
+            Self::Flux => &[FLUX],
+            Self::ArgoCd => &[ARGO_CD],
+            Self::Helm => &[HELM, FLUX_HELM],
         }
     }
 
@@ -87,8 +82,7 @@ fn managers(metadata: &Value) -> impl Iterator<Item = (&str, &Value)> {
 /// The managers that can be tools that we do not know.
 pub(crate) fn other_managers(metadata: &Value) -> impl Iterator<Item = (&str, &Value)> {
     managers(metadata).filter(|(manager, _)| {
-        !NOT_TOOLS.iter().any(|start| manager.starts_with(start))
-            && !Applier::ALL.iter().any(|it| it.is_manager(manager))
+        !NOT_TOOLS.iter().any(|start| manager.starts_with(start)) && Tool::of_manager(manager).is_none()
     })
 }
 
@@ -99,10 +93,6 @@ pub(crate) fn has_options(all: &str, some: &str) -> bool {
 
 impl fmt::Display for Applier {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Flux => "Flux",
-            Self::ArgoCd => "Argo CD",
-            Self::Helm => "Helm",
-        })
+        f.write_str(self.tools()[0].name)
     }
 }

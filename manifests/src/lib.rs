@@ -42,6 +42,7 @@
 //! assert!(after.ends_with(b"data:\n  level: debug # or debug\n"));
 //! ```
 
+pub mod appliers;
 pub mod changeset;
 pub mod edit;
 pub mod field_path;

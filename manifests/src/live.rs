@@ -12,6 +12,7 @@ pub use quantity::nanos;
 
 use serde_json::{Map, Value};
 
+use crate::appliers::{TOOLS, Tool};
 use crate::field_path::{FieldPath, Step};
 use denied::Denied;
 pub use same::means_the_same;
@@ -75,6 +76,9 @@ pub fn clean(live: &Value, own: Option<&Value>) -> Value {
             }
             Denied::Item { list, text, .. } => drop_item(&mut cleaned, own, &FieldPath::keys(list), text),
         }
+    }
+    for (map, key) in TOOLS.iter().flat_map(Tool::own_keys) {
+        take_own(&mut cleaned, own, &FieldPath::keys(&["metadata", map]).key(key));
     }
     cleaned
 }

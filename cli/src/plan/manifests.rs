@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use anyhow::Result;
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
 use kube::{Client, ResourceExt};
+use nsclass_manifests::appliers::{self, TOOLS};
 use nsclass_shared::class::guarded::GuardedKeys;
 use nsclass_shared::names::{
     CLASS_LABEL, EXCEPT_ANNOTATION, FIELD_MANAGER, NAMESPACE_NAME_LABEL, POD_SECURITY_LABEL, SUSPEND_ANNOTATION,
@@ -17,7 +18,7 @@ use crate::applier::{COPY_MANAGER, IMPORT_MANAGER};
 use crate::managers::{self, HAND_MANAGER, LAST_APPLIED};
 
 /// The field manager of Flux, which also removes what kubectl has set.
-const FLUX: &str = "kustomize-controller";
+const FLUX: &str = appliers::FLUX.managers[0];
 
 /// The field manager of `kubectl apply` without `--server-side`.
 const CLIENT_SIDE: &str = "kubectl-client-side-apply";
@@ -36,18 +37,6 @@ const NO_APPLIERS: [&str; 9] = [
     "kubectl-edit",
     "kubectl-label",
     "kubectl-patch",
-];
-
-/// The keys that Flux, Argo CD and Helm add to every manifest that they apply.
-const ADDED_BY_TOOLS: [&str; 8] = [
-    "kustomize.toolkit.fluxcd.io/name",
-    "kustomize.toolkit.fluxcd.io/namespace",
-    "argocd.argoproj.io/tracking-id",
-    "argocd.argoproj.io/instance",
-    "app.kubernetes.io/instance",
-    "app.kubernetes.io/managed-by",
-    "meta.helm.sh/release-name",
-    "meta.helm.sh/release-namespace",
 ];
 
 /// What to say about keys that manifests lack, each with its namespaces.
@@ -199,7 +188,7 @@ fn applied(
         if holders.is_empty()
             || holders.contains(FIELD_MANAGER)
             || key == NAMESPACE_NAME_LABEL
-            || ADDED_BY_TOOLS.contains(&key)
+            || TOOLS.iter().any(|tool| tool.adds(key))
         {
             return false;
         }
@@ -248,7 +237,7 @@ mod tests {
         let (flux, import) = (["team", "both", "var.nsclass.io/a", "var.nsclass.io/b"], ["both", "var.nsclass.io/b"]);
         let owned = [
             (FLUX, &flux[..]),
-            (FLUX, &ADDED_BY_TOOLS[..1]),
+            (FLUX, &["kustomize.toolkit.fluxcd.io/name"]),
             (IMPORT_MANAGER, &import),
             ("kubectl-label", &["var.nsclass.io/c"]),
             (FIELD_MANAGER, &[CLASS_LABEL]),

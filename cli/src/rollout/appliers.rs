@@ -3,6 +3,7 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry};
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt};
+use nsclass_manifests::appliers::Tool;
 use serde_json::{Value, json};
 
 use super::classes;
@@ -12,14 +13,10 @@ use crate::conflict::write_while_unchanged;
 /// The field manager of an undo.
 pub(super) const UNDO_MANAGER: &str = "nsclass-undo";
 
-/// Field managers of tools that would undo a change of the class.
-const GITOPS: [(&str, &str); 3] =
-    [("argocd-controller", "Argo CD"), ("kustomize-controller", "Flux"), ("helm-controller", "Flux")];
-
 /// The tool that would undo a change of the class.
 pub(super) fn gitops_tool(class: &DynamicObject) -> Option<&'static str> {
-    let is_by = |manager: &str| class.managed_fields().iter().any(|entry| entry.manager.as_deref() == Some(manager));
-    GITOPS.iter().find(|(manager, _)| is_by(manager)).map(|(_, tool)| *tool)
+    let mut tools = class.managed_fields().iter().filter_map(|entry| Tool::of_manager(entry.manager.as_deref()?));
+    tools.find(|tool| tool.is_gitops).map(|tool| tool.name)
 }
 
 /// An undo owns the fields that it changes, so the next server-side apply would meet a conflict. If only one manager has applied the
@@ -73,5 +70,25 @@ fn add(all: &mut Value, more: &Value) {
             all[field] = json!({});
         }
         add(&mut all[field], below);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c74_only_flux_and_argo_cd_would_take_an_undo_back() {
+        for (manager, expected) in [
+            ("argocd-controller", Some("Argo CD")),
+            ("argocd-application-controller", Some("Argo CD")),
+            ("kustomize-controller", Some("Flux")),
+            ("helm-controller", Some("Flux")),
+            ("helm", None),
+            ("kubectl", None),
+        ] {
+            let class = serde_json::from_value(json!({ "metadata": { "managedFields": [{ "manager": manager }] } }));
+            assert_eq!(gitops_tool(&class.unwrap()), expected, "{manager}");
+        }
     }
 }

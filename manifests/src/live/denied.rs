@@ -38,7 +38,7 @@ const VOLUMES: Kinds = &[("", "PersistentVolumeClaim"), ("", "PersistentVolume")
 const JOB: Kinds = &[("batch", "Job")];
 const JOB_LABELS: &[&str] = &["spec", "template", "metadata", "labels"];
 
-/// Fields that are written by the API server, or by controllers of Kubernetes, Flux or Argo CD.
+/// Fields that are written by the API server, or by controllers. [`crate::appliers`] has the keys by which tools track objects.
 #[rustfmt::skip]
 pub(super) const LIST: &[Denied] = {
     use Denied::{Allocated, Entry, Field, Item, Prefix};
@@ -59,22 +59,14 @@ pub(super) const LIST: &[Denied] = {
         Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "deployment.kubernetes.io/" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "deprecated.daemonset.template.generation" },
         Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "kustomize.toolkit.fluxcd.io/checksum" },
-        Entry { kinds: ANY, map: ANNOTATIONS, key: "argocd.argoproj.io/tracking-id" },
-        Entry { kinds: ANY, map: ANNOTATIONS, key: "argocd.argoproj.io/installation-id" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "argocd.argoproj.io/refresh" },
-        Entry { kinds: ANY, map: LABELS, key: "argocd.argoproj.io/instance" },
         Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "reconcile.fluxcd.io/" },
-        Prefix { kinds: ANY, map: ANNOTATIONS, prefix: "meta.helm.sh/" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "config.kubernetes.io/origin" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "kcp.io/cluster" },
         Entry { kinds: ANY, map: ANNOTATIONS, key: "field.cattle.io/publicEndpoints" },
         Entry { kinds: SERVICE, map: ANNOTATIONS, key: "cloud.google.com/neg-status" },
         Prefix { kinds: NAMESPACE, map: ANNOTATIONS, prefix: "openshift.io/sa.scc." },
         Entry { kinds: ANY, map: LABELS, key: "applyset.kubernetes.io/part-of" },
-        Entry { kinds: ANY, map: LABELS, key: "helm.toolkit.fluxcd.io/name" },
-        Entry { kinds: ANY, map: LABELS, key: "helm.toolkit.fluxcd.io/namespace" },
-        Entry { kinds: ANY, map: LABELS, key: "kustomize.toolkit.fluxcd.io/name" },
-        Entry { kinds: ANY, map: LABELS, key: "kustomize.toolkit.fluxcd.io/namespace" },
         Entry { kinds: &[("autoscaling", "HorizontalPodAutoscaler")], map: ANNOTATIONS, key: "autoscaling.alpha.kubernetes.io/conditions" },
         Entry { kinds: &[("autoscaling", "HorizontalPodAutoscaler")], map: ANNOTATIONS, key: "autoscaling.alpha.kubernetes.io/current-metrics" },
         Entry { kinds: &[("", "Endpoints")], map: ANNOTATIONS, key: "endpoints.kubernetes.io/last-change-trigger-time" },

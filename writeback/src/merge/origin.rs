@@ -1,6 +1,7 @@
 //! What the metadata of a live object says about where it comes from.
 
 use jiff::Timestamp;
+use nsclass_manifests::appliers::{HELM, TOOLS};
 use nsclass_manifests::live;
 use nsclass_shared::names::{MANAGED_BY_LABEL, MANAGED_LABEL};
 use serde::{Deserialize, Serialize};
@@ -40,16 +41,13 @@ impl Origin {
         let is_derived = items("ownerReferences").any(|owner| owner["controller"] == true)
             || metadata["labels"][MANAGED_LABEL] == "true"
             || metadata["labels"][MANAGED_BY_LABEL] == "Helm"
-            || metadata["annotations"]["meta.helm.sh/release-name"].is_string()
-            || metadata["annotations"]["helm.sh/hook"].is_string()
+            || HELM.has_made(metadata)
             || object["type"] == "helm.sh/release.v1";
         let managers = items("managedFields").filter(|entry| entry["subresource"] != "status");
         Self {
             uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
             is_derived,
-            is_tracked: metadata["labels"]["kustomize.toolkit.fluxcd.io/name"].is_string()
-                || metadata["annotations"]["argocd.argoproj.io/tracking-id"].is_string()
-                || metadata["annotations"]["argocd.argoproj.io/hook"].is_string(),
+            is_tracked: TOOLS.iter().any(|tool| tool.is_gitops && tool.has_made(metadata)),
             managers: managers.filter_map(|entry| Manager::deserialize(entry).ok()).collect(),
         }
     }

@@ -3,6 +3,7 @@
 //! A field belongs to the manager that set it. A removed field belongs to nobody. An applier removed it if the time of
 //! the applier's last write has advanced with the same event.
 
+use nsclass_manifests::appliers::Tool;
 use serde_json::{Map, Value};
 
 use super::{
@@ -10,9 +11,6 @@ use super::{
     shape::{Shape, Step, is_replicas},
 };
 
-/// The field managers of Flux, Argo CD and Helm.
-const APPLIERS: [&str; 5] =
-    ["kustomize-controller", "helm-controller", "argocd-controller", "argocd-application-controller", "helm"];
 /// The field managers of the controllers of Kubernetes, autoscalers, Argo Rollouts and Reloader.
 const CONTROLLERS: [&str; 5] =
     ["kube-controller-manager", "horizontal-pod-autoscaler", "keda", "rollouts-controller", "Reloader"];
@@ -60,7 +58,7 @@ impl<'a> Writers<'a> {
     pub(super) fn new(object: &'a Value, origin: &'a Origin, ignored: &[String], before: i64, is_listed: bool) -> Self {
         let writer = |name: &String| match name.as_str() {
             known if CONTROLLERS.contains(&known) => Writer::Controller,
-            known if APPLIERS.contains(&known) || ignored.contains(name) => Writer::Applier,
+            known if Tool::of_manager(known).is_some() || ignored.contains(name) => Writer::Applier,
             _ => Writer::Person,
         };
         let managers: Vec<_> = origin.managers.iter().map(|manager| (writer(&manager.name), manager)).collect();
