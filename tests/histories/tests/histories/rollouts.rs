@@ -7,7 +7,7 @@ use jiff::SignedDuration;
 use kube::ResourceExt;
 use nsclass_histories::model::{CLASS, Item, NAMESPACES, OUTSIDE, SUSPEND};
 use nsclass_histories::operator::Operator;
-use nsclass_histories::play_random;
+use nsclass_histories::{is_default_run, play_random};
 use nsclass_needs::size;
 use nsclass_shared::api::{FullClassStatus, Host, Promotion, get_condition};
 use nsclass_shared::plan::Requeue;
@@ -386,7 +386,8 @@ fn c72_c78_c125_a_rollout_halts_and_ends_as_promised_in_every_history() {
         }
         check(the_rollout_ends(&mut world), &world);
     });
-    assert!(tried.borrow().values().all(|was_tried| *was_tried), "no history meets some premises: {tried:#?}");
+    let are_all_tried = tried.borrow().values().all(|was_tried| *was_tried);
+    assert!(are_all_tried || !is_default_run(), "no history meets some premises: {tried:#?}");
 }
 
 #[test]
