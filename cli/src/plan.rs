@@ -74,11 +74,11 @@ Examples:
   nsclass plan --namespace payments --class team-large
   nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
   nsclass plan -f classes/ --fail-on blocked,removals   # for a pipeline
-  nsclass plan -f classes/ --check --fail-on workloads  # fail if a quota or Pod Security would stop workloads
+  nsclass plan -f classes/ --check --fail-on workloads  # fail if the change would stop workloads
 
 The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles,
 during a rollout also the revisions in the operator's namespace, and says what it could not see.
-If a quota changes, it lists the quotas, and compares new and lower limits with what is in use.
+If a quota gets stricter or a LimitRange changes, it also lists the workloads, and judges the next pod of each.
 It assumes that nobody changed the objects by hand, and that the API server accepts every change.
 With --check, it sends the changes as dry runs. This requires the permission to write the objects,
 and the verb manage on namespaceclassbindings. It also asks what nsclass rbac-check asks, and counts
@@ -142,9 +142,9 @@ enum Format {
 enum FailOn {
     /// An object cannot be applied
     Blocked,
-    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, a namespace loses its Pod Security level, or an edit of a class takes the last subject from a role binding or empties a repeated list
+    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, a namespace loses its Pod Security level, a subject loses a role that it gets back later, or an edit of a class takes the last subject from a role binding or empties a repeated list
     Removals,
-    /// A new or lower limit of a quota is reached by what is in use, or a pod violates a new Pod Security level, which needs --check
+    /// A quota or a LimitRange would refuse the next pod of a workload, a new or lower limit is reached by what is in use, or a pod violates a new Pod Security level, which needs --check
     Workloads,
 }
 
@@ -258,7 +258,7 @@ async fn plan(command: &Plan) -> Result<Report> {
     }
     let restrictions = std::mem::take(&mut report.restrictions);
     let found = workloads::check(restrictions, &server.client, command.check.is_some(), &server.new_namespaces).await;
-    report.notes.extend(found.not_checked.iter().cloned().chain(found.note));
+    report.notes.extend(found.not_checked.iter().cloned());
     (report.workloads, report.workloads_not_checked) = (found.findings, found.not_checked);
     report.notes.append(&mut reader.notes);
     Ok(report)
@@ -405,7 +405,10 @@ fn compare<'a>(
                 groups.other_class.entry(class.to_owned()).or_default().push(name.clone());
             }
             if is_written || class_of(&old) != class_of(&new) || classes.any(is_concerned) {
-                if environment.scope(after) != Verdict::InScope {
+                comparison.restrictions.add_assumption([(&now, &old), (&next, &new)], binding.map(Arc::as_ref));
+                if let Some(other) = binding.and_then(|binding| now.other_instance(binding)) {
+                    groups.other_instance.entry(other.to_owned()).or_default().push(name.clone());
+                } else if environment.scope(after) != Verdict::InScope {
                     groups.out_of_scope.push(name.clone());
                 } else if suspension(&next.catalog, &new, binding.map(Arc::as_ref)).is_some() {
                     groups.suspended.push(name.clone());
@@ -437,8 +440,7 @@ fn compare<'a>(
     let items = std::mem::take(&mut groups.items);
     let mut report = groups.report(bound, environment.settings.config.removals.pace_percent);
     report.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
-    if !report.emptied_lists.is_empty() || report.access.iter().any(|access| access.change == access::Direction::Loses)
-    {
+    if !report.emptied_lists.is_empty() || report.losses().next().is_some() {
         let namespaces = cluster.namespaces.iter().chain(edit.namespaces.values());
         report.notes.extend(keys::lacking_everywhere(&edit.changed, &next, namespaces));
     }

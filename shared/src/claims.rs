@@ -29,7 +29,7 @@ use crate::names::{BUDGET_ANNOTATION, HOME_USAGE_ANNOTATION};
 use crate::scope::WatchedNamespace;
 use crate::wanted::{Catalog, ParsedClass, class_of};
 
-pub use amounts::{Amounts, amount, in_units};
+pub use amounts::{Amounts, amount, in_units, written as quantity};
 pub use life::{Life, home_of, is_kept};
 pub use member::is_home;
 pub use reason::ClaimReason;

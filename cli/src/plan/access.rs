@@ -21,12 +21,23 @@ pub(crate) enum Direction {
     Loses,
 }
 
-/// A role that a subject gains or loses in some namespaces.
-#[derive(Debug, Serialize)]
-pub(crate) struct Access {
+/// A role that a subject gains or loses.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Shift {
     pub(crate) change: Direction,
     #[serde(flatten)]
     pub(crate) grant: Grant,
+    /// Whether it lasts only while the namespace has an earlier revision of its class.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) until_rollout: bool,
+}
+
+/// That, in some namespaces.
+#[derive(Debug, Serialize)]
+pub(crate) struct Access {
+    #[serde(flatten)]
+    pub(crate) shift: Shift,
     pub(crate) namespaces: Vec<String>,
 }
 
@@ -38,7 +49,7 @@ pub(super) fn changes(
     binding: Option<&NamespaceClassBinding>,
     existing: &ExistingObjects,
     failures: &[Failure],
-) -> Vec<(Direction, Grant)> {
+) -> Vec<Shift> {
     if !changes.iter().any(|(object, _)| is_role_binding(object)) {
         return Vec::new();
     }
@@ -66,8 +77,16 @@ pub(super) fn changes(
         }
     }
     let [before, after] = [before, after].map(|all| all.into_values().flatten().collect::<BTreeSet<_>>());
-    let gains = after.difference(&before).map(|grant| (Direction::Gains, grant.clone()));
-    gains.chain(before.difference(&after).map(|grant| (Direction::Loses, grant.clone()))).collect()
+    let shift = |change, grant: &Grant| Shift { change, grant: grant.clone(), until_rollout: false };
+    let gains = after.difference(&before).map(|grant| shift(Direction::Gains, grant));
+    gains.chain(before.difference(&after).map(|grant| shift(Direction::Loses, grant))).collect()
+}
+
+/// The shifts at the end of a change, and those on the way that the end takes back.
+pub(super) fn with_way(mut at_end: Vec<Shift>, mut on_way: Vec<Shift>) -> Vec<Shift> {
+    on_way.retain(|shift| !at_end.contains(shift));
+    at_end.extend(on_way.into_iter().map(|shift| Shift { until_rollout: true, ..shift }));
+    at_end
 }
 
 /// The role bindings that these changes leave without subjects. `rendered` gives the objects of the class before and after its edit,

@@ -58,7 +58,7 @@ impl Change<'_> {
     }
 
     fn canaries(&self, class: &str, latest: &ParsedClass) -> Canaries {
-        let (Self { cluster, edit, environment, next, .. }, mut canaries) = (self, Canaries::default());
+        let (Self { cluster, edit, next, .. }, mut canaries) = (self, Canaries::default());
         let Some(selector) = latest.compiled.as_ref().ok().and_then(|compiled| compiled.canary()) else {
             return canaries;
         };
@@ -68,10 +68,8 @@ impl Change<'_> {
             if class_of(&after) != Some(class) || !selector.matches(after.labels()) {
                 continue;
             }
-            match cluster.bindings.get(&after.name_any()).map(|binding| binding.spec.instance.as_str()) {
-                Some(other) if !["", &environment.settings.config.instance].contains(&other) => {
-                    canaries.are_elsewhere = true;
-                }
+            match cluster.bindings.get(&after.name_any()) {
+                Some(binding) if next.other_instance(binding).is_some() => canaries.are_elsewhere = true,
                 _ if next.is_in_scope(&after) && !next.is_reserved(&after) => canaries.managed.push(after.into_owned()),
                 Some(_) => canaries.left.push(after.name_any()),
                 None => {}

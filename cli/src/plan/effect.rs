@@ -16,12 +16,11 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use similar::TextDiff;
 
-use super::access::{self, Direction};
+use super::access::{self, Shift};
 use super::lists;
 use super::workloads::Restrictions;
 use crate::preview::classes::{Classes, General, class_of, with_variables};
 use crate::preview::existing::ExistingObjects;
-use crate::preview::grant::Grant;
 use crate::preview::simulation::{self, Simulation};
 
 /// The effect of a change on a namespace. Namespaces with the same effect are shown together.
@@ -114,7 +113,7 @@ pub(crate) struct Compared {
     /// Why the namespace differs from its class already, before the change.
     pub(crate) pending: Option<String>,
     /// The roles that subjects gain and lose. They are not part of the effect, which many namespaces share.
-    pub(crate) access: Vec<(Direction, Grant)>,
+    pub(crate) access: Vec<Shift>,
     /// The role bindings from which an edit of the class takes the last subject.
     pub(crate) emptied: Vec<String>,
     /// The repeated lists of other objects that it empties.
@@ -147,8 +146,10 @@ impl Comparison<'_> {
     ) -> Compared {
         let stored = binding.map(Arc::as_ref);
         let then = self.next.simulation(after, binding).run(self.existing);
-        self.restrictions.add_labels(before, then.namespace());
         let first = self.first(after, binding).filter(|(.., first)| !first.changes.is_empty());
+        for simulation in first.iter().map(|(.., first)| first).chain([&then]) {
+            self.restrictions.add_labels(before, simulation.namespace());
+        }
         if then.changes.is_empty() && then.failures.is_empty() && first.is_none() {
             return Compared::default();
         }
@@ -172,8 +173,17 @@ impl Comparison<'_> {
         let old = had.map_or_else(none, |class| self.now.version(class, before, stored));
         let new = has.map_or_else(none, |class| self.next.version(class, after, stored));
         let mut paced = then.paced.clone();
-        self.restrictions.add_objects(&differing);
+        self.restrictions.add_objects(&then, &differing);
+        let (now, existing) = (self.now, self.existing);
+        let as_it_was = || now.rendered(&old, before, stored);
+        let applied = || stored.into_iter().flat_map(|binding| now.applied(before, binding));
+        let shifts = |simulation: &Simulation<'_>| {
+            let in_effect = || as_it_was().into_iter().chain(applied()).collect();
+            access::changes(&caused(simulation, &anyway), in_effect, stored, existing, &simulation.failures)
+        };
+        let access = access::with_way(shifts(&then), first.iter().flat_map(|(.., first)| shifts(first)).collect());
         let earlier_revision = first.map(|(revision, earlier, first)| {
+            self.restrictions.add_objects(&first, &caused(&first, &anyway));
             let second = self.next.simulation(first.namespace(), first.binding()).after(&first).run(self.existing);
             paced = paced.take().or(first.paced.clone()).or(second.paced.clone());
             EarlierRevision {
@@ -183,10 +193,6 @@ impl Comparison<'_> {
                 problems: [first.problems(), second.problems()].map(|all| unknown(all, &mut known)).concat(),
             }
         });
-        let as_it_was = || self.now.rendered(&old, before, stored);
-        let applied = stored.into_iter().flat_map(|binding| self.now.applied(before, binding));
-        let in_effect = || as_it_was().into_iter().chain(applied).collect();
-        let access = access::changes(&differing, in_effect, stored, self.existing, &then.failures);
         let edited = if had == has { &differing[..] } else { &[] };
         let rendered = LazyCell::new(|| [as_it_was(), self.next.rendered(&new, before, stored)]);
         let emptied = access::emptied(edited, || (*rendered).clone());
@@ -291,11 +297,7 @@ fn title(object: &ObjectIdentity, general: Option<&General>, home: &str) -> Stri
 
 /// The changes that would not happen `anyway`.
 fn caused<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec<(&'s ObjectIdentity, &'s simulation::Change)> {
-    let is_caused = |(object, change): &(&ObjectIdentity, &simulation::Change)| match anyway.changes.get(object) {
-        Some(simulation::Change::Created(_)) => !matches!(change, simulation::Change::Created(_)),
-        earlier => earlier != Some(change),
-    };
-    then.changes.iter().filter(is_caused).collect()
+    then.changes.iter().filter(|(object, change)| anyway.changes.get(object) != Some(change)).collect()
 }
 
 /// The problems that are not `known` yet. They are afterwards.

@@ -53,10 +53,9 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
         lines.push(section("Summary", summary::by_object(report, text)));
     }
     if !report.workloads.is_empty() {
-        let summary = (report.workloads.len() > MAX_GROUPS).then(|| text(&workloads::summary(&report.workloads)));
-        let findings =
-            report.workloads.iter().map(|finding| text(&format!("{}: {}", finding.namespace, finding.message)));
-        lines.push(section("Workloads", summary.into_iter().chain(findings).collect()));
+        let findings = workloads::lines(&report.workloads);
+        let summary = (findings.len() > MAX_GROUPS).then(|| workloads::summary(&report.workloads));
+        lines.push(section("Workloads", summary.iter().chain(&findings).map(|line| text(line)).collect()));
     }
     if !report.access.is_empty() {
         lines.push(section("Access", summary::access(report, text)));
@@ -126,6 +125,9 @@ fn conclusion(report: &Report, text: fn(&str) -> String, most_entries: usize, ou
     ] {
         lines.extend((!names.is_empty()).then(|| format!("{title}: {}\n", listed(names))));
     }
+    for (instance, names) in &report.other_instance {
+        lines.push(format!("Managed by the instance {}, so not planned: {}\n", text(instance), listed(names)));
+    }
     for (class, names) in &report.other_class {
         lines.push(format!("Selected by NamespaceClass {}, but with another class: {}\n", text(class), listed(names)));
     }
@@ -145,7 +147,12 @@ fn conclusion(report: &Report, text: fn(&str) -> String, most_entries: usize, ou
         ));
     }
     lines.extend(report.notes.iter().map(|note| format!("{}: {}\n", out.paint(Style::Warning, "Note"), text(note))));
-    lines.push(if report.has_changes() { summary::totals(report) } else { "No namespace would change.".to_owned() });
+    let of_which = if report.other_instance.is_empty() { "" } else { " of this instance" };
+    lines.push(if report.has_changes() {
+        summary::totals(report)
+    } else {
+        format!("No namespace{of_which} would change.")
+    });
     lines
 }
 

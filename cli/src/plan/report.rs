@@ -6,7 +6,7 @@ use nsclass_shared::plan::pace::{AT_ONCE, WINDOW, rate};
 use nsclass_shared::text::first_few;
 use serde::Serialize;
 
-use super::access::{Access, Direction};
+use super::access::{Access, Direction, Shift};
 use super::effect::{Action, Compared, Effect};
 use super::timing::WrongOrder;
 use super::workloads::{Finding, Restrictions};
@@ -52,6 +52,9 @@ pub(crate) struct Report {
     /// Namespaces of the changed classes in which the operator writes nothing for now.
     pub(crate) suspended: Vec<String>,
     pub(crate) out_of_scope: Vec<String>,
+    /// For each other instance of the operator, its namespaces of the changed classes. The plan does not show what happens there.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) other_instance: BTreeMap<String, Vec<String>>,
     /// Namespaces that can get an earlier revision of their class first. Their groups say what that does.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) catching_up: Vec<String>,
@@ -109,7 +112,8 @@ pub(crate) struct Groups {
     /// The namespaces in which an item changes something, by class and item.
     pub(crate) items: BTreeMap<(String, String), Vec<String>>,
     pub(crate) restrictions: Restrictions,
-    access: BTreeMap<(Direction, Grant), Vec<String>>,
+    access: BTreeMap<Shift, Vec<String>>,
+    pub(crate) other_instance: BTreeMap<String, Vec<String>>,
     pub(crate) other_class: BTreeMap<String, Vec<String>>,
     pub(crate) suspended: Vec<String>,
     pub(crate) out_of_scope: Vec<String>,
@@ -155,12 +159,13 @@ impl Groups {
         self.restrictions.merge(others.restrictions);
         append(&mut self.access, others.access);
         append(&mut self.other_class, others.other_class);
+        append(&mut self.other_instance, others.other_instance);
     }
 
     /// The report. `bound` counts the namespaces with objects of a class, and `percent` is the pace of removals.
     pub(crate) fn report(self, bound: impl Fn(&str) -> usize, percent: u8) -> Report {
         let groups = self.effects.into_iter().map(|(effect, namespaces)| Group { namespaces, effect });
-        let access = self.access.into_iter().map(|((change, grant), namespaces)| Access { change, grant, namespaces });
+        let access = self.access.into_iter().map(|(shift, namespaces)| Access { shift, namespaces });
         let mut report = Report {
             groups: groups.collect(),
             access: access.collect(),
@@ -173,6 +178,7 @@ impl Groups {
                 .map(|(note, names)| format!("in {}, {note}", first_few(names, ", ")))
                 .collect(),
             other_class: self.other_class,
+            other_instance: self.other_instance,
             suspended: self.suspended,
             out_of_scope: self.out_of_scope,
             ..Report::default()
@@ -254,6 +260,12 @@ impl Report {
             *removals.entry(object).or_default() += 1;
         }
         removals
+    }
+
+    /// Each role that a subject loses, at the end or on the way, with its namespace.
+    pub(crate) fn losses(&self) -> impl Iterator<Item = (&Grant, &str)> {
+        let losses = self.access.iter().filter(|access| access.shift.change == Direction::Loses);
+        losses.flat_map(|Access { shift, namespaces }| namespaces.iter().map(|name| (&shift.grant, name.as_str())))
     }
 
     /// Each object that is deleted, with its namespace.

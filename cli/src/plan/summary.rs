@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::text::{counted, first_few};
 
-use super::access::{Access, Direction};
+use super::access::{Access, Direction, Shift};
 use super::effect::{Action, Change};
 use super::report::{Group, Report};
 use super::timing::{NAMESPACES, WrongOrder};
+use crate::preview::grant::Grant;
 
 /// What happens to an object, after its name.
 pub(super) fn verb(change: &Change) -> &'static str {
@@ -43,13 +44,14 @@ pub(super) fn by_object(report: &Report, text: fn(&str) -> String) -> Vec<String
 /// Gains and losses take turns, the widest first, so that a shortened list has both.
 pub(super) fn access(report: &Report, text: fn(&str) -> String) -> Vec<String> {
     let mut all: Vec<&Access> = report.access.iter().collect();
-    all.sort_by_key(|access| (access.change, Reverse(access.namespaces.len())));
-    let gains = all.partition_point(|access| access.change == Direction::Gains);
+    all.sort_by_key(|access| (access.shift.change, Reverse(access.namespaces.len())));
+    let gains = all.partition_point(|access| access.shift.change == Direction::Gains);
     let mut all: Vec<_> = all.into_iter().enumerate().collect();
     all.sort_by_key(|(at, _)| at.checked_sub(gains).unwrap_or(*at));
-    let line = |(_, Access { change, grant, namespaces }): (_, &Access)| {
+    let line = |(_, Access { shift: Shift { change, grant, until_rollout }, namespaces }): (_, &Access)| {
         let verb = if *change == Direction::Gains { "gains" } else { "loses" };
-        format!("{} {verb} {} in {}", text(&grant.subject), text(&grant.role), places(namespaces))
+        let until = if *until_rollout { ", until the rollout arrives" } else { "" };
+        format!("{} {verb} {} in {}{until}", text(&grant.subject), text(&grant.role), places(namespaces))
     };
     all.into_iter().map(line).collect()
 }
@@ -63,7 +65,7 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
             counted(report.expired.len(), "namespace")
         )
     });
-    let order = |WrongOrder { part, deleted, after, objects }: &WrongOrder| {
+    let order = |WrongOrder { part, deleted, after, objects, access }: &WrongOrder| {
         let is_circular = report.wrong_orders.iter().any(|it| after.contains(&it.part) && it.after.contains(part));
         let remedy = if is_circular && part != NAMESPACES {
             format!("Run nsclass suspend {part}, apply all, then resume it")
@@ -72,8 +74,15 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
         };
         let part = if part == NAMESPACES { format!("{part} are") } else { format!("NamespaceClass {part} is") };
         let done = if *deleted { "deleted" } else { "applied" };
-        format!("{}, if {part} {done} first. {remedy}", first_few(objects, ", "))
+        let lost = objects.iter().cloned().chain(access.iter().map(role_of));
+        format!("{}, if {part} {done} first. {remedy}", first_few(lost, ", "))
     };
+    let interrupted = report.access.iter().filter(|it| it.shift.until_rollout && it.shift.change == Direction::Loses);
+    let interrupted =
+        first_few(interrupted.map(|it| format!("{} in {}", role_of(&it.shift.grant), places(&it.namespaces))), "; ");
+    let interrupted = (!interrupted.is_empty()).then(|| {
+        format!("{interrupted}, until the rollout arrives. Keep the old keys of the namespaces until the rollout has finished")
+    });
     let resumed = (!report.removed_on_resume.is_empty())
         .then(|| format!("{}, when the suspension ends", first_few(&report.removed_on_resume, ", ")));
     let emptied = report.emptied.iter().map(|(object, namespaces)| format!("{object} in {}", places(namespaces)));
@@ -94,7 +103,12 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
         .chain(emptied)
         .chain(lists)
         .chain(resumed)
+        .chain(interrupted)
         .chain(report.wrong_orders.iter().map(order))
+}
+
+fn role_of(Grant { subject, role }: &Grant) -> String {
+    format!("{role} of {subject}")
 }
 
 /// The last line of a plan with changes.

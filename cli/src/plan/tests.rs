@@ -541,6 +541,7 @@ fn c39_c80_a_namespace_that_leaves_a_suspended_class_is_shown_as_suspended() {
     assert_eq!((report.suspended, report.groups.len()), (vec!["ns-0".to_owned()], 0));
 }
 
+mod assumptions;
 mod canaries;
 mod keys;
 mod namespaces;

@@ -16,11 +16,12 @@ use serde_json::json;
 use super::{Cluster, Edit, Report, compare};
 use crate::preview::classes::{Classes, Environment, class_of};
 use crate::preview::existing::ExistingObjects;
+use crate::preview::grant::Grant;
 
 /// What a change does to namespaces, as one of its parts. No class can have this name.
 pub(super) const NAMESPACES: &str = "the Namespaces";
 
-/// Objects that are deleted and created again if one part of a change is applied before others.
+/// Objects and roles that go and come back if one part of a change is applied before others.
 #[derive(Debug, Serialize)]
 pub(crate) struct WrongOrder {
     /// A class, or [`NAMESPACES`].
@@ -30,9 +31,12 @@ pub(crate) struct WrongOrder {
     /// The parts to apply first, in this order.
     pub(crate) after: Vec<String>,
     pub(crate) objects: Vec<String>,
+    /// The roles that subjects lose meanwhile, if no object goes.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) access: BTreeSet<Grant>,
 }
 
-/// The parts of a change are stored one by one. This finds those that delete objects if they come first, which the whole change keeps.
+/// The parts of a change are stored one by one. This finds those that take objects or roles away if they come first, which the whole change keeps.
 pub(super) fn wrong_orders(
     cluster: &Cluster,
     edit: &Edit,
@@ -52,9 +56,19 @@ pub(super) fn wrong_orders(
     let check = |part: &str, first: Edit, after: Vec<String>| {
         after.first()?;
         // An invalid change deletes nothing.
-        let objects = more_removals(&compare(cluster, &first, environment, &ExistingObjects::new()).ok()?.0, report);
+        let (alone, _) = compare(cluster, &first, environment, &ExistingObjects::new()).ok()?;
+        let objects = more_removals(&alone, report);
+        let lost_anyway: BTreeSet<_> = report.losses().collect();
+        let lost = alone.losses().filter(|loss| objects.is_empty() && !lost_anyway.contains(loss));
+        let access: BTreeSet<Grant> = lost.map(|(grant, _)| grant.clone()).collect();
         let deleted = !first.deleted.is_empty();
-        (!objects.is_empty()).then(|| WrongOrder { part: part.to_owned(), deleted, after, objects })
+        (!objects.is_empty() || !access.is_empty()).then(|| WrongOrder {
+            part: part.to_owned(),
+            deleted,
+            after,
+            objects,
+            access,
+        })
     };
     let then_namespaces = |classes: BTreeSet<String>| {
         classes.into_iter().chain((!relabelled.is_empty()).then(|| NAMESPACES.to_owned())).collect()

@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_shared::api::conditions;
-use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::claims::{Home, Rules};
 use nsclass_shared::class::copy::Sources;
 use nsclass_shared::class::inputs::BadValue;
@@ -138,6 +138,17 @@ impl<'a> Classes<'a> {
     /// Whether the earlier revisions of a class were read.
     pub(crate) fn has_history(&self, class: &str) -> bool {
         self.environment.revisions.contains_key(class)
+    }
+
+    /// Whether namespaces can have an earlier revision of a class, and the latest one stands in for it.
+    pub(crate) fn lacks_history(&self, class: &str) -> bool {
+        !self.has_history(class) && self.catalog.get(class).is_some_and(|class| is_behind(&class))
+    }
+
+    /// The instance of the operator that manages the namespace of a binding, unless that is this one.
+    pub(crate) fn other_instance<'b>(&self, binding: &'b NamespaceClassBinding) -> Option<&'b str> {
+        let own = self.environment.settings.config.instance.as_str();
+        Some(binding.spec.instance.as_str()).filter(|instance| !["", own].contains(instance))
     }
 
     fn history(&self) -> impl Fn(&str, Revision) -> Result<Option<ParsedClass>, Infallible> {
@@ -267,6 +278,14 @@ impl<'a> Classes<'a> {
         let warnings = findings.filter(|finding| !finding.is_error() && finding.item.is_none());
         warnings.map(|warning| format!("NamespaceClass {name}: {warning}")).collect()
     }
+}
+
+/// Whether the namespaces of a class may have an earlier revision: during a rollout, or while the latest one is refused.
+pub(super) fn is_behind(class: &DynamicObject) -> bool {
+    ClassStatus::of(class).is_some_and(|status| {
+        let is_refused = get_condition(&status.conditions, conditions::ACCEPTED).is_some_and(|it| it.status == "False");
+        status.rollout.is_some() || (is_refused && status.revision.is_some())
+    })
 }
 
 /// The namespace with another class label.

@@ -11,8 +11,7 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::conditions;
-use nsclass_shared::api::{ClassStatus, NamespaceClassBinding, Revision, get_condition, v1alpha1::NamespaceClass};
+use nsclass_shared::api::{NamespaceClassBinding, Revision, v1alpha1::NamespaceClass};
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::class::{CompiledItem, ReadClass};
 use nsclass_shared::config::Settings;
@@ -24,7 +23,7 @@ use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::{ParsedClass, parse_revision};
 use serde_json::{Map, Value};
 
-use super::classes::{Environment, Revisions};
+use super::classes::{Environment, Revisions, is_behind};
 use crate::input;
 use crate::installation::Installation;
 use crate::pages;
@@ -148,13 +147,8 @@ impl Reader {
         classes: &[&DynamicObject],
     ) -> BTreeMap<String, BTreeMap<Revision, Map<String, Value>>> {
         let api: Api<ControllerRevision> = Api::namespaced(self.client.clone(), home);
-        let is_behind = |status: ClassStatus| {
-            let is_refused =
-                get_condition(&status.conditions, conditions::ACCEPTED).is_some_and(|it| it.status == "False");
-            status.rollout.is_some() || (is_refused && status.revision.is_some())
-        };
-        let behind = classes.iter().filter(|class| ClassStatus::of(class).is_some_and(is_behind));
-        let behind: BTreeSet<String> = behind.map(|class| class.name_any()).collect();
+        let behind: BTreeSet<String> =
+            classes.iter().filter(|class| is_behind(class)).map(|class| class.name_any()).collect();
         let specs = |stored: ControllerRevision| {
             let Value::Object(specs) = stored.data?.0 else { return None };
             Some((

@@ -103,8 +103,8 @@ fn smallest(class: &CompiledClass<'_>, namespace: &WatchedNamespace, guarded: &G
     cost
 }
 
-/// An amount as a quantity.
-pub(super) fn written(amount: i128) -> String {
+/// An amount as a quantity, such as `500m` or `6Gi`.
+pub fn written(amount: i128) -> String {
     let units = [
         ("Ti", ONE << 40),
         ("Gi", ONE << 30),

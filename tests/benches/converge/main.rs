@@ -14,7 +14,7 @@
 //! 7. [`classes`]: a new class amid 200 other new ones, and their requests at rest.
 //!
 //! The chart is installed, so the controller has its rights and admission policies. Before these steps, [`policies`] measures what the
-//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs, and likewise [`elsewhere`] and [`inputs`].
+//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs, and likewise [`elsewhere`], [`inputs`] and [`workloads`].
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark talks to the person at the terminal")]
 
 mod against;
@@ -34,6 +34,7 @@ mod policies;
 mod rates;
 mod restart;
 mod window;
+mod workloads;
 
 use std::path::PathBuf;
 
@@ -94,6 +95,9 @@ struct Args {
     /// Only compares a class with inputs with one that reads the same annotations without them.
     #[arg(long)]
     inputs: bool,
+    /// Only measures the plan of a stricter LimitRange, with ten Deployments and ten pods in each namespace.
+    #[arg(long)]
+    workloads: bool,
     /// Passed by `cargo bench`.
     #[arg(long, hide = true)]
     bench: bool,
@@ -117,6 +121,9 @@ async fn main() -> Result<()> {
         return restart::memory(&args).await;
     }
     program::path("nsclass".to_owned()).await?;
+    if args.workloads {
+        return workloads::measure(&args).await;
+    }
     // Programs stay on the core on which they are started.
     let start_on = |core| if args.separate_cores { cpu::pin(std::process::id(), core) } else { Ok(()) };
     start_on(CONTROL_PLANE)?;

@@ -9,21 +9,23 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{
-    Api,
-    api::{DynamicObject, ListParams, ObjectList},
+    Api, Resource,
+    api::{ApiResource, DynamicObject, ListParams, ObjectList, Request},
 };
 use nsclass_shared::api::NamespaceClassBinding;
 use nsclass_testkit::{Identity, Program, ScratchDir};
+use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use crate::{class, fleet::Fleet, window::of_objects};
 
-pub(crate) async fn measure(fleet: &Fleet) -> Result<()> {
+/// Prints the figures of the plan for these items, which is compared with the three lists and those of `kinds`. Returns its report.
+pub(crate) async fn time(fleet: &Fleet, figure: &str, items: &[Value], kinds: &[ApiResource]) -> Result<Value> {
     let dir = ScratchDir::new("nsclass-plan-")?;
     let file = dir.path().join("class.yaml");
     let class = json!({
         "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": fleet.world.name("std") },
-        "spec": { "resources": class::items(1000.into()) },
+        "spec": { "resources": items },
     });
     std::fs::write(&file, class.to_string())?;
     let kubeconfig = fleet.cp.kubeconfig("plan", &Identity::Admin)?;
@@ -32,7 +34,7 @@ pub(crate) async fn measure(fleet: &Fleet) -> Result<()> {
     // The fastest run counts.
     for _ in 0..4 {
         let start = Instant::now();
-        list(fleet).await?;
+        list(fleet, kinds).await?;
         lists = lists.min(start.elapsed());
         let program = plan.clone().start().await?;
         let start = Instant::now();
@@ -46,12 +48,15 @@ pub(crate) async fn measure(fleet: &Fleet) -> Result<()> {
         report = program.stdout()?;
     }
     let (lists, plans) = (lists.as_secs_f64(), plans.as_secs_f64());
-    eprintln!("plan for {} namespaces: {plans:.2} s; the three lists alone: {lists:.2} s", fleet.bound);
-    println!("figure plan.seconds {plans:.2} s");
-    println!("figure plan.ratio_to_lists {:.2} ratio", plans / lists);
-    println!("figure plan.rss_mb {peak:.0} MiB");
+    eprintln!("plan for {} namespaces: {plans:.2} s; its lists alone: {lists:.2} s", fleet.bound);
+    println!("figure {figure}.seconds {plans:.2} s");
+    println!("figure {figure}.ratio_to_lists {:.2} ratio", plans / lists);
+    println!("figure {figure}.rss_mb {peak:.0} MiB");
+    Ok(serde_json::from_str(&report)?)
+}
 
-    let planned = planned(&serde_json::from_str(&report)?)?;
+pub(crate) async fn measure(fleet: &Fleet) -> Result<()> {
+    let planned = planned(&time(fleet, "plan", &class::items(1000.into()), &[]).await?)?;
     let mark = fleet.cp.audit().mark().await?;
     let generation = fleet.revise(1000, Value::Null).await?;
     fleet.settled(generation).await?;
@@ -85,8 +90,15 @@ fn planned(report: &Value) -> Result<BTreeSet<Written>> {
     Ok(planned)
 }
 
-/// Lists namespaces, bindings and classes in pages.
-async fn list(fleet: &Fleet) -> Result<()> {
+/// Lists `kinds`, namespaces, bindings and classes in pages.
+async fn list(fleet: &Fleet, kinds: &[ApiResource]) -> Result<()> {
+    for kind in kinds {
+        let request = Request::new(DynamicObject::url_path(kind, None));
+        all::<IgnoredAny>(async |page| {
+            fleet.cp.admin().request(request.list(&page).map_err(kube::Error::BuildRequest)?).await
+        })
+        .await?;
+    }
     let (namespaces, bindings): (Api<Namespace>, Api<NamespaceClassBinding>) =
         (fleet.world.namespaces(), fleet.world.bindings());
     all(async |page| namespaces.list_metadata(&page).await).await?;

@@ -1,10 +1,13 @@
 //! The plan names the workloads that an edit would stop (class.md C127).
 
+mod agreement;
+mod cases;
+
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{Identity, Program, ScratchDir, eventually, says};
 use serde_json::{Value, json};
 
-use super::classes::stage::{Stage, objects};
+use super::classes::stage::{Stage, class_says, objects};
 
 const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
 
@@ -65,8 +68,8 @@ async fn c127_a_quota_below_the_use_is_named_and_the_check_is_not_green_if_it_ca
     let (admin, lower) = (&Identity::Admin, &class(&world, &quota(json!({ "pods": "2", "services": "1" }))));
     let finding = format!("{}: pods would be 2, but 3 are in use; new pods will be refused", world.name("full"));
     let said = plan(&world, admin, lower, "--fail-on blocked,removals", 0).await?;
-    says(&said, &["Workloads", &finding, "no plan can check a limit that no quota counts yet (services)"])?;
-    ensure!(said.matches("would be").count() == 1, "{said}");
+    says(&said, &["Workloads", &finding])?;
+    ensure!(said.matches("would be").count() == 1 && !said.contains("not checked"), "{said}");
     plan(&world, admin, &class(&world, &quota(json!({ "pods": "4" }))), "--fail-on workloads", 0).await?;
 
     // A suspension only delays the edit.
@@ -89,9 +92,10 @@ async fn c127_pods_that_violate_a_new_level_are_named_by_a_class_and_by_a_manife
     let (admin, name, stricter) = (&Identity::Admin, world.name("full"), &class(&world, &level("restricted")));
     says(&plan(&world, admin, stricter, "", 1).await?, &["not checked", "add --check"])?;
     plan(&world, admin, stricter, "--fail-on workloads", 2).await?;
+    plan(&world, admin, &class(&world, &level("privileged")), "--fail-on workloads", 0).await?;
     let finding = format!(r#"{name}: api-0 (and 2 other pods) violates Pod Security "restricted": "#);
     let said = plan(&world, admin, stricter, "--check --fail-on workloads", 3).await?;
-    says(&said, &[&finding, "runAsNonRoot != true", "workloads that have no pod now"])?;
+    says(&said, &[&finding, "runAsNonRoot != true"])?;
     ensure!(said.matches("violates").count() == 1, "{said}");
 
     let labels = json!({ "nsclass.io/name": world.name("std"), format!("{ENFORCE}-version"): "v1.30" });
@@ -110,4 +114,47 @@ async fn c127_pods_that_violate_a_new_level_are_named_by_a_class_and_by_a_manife
     let labels = world.namespaces().get(&name).await?.metadata.labels.context("no labels")?;
     ensure!(labels[ENFORCE] == "baseline", "the plan has changed the namespace");
     Ok(())
+}
+
+#[tokio::test]
+async fn c127_the_job_of_the_guide_checks_a_rollout_with_the_role_of_the_example() -> Result<()> {
+    let spec = |hard: Value, most: &str| {
+        let item = |kind: &str, spec: Value| json!({ "apiVersion": "v1", "kind": kind, "metadata": { "name": "own" }, "spec": spec });
+        let bounds = json!([{ "type": "Container", "max": { "cpu": "1" } }, { "type": "PersistentVolumeClaim", "max": { "storage": most } }]);
+        let viewers = json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "viewers" },
+            "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view" },
+        });
+        json!({ "resources": [item("ResourceQuota", json!({ "hard": hard })), item("LimitRange", json!({ "limits": bounds })), viewers] })
+    };
+    let paused = |mut spec: Value| {
+        spec["rollout"] = json!({ "paused": true });
+        spec
+    };
+    let world = open("c127-job", spec(json!({ "pods": "10" }), "9Gi")).await?;
+    world.cp.apply_yaml(include_str!("../../../deploy/examples/pull-requests/plan-role.yaml")).await?;
+    world.class("std", paused(spec(json!({ "pods": "2" }), "9Gi"))).await?;
+    class_says(&world, "std", |status| status.rollout.as_ref().map(drop).context("no rollout")).await?;
+
+    let command =
+        include_str!("../../../docs/plan.md").lines().find_map(|line| line.strip_prefix("nsclass plan -f classes/ "));
+    let (flags, _) = command.and_then(|rest| rest.split_once(" >>")).context("the guide has no such command")?;
+    let job = Identity::user(world.name("job"), &["nsclass-plan"]);
+    let counts = json!({ "pods": "2", "services": "5", "configmaps": "1", "count/jobs.batch": "5" });
+    let change = class(&world, &paused(spec(counts, "8Gi")));
+    eventually("the job can plan", async || {
+        let said = plan(&world, &job, &change, flags, 3).await?;
+        says(&said, &["pods would be 2, but 3 are in use", "configmaps would be 1, and 1 are in use"])?;
+        ensure!(!said.contains("forbidden") && !said.contains("not checked"), "{said}");
+        Ok(())
+    })
+    .await?;
+
+    let secrets = class(&world, &spec(json!({ "pods": "10", "count/secrets": "5" }), "9Gi"));
+    says(&plan(&world, &job, &secrets, flags, 2).await?, &["the secrets cannot be listed"])?;
+    let (reader, same) = (reader(&world).await?, class(&world, &paused(spec(json!({ "pods": "2" }), "9Gi"))));
+    eventually("without the revisions, the plan is not green", async || {
+        says(&plan(&world, &reader, &same, flags, 2).await?, &["error: workloads are not checked", "earlier revisions"])
+    })
+    .await
 }

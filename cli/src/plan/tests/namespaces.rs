@@ -57,3 +57,68 @@ fn c86_a_large_plan_begins_with_a_summary_and_fits_a_comment() {
     assert!(markdown.ends_with("Total for 300 namespaces: 300 objects to change."));
     assert_eq!((print(true, true).matches("```diff").count(), report.groups.len()), (295, 295));
 }
+
+/// The plan of a change that moves the group `on-call` from the annotation of a namespace into its class.
+fn moved_group(rollout: &Value) -> Report {
+    let team = |more: &[Value]| {
+        let subjects =
+            [&[json!({ "nsclass.io/for-each": ADMINS, "kind": "Group", "name": "{{ .Item }}" })], more].concat();
+        let mut team = class("team", &json!({ "resources": [binding("admins", "admin", &json!(subjects))] }));
+        if !rollout.is_null() {
+            team.1.data["spec"]["rollout"] = rollout.clone();
+        }
+        team
+    };
+    let with = |admins: &str| {
+        let mut namespace = namespace("pay", &json!({ "nsclass.io/name": "team" }));
+        namespace.annotations_mut().insert(ADMINS.to_owned(), admins.to_owned());
+        namespace
+    };
+    let mut cluster = Cluster::settled(&[team(&[])], vec![with("devs,on-call")]);
+    let revision = cluster.bindings["pay"].status.as_ref().unwrap().revision;
+    cluster.classes.get_mut("team").unwrap().data["status"] = json!({ "revision": revision });
+    let moved = team(&[json!({ "kind": "Group", "name": "on-call" })]);
+    with_wrong_orders(&cluster, &Edit { namespaces: [("pay".to_owned(), with("devs"))].into(), ..edit(moved) })
+}
+
+#[test]
+fn c86_a_role_that_a_subject_loses_until_the_rollout_arrives_is_a_removal() {
+    let report = moved_group(&json!({ "steps": [1] }));
+    let access = "Access\n\n  Group on-call loses ClusterRole admin in pay, until the rollout arrives\n\n";
+    assert!(text(&report).starts_with(access), "{}", text(&report));
+    assert_eq!(
+        Vec::from_iter(summary::other_removals(&report)),
+        [
+            "ClusterRole admin of Group on-call in pay, until the rollout arrives. Keep the old keys of the namespaces until the rollout has finished"
+        ]
+    );
+    assert_eq!(json!(report.access[0])["untilRollout"], true);
+}
+
+#[test]
+fn c86_a_role_that_a_subject_loses_in_the_wrong_order_is_a_removal() {
+    assert_eq!(
+        Vec::from_iter(summary::other_removals(&moved_group(&Value::Null))),
+        [
+            "ClusterRole admin of Group on-call, if the Namespaces are applied first. First apply team, in a change of its own"
+        ]
+    );
+}
+
+#[test]
+fn c80_the_correction_of_an_object_that_was_never_created_is_shown() {
+    let of_group = |name: &str| {
+        class(
+            "team",
+            &json!({ "resources": [binding("admins", "admin", &json!([{ "kind": "Group", "name": name }]))] }),
+        )
+    };
+    let mut cluster = Cluster::settled(&[class("team", &json!({ "resources": [] }))], teams(1));
+    cluster.classes.extend([of_group("typo")]);
+    assert!(!cluster.plan(&edit(of_group("typo"))).has_changes());
+    let said = text(&cluster.plan(&edit(of_group("devs"))));
+    assert!(
+        said.contains("Group devs gains ClusterRole admin in ns-0") && said.contains("RoleBinding admins is new"),
+        "{said}"
+    );
+}

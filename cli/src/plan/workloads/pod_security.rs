@@ -1,5 +1,6 @@
 //! Asks the API server which pods violate a new Pod Security level. It answers a dry run of the labels with warnings.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use anyhow::{Result, anyhow};
@@ -15,7 +16,7 @@ use nsclass_shared::validity::is_dns_subdomain;
 use serde_json::{Value, json};
 
 use super::super::CHECKED_AT_ONCE;
-use super::{Cause, Checked, Finding, Severity};
+use super::finding::{Cause, Checked, Finding, Severity};
 use crate::output::progress;
 
 const VERSION_LABEL: &str = "pod-security.kubernetes.io/enforce-version";
@@ -25,11 +26,17 @@ const VIOLATED: &str = " violate the new PodSecurity enforce level ";
 /// How the warnings begin with which the API server says that it has not seen all pods.
 const INCOMPLETE: [&str; 2] = ["new PodSecurity enforce level only checked", "failed to list pods while checking"];
 
-/// The labels that are enforced afterwards, as a merge patch, if they change.
+/// The strictest comes last.
+const LEVELS: [&str; 3] = ["privileged", "baseline", "restricted"];
+
+/// The labels that are enforced afterwards, as a merge patch, if they can be stricter. Without a label, the default of the cluster
+/// applies, which can be any level.
 pub(super) fn change(before: &BTreeMap<String, String>, after: &BTreeMap<String, String>) -> Option<Value> {
-    let differs = [POD_SECURITY_LABEL, VERSION_LABEL].iter().any(|key| before.get(*key) != after.get(*key));
-    differs
-        .then(|| json!({ POD_SECURITY_LABEL: after.get(POD_SECURITY_LABEL), VERSION_LABEL: after.get(VERSION_LABEL) }))
+    let [old, new] = [before, after].map(|labels| labels.get(POD_SECURITY_LABEL));
+    let rank = |level: Option<&String>| LEVELS.iter().position(|known| level.is_some_and(|level| level == known));
+    let is_looser = rank(old).zip(rank(new)).is_some_and(|(old, new)| new < old);
+    let is_harmless = (old == new || is_looser) && before.get(VERSION_LABEL) == after.get(VERSION_LABEL);
+    (!is_harmless).then(|| json!({ POD_SECURITY_LABEL: new, VERSION_LABEL: after.get(VERSION_LABEL) }))
 }
 
 pub(super) async fn check(client: &Client, levels: &BTreeMap<String, Value>, may_dry_run: bool, checked: &mut Checked) {
@@ -89,7 +96,7 @@ fn read(namespace: &str, warnings: &[String], checked: &mut Checked) {
         namespace: namespace.to_owned(),
         cause: Cause::PodSecurity { level: level.to_owned(), pods },
         message: format!("{who} violates Pod Security {level:?}: {why}"),
-        severity: Severity::Violation { pods },
+        severity: Reverse(Severity::Violation { pods }),
     }));
 }
 
@@ -109,6 +116,25 @@ mod tests {
         let mut checked = Checked::default();
         read("pay", &warnings.iter().map(|&warning| warning.to_owned()).collect::<Vec<_>>(), &mut checked);
         (checked.findings.into_iter().map(|finding| finding.message).collect(), checked.gaps.len())
+    }
+
+    #[test]
+    fn c127_only_a_looser_level_of_the_same_version_needs_no_check() {
+        let labels = |text: &str| {
+            let keys = [POD_SECURITY_LABEL, VERSION_LABEL].into_iter().zip(text.split_whitespace());
+            keys.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+        };
+        for (before, after, needs_check) in [
+            ("restricted", "baseline", false),
+            ("baseline v1.33", "privileged v1.33", false),
+            ("baseline", "restricted", true),
+            ("restricted v1.33", "baseline", true),
+            ("restricted", "", true),
+            ("", "baseline", true),
+            ("restricted", "basline", true),
+        ] {
+            assert_eq!(change(&labels(before), &labels(after)).is_some(), needs_check, "{before} to {after}");
+        }
     }
 
     #[test]

@@ -1,0 +1,260 @@
+//! What a namespace contains: its workloads, and what quotas count.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use nsclass_shared::claims::Amounts;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::{Map, Value};
+
+use super::admission::Next;
+use super::limits::{Limit, Limits, Quota, Scope};
+use super::pod::{ONE, Pod, Resources, Usage, add};
+
+/// What is in the names of the limits for one storage class.
+const STORAGE_CLASS: &str = ".storageclass.storage.k8s.io/";
+
+/// The scopes that [`Usage`] knows.
+const SCOPES: [&str; 7] = [
+    "Terminating",
+    "NotTerminating",
+    "BestEffort",
+    "NotBestEffort",
+    "PriorityClass",
+    "CrossNamespacePodAffinity",
+    "VolumeAttributesClass",
+];
+
+/// Something to list.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    Quotas,
+    Ranges,
+    /// The pods, and the objects that make pods.
+    Workloads,
+    Claims,
+    Services,
+    /// Objects of which only the number counts, as `RESOURCE` or `RESOURCE.GROUP`.
+    Others(String),
+}
+
+impl Source {
+    /// The objects that count for a limit, if the plan can count them.
+    pub(super) fn of(quota: &Quota, key: &str) -> Option<Self> {
+        match key {
+            _ if quota.scopes.iter().any(|scope| !SCOPES.contains(&&*scope.name)) => None,
+            _ if key.contains("deviceclass.resource.k8s.io/") => None,
+            _ if key.contains(STORAGE_CLASS) => Some(Self::Claims),
+            "requests.storage" | "count/persistentvolumeclaims" => Some(Self::Claims),
+            "count/services" | "services.nodeports" | "services.loadbalancers" => Some(Self::Services),
+            "pods" | "count/pods" => Some(Self::Workloads),
+            _ if key.starts_with("requests.") || key.starts_with("limits.") => Some(Self::Workloads),
+            _ => key.strip_prefix("count/").map(|resource| Self::Others(resource.to_owned())),
+        }
+    }
+}
+
+/// The parts of a listed object that are needed. The others are skipped while the list is read.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Listed<Spec: Default, Status: Default = IgnoredAny> {
+    pub(super) metadata: Metadata,
+    pub(super) spec: Spec,
+    status: Status,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Metadata {
+    pub(super) name: String,
+    pub(super) namespace: String,
+    labels: Keys,
+    annotations: Keys,
+    owner_references: Vec<Owner>,
+    deletion_timestamp: Option<IgnoredAny>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+struct Keys {
+    #[serde(rename = "pod-template-hash")]
+    template_hash: String,
+    #[serde(rename = "kubernetes.io/limit-ranger")]
+    defaults: String,
+    #[serde(rename = "volume.beta.kubernetes.io/storage-class")]
+    storage_class: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Owner {
+    api_version: String,
+    kind: String,
+    name: String,
+    controller: bool,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Status {
+    /// Of a quota.
+    used: Map<String, Value>,
+    /// Of a pod.
+    phase: String,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+struct Template<Spec: Default> {
+    spec: Spec,
+}
+
+/// The spec of a Deployment, StatefulSet, DaemonSet or CronJob, or of the Job in that.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Workload {
+    template: Template<Pod>,
+    job_template: Option<Box<Template<Workload>>>,
+    strategy: Strategy,
+    volume_claim_templates: Vec<Template<Claim>>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+struct Strategy {
+    r#type: String,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Claim {
+    resources: Resources,
+    storage_class_name: Option<String>,
+    volume_attributes_class_name: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Service {
+    r#type: String,
+    ports: Vec<Port>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Port {
+    node_port: Option<u16>,
+}
+
+/// What was read of one namespace.
+#[derive(Debug, Default)]
+pub(super) struct Contents {
+    /// The lists that have succeeded.
+    pub(super) read: BTreeSet<Source>,
+    pub(super) limits: Limits,
+    /// What the quotas count, by their scopes and the key of the resource.
+    counted: BTreeMap<BTreeSet<Scope>, Amounts>,
+    /// By kind and name.
+    pub(super) workloads: BTreeMap<(&'static str, String), Workload>,
+    pub(super) pods: Vec<Listed<Pod, Status>>,
+    pub(super) claims: Vec<Listed<Claim>>,
+    /// What the objects use that no scope selects.
+    others: Usage,
+}
+
+impl Contents {
+    pub(super) fn add_quota(&mut self, Listed { metadata, spec, status }: Listed<Quota, Status>) {
+        let counted = self.counted.entry(spec.scopes.clone()).or_default();
+        for Limit { key, amount, .. } in status.used.iter().map(|(resource, used)| Limit::new(resource, used)) {
+            let used = counted.entry(key).or_default();
+            *used = amount.max(*used);
+        }
+        self.limits.quotas.insert(metadata.name, spec);
+    }
+
+    pub(super) fn add_service(&mut self, Service { r#type, ports }: &Service) {
+        self.count("count/services", 1);
+        self.count("services.loadbalancers", usize::from(r#type == "LoadBalancer"));
+        self.count("services.nodeports", ports.iter().filter(|port| port.node_port.is_some()).count());
+    }
+
+    pub(super) fn count(&mut self, key: &str, objects: usize) {
+        add(&mut self.others.amounts, &[(key.to_owned(), objects as i128 * ONE)].into());
+    }
+
+    /// The use of a resource, if a quota with the same scopes counts it already.
+    pub(super) fn counted(&self, quota: &Quota, key: &str) -> Option<i128> {
+        self.counted.get(&quota.scopes)?.get(key).copied()
+    }
+
+    /// What each object takes from quotas.
+    pub(super) fn usages(&self) -> Vec<Usage> {
+        let others = Usage { amounts: self.others.amounts.clone(), ..Usage::default() };
+        let pods = self.pods.iter().map(|pod| pod.spec.usage(!pod.is_running()));
+        pods.chain(self.claims.iter().map(Listed::usage)).chain([others]).collect()
+    }
+
+    /// What to try, by kind and name: each workload, each running pod that none of them owns, and each volume claim.
+    pub(super) fn candidates(&self) -> BTreeMap<(&str, &str), Next> {
+        let mut all = BTreeMap::new();
+        for ((kind, name), workload) in &self.workloads {
+            let template = &workload.job_template.as_ref().map_or(workload, |job| &job.spec).template;
+            let claims = workload.volume_claim_templates.iter().map(|claim| claim.spec.resources.requests.clone());
+            let next = Next { pod: Some(template.spec.clone()), replaces: Vec::new(), claims: claims.collect() };
+            all.insert((*kind, name.as_str()), next);
+        }
+        for pod in self.pods.iter().filter(|pod| pod.is_running()) {
+            let Some((owner, next)) = pod.owner().and_then(|owner| Some((owner, all.get_mut(&owner)?))) else {
+                let spec = pod.spec.without_defaults(&pod.metadata.annotations.defaults);
+                all.insert(("Pod", &pod.metadata.name), Next { pod: Some(spec), ..Next::default() });
+                continue;
+            };
+            let is_recreated = self.workloads[&(owner.0, owner.1.to_owned())].strategy.r#type == "Recreate";
+            if is_recreated || ["StatefulSet", "DaemonSet"].contains(&owner.0) {
+                next.replaces.push(pod.spec.usage(false));
+            }
+        }
+        for claim in self.claims.iter().filter(|claim| claim.metadata.deletion_timestamp.is_none()) {
+            let next = Next { claims: vec![claim.spec.resources.requests.clone()], ..Next::default() };
+            all.insert(("PersistentVolumeClaim", &claim.metadata.name), next);
+        }
+        all
+    }
+}
+
+impl Listed<Pod, Status> {
+    /// A pod that is being deleted is gone before the change is applied.
+    fn is_running(&self) -> bool {
+        self.metadata.deletion_timestamp.is_none() && !["Succeeded", "Failed"].contains(&&*self.status.phase)
+    }
+
+    /// The kind and name that its workload would have. The name of a ReplicaSet or Job says whose it is, so these are not listed.
+    fn owner(&self) -> Option<(&'static str, &str)> {
+        let Owner { api_version, kind, name, .. } =
+            self.metadata.owner_references.iter().find(|owner| owner.controller)?;
+        match (api_version.as_str(), kind.as_str(), name.rsplit_once('-')) {
+            ("apps/v1", "StatefulSet", _) => Some(("StatefulSet", name)),
+            ("apps/v1", "DaemonSet", _) => Some(("DaemonSet", name)),
+            ("apps/v1", "ReplicaSet", Some((name, hash))) if hash == self.metadata.labels.template_hash => {
+                Some(("Deployment", name))
+            }
+            ("batch/v1", "Job", Some((name, minute))) if minute.parse::<u64>().is_ok() => Some(("CronJob", name)),
+            _ => None,
+        }
+    }
+}
+
+impl Listed<Claim> {
+    fn usage(&self) -> Usage {
+        let Claim { resources, storage_class_name, volume_attributes_class_name } = &self.spec;
+        let storage = resources.requests.get("storage").copied().unwrap_or_default();
+        let mut amounts =
+            Amounts::from([("count/persistentvolumeclaims".into(), ONE), ("requests.storage".into(), storage)]);
+        if let Some(class) = self.metadata.annotations.storage_class.as_ref().or(storage_class_name.as_ref()) {
+            amounts.insert(format!("{class}{STORAGE_CLASS}persistentvolumeclaims"), ONE);
+            amounts.insert(format!("{class}{STORAGE_CLASS}requests.storage"), storage);
+        }
+        let class = volume_attributes_class_name.iter().filter(|class| !class.is_empty());
+        Usage { amounts, scopes: class.map(|class| ("VolumeAttributesClass", class.clone())).collect() }
+    }
+}

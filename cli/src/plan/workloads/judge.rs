@@ -1,0 +1,130 @@
+//! Compares what a namespace admits before and after a change of its quotas and LimitRanges.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use nsclass_shared::claims::quantity;
+use nsclass_shared::identity::ObjectIdentity;
+use serde_json::Value;
+
+use super::admission::{Admission, Rule};
+use super::contents::{Contents, Source};
+use super::finding::{Cause, Checked, Finding, Severity};
+use super::limits::{Limit, Limits, Quota, RANGE};
+
+/// A change of the quotas and LimitRanges of one namespace.
+#[derive(Debug)]
+pub(super) struct LimitChange {
+    pub(super) namespace: String,
+    /// Each with its new manifest, or with none if it is deleted.
+    pub(super) objects: Vec<(ObjectIdentity, Option<Arc<Value>>)>,
+}
+
+impl LimitChange {
+    /// False if it only deletes quotas.
+    pub(super) fn may_tighten(&self) -> bool {
+        self.objects.iter().any(|(object, manifest)| object.kind == RANGE || manifest.is_some())
+    }
+
+    fn applied_to(&self, before: &Limits) -> serde_json::Result<Limits> {
+        let mut after = before.clone();
+        for (object, manifest) in &self.objects {
+            after.set(&object.kind, &object.name, manifest.as_deref())?;
+        }
+        Ok(after)
+    }
+
+    /// What must be read after the quotas.
+    pub(super) fn needs(&self, contents: &Contents) -> BTreeSet<Source> {
+        let (mut needs, after) = (BTreeSet::new(), self.applied_to(&contents.limits).unwrap_or_default());
+        for (_, quota, Limit { key, .. }) in after.stricter_than(&contents.limits) {
+            let is_needed = |source: &Source| *source == Source::Workloads || contents.counted(quota, key).is_none();
+            needs.extend(Source::of(quota, key).filter(is_needed));
+        }
+        if needs.contains(&Source::Workloads) || self.objects.iter().any(|(object, _)| object.kind == RANGE) {
+            needs.extend([Source::Ranges, Source::Workloads]);
+        }
+        needs.extend(after.bounds("PersistentVolumeClaim").map(|_| Source::Claims));
+        needs
+    }
+
+    /// A source that could not be read has its gap already, and is left out here.
+    pub(super) fn judge(&self, contents: &Contents, checked: &mut Checked) {
+        let (namespace, before) = (&self.namespace, &contents.limits);
+        let after = match self.applied_to(before) {
+            Ok(after) => after,
+            Err(error) => return checked.add_gap(format!("a quota or LimitRange cannot be read: {error}"), namespace),
+        };
+        let usages = contents.usages();
+        let used = |quota: &Quota, key: &str| {
+            contents.counted(quota, key).unwrap_or_else(|| usages.iter().map(|usage| quota.takes(usage, key)).sum())
+        };
+        for (name, quota, limit) in after.stricter_than(before) {
+            let source = Source::of(quota, &limit.key);
+            if contents.counted(quota, &limit.key).is_some()
+                || source.as_ref().is_some_and(|it| contents.read.contains(it))
+            {
+                checked.findings.extend(self.reached(name, limit, source.as_ref(), used(quota, &limit.key)));
+            } else if source.is_none() {
+                checked.add_gap(
+                    format!("the plan cannot count {}, and no quota counts it yet", limit.resource),
+                    namespace,
+                );
+            }
+        }
+        if !contents.read.contains(&Source::Ranges) || !contents.read.contains(&Source::Workloads) {
+            return;
+        }
+        for ((kind, name), next) in contents.candidates() {
+            let refusals = |limits: &Limits| Admission { limits, today: before, used: &used }.refusals(&next);
+            let mut new = refusals(&after);
+            if !new.is_empty() {
+                let old = refusals(before);
+                new.retain(|cause, _| !old.contains_key(cause));
+            }
+            checked.findings.extend(new.into_iter().map(|((rule, resource), why)| Finding {
+                severity: Reverse(if rule == Rule::Room { Severity::NoRoom } else { Severity::Refused }),
+                namespace: namespace.clone(),
+                message: format!("{kind} {name} {why}"),
+                cause: Cause::Workload {
+                    rule,
+                    resource,
+                    is_pod: kind == "Pod",
+                    kind: kind.into(),
+                    name: name.into(),
+                    why,
+                },
+            }));
+        }
+    }
+
+    /// The finding for a stricter limit that its use reaches. A quota that is only full already stalls a rolling update.
+    fn reached(&self, quota: &str, limit: &Limit, source: Option<&Source>, used: i128) -> Option<Finding> {
+        let Limit { resource, amount, written, .. } = limit.clone();
+        if used == 0 || used < amount {
+            return None;
+        }
+        let refused = match source {
+            Some(Source::Workloads) => "pods",
+            Some(Source::Claims) => "volume claims",
+            Some(Source::Services) => "Services",
+            Some(Source::Others(objects)) => objects,
+            _ if resource.contains("deviceclass.resource.k8s.io/") => "resource claims",
+            _ => &resource,
+        };
+        let (refused, word) = (refused.to_owned(), if used > amount { "but" } else { "and" });
+        let percent = used.saturating_mul(100).checked_div(amount).unwrap_or(i128::MAX);
+        let severity = if used > amount { Severity::ExceededQuota { percent } } else { Severity::FullQuota };
+        let used = quantity(used);
+        Some(Finding {
+            severity: Reverse(severity),
+            namespace: self.namespace.clone(),
+            message: format!("{resource} would be {written}, {word} {used} are in use; new {refused} will be refused"),
+            cause: Cause::Quota { quota: quota.to_owned(), resource, limit: written, used, refused },
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

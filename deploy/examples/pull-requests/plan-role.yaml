@@ -1,0 +1,49 @@
+# What a job needs to run nsclass plan for pull requests. Give the job an identity in the group nsclass-plan.
+#
+# These roles change nothing, but they show the environment of every pod, every ConfigMap, and all that your classes contain.
+# Do not give them to a job that runs code from a pull request before it is reviewed.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: nsclass-plan
+rules:
+  # What the classes give each namespace now.
+  - { apiGroups: [nsclass.io], resources: [namespaceclasses, namespaceclassbindings], verbs: [list] }
+  - { apiGroups: [""], resources: [namespaces], verbs: [list] }
+  - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list] }
+  # The limits, and the workloads that they apply to.
+  - { apiGroups: [""], resources: [resourcequotas, limitranges, pods, persistentvolumeclaims, services], verbs: [list] }
+  - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list] }
+  - { apiGroups: [batch], resources: [cronjobs], verbs: [list] }
+  # Other objects that quotas often count. Add the kinds that your quotas count, but not Secrets.
+  - { apiGroups: [""], resources: [configmaps, replicationcontrollers], verbs: [list] }
+  - { apiGroups: [apps], resources: [replicasets], verbs: [list] }
+  - { apiGroups: [batch], resources: [jobs], verbs: [list] }
+  - { apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: nsclass-plan
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-plan }
+subjects:
+  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: nsclass-plan }
+---
+# The operator's configuration, and the revisions that namespaces have during a rollout.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: nsclass-plan
+  namespace: nsclass-system
+rules:
+  - { apiGroups: [""], resources: [configmaps], verbs: [list] }
+  - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: nsclass-plan
+  namespace: nsclass-system
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-plan }
+subjects:
+  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: nsclass-plan }
