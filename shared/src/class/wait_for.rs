@@ -77,7 +77,9 @@ pub(super) fn warn(item: &CompiledItem<'_>) -> Option<Finding> {
         ("", "Service") if awaited.eq_ignore_ascii_case("Ready") => &[],
         _ => return None,
     };
-    let remedy = possible.first().map_or("remove the annotation".to_owned(), |condition| format!("write {condition}"));
+    // Nobody wants to wait for a failure.
+    let remedy = possible.first().filter(|condition| **condition != "ReplicaFailure");
+    let remedy = remedy.map_or("remove the annotation".to_owned(), |condition| format!("write {condition}"));
     let (path, message) = (
         FieldPath::of(["metadata", "annotations", WAIT_FOR_ANNOTATION]),
         format!("a {kind} never has the condition {awaited}, so rollouts will halt"),
@@ -135,6 +137,7 @@ mod tests {
             [None, None]
         );
         insta::assert_snapshot!(warning("apps/v1", "StatefulSet", "Available").unwrap(), @"a StatefulSet never has the condition Available, so rollouts will halt; write Ready");
+        insta::assert_snapshot!(warning("apps/v1", "ReplicaSet", "Ready").unwrap(), @"a ReplicaSet never has the condition Ready, so rollouts will halt; remove the annotation");
         insta::assert_snapshot!(warning("v1", "ConfigMap", "Ready").unwrap(), @"a ConfigMap never has the condition Ready, so rollouts will halt; remove the annotation");
     }
 

@@ -17,6 +17,10 @@ use crate::text::{excerpt, first_few, quoted};
 /// The most characters that are quoted of an object's message.
 const LONGEST_QUOTE: usize = 300;
 
+/// By default, a `StatefulSet` waits for a broken pod to become ready before it applies a further change.
+const DELETE_POD: &str =
+    "Kubernetes does not replace a broken pod of a StatefulSet, so delete that pod after you undo or correct the edit";
+
 /// An object of a canary that the rollout waits for.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -71,6 +75,7 @@ impl Awaited {
             cause: format!("{} of canary {} {state}", identity.readable(), self.namespace),
             quote: if message.is_empty() { message } else { format!(": {}", quoted(&message, LONGEST_QUOTE)) },
             since,
+            advice: (identity.group == "apps" && identity.kind == "StatefulSet").then_some(DELETE_POD),
         })
     }
 }
@@ -196,6 +201,7 @@ pub(super) fn unless_applied(
         timeout,
         quote: String::new(),
         since: None,
+        advice: None,
     })
 }
 

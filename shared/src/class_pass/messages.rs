@@ -135,7 +135,8 @@ impl Messages<'_> {
             };
         }
         if let Some((_, fault)) = self.worst_canary().filter(|(canary, _)| canary.namespace == name) {
-            return dated(self.with_quote(fault), fault.since);
+            let advice = fault.advice.map(|advice| format!(". {advice}")).unwrap_or_default();
+            return dated(self.with_quote(fault) + &advice, fault.since);
         }
         match self.standing.record.canaries.iter().find(|canary| canary.namespace == name) {
             Some(CanaryRecord { healthy: true, timed_out: Some(cause), since, .. }) => Cause::New(format!(

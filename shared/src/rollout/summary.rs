@@ -40,6 +40,8 @@ pub struct Unhealthy {
     pub(crate) quote: String,
     /// Since when its condition says so, if that is known.
     pub(crate) since: Option<Timestamp>,
+    /// A sentence for a halt, if an undo or a correction is not enough.
+    pub(crate) advice: Option<&'static str>,
 }
 
 impl NamespaceSummary {
