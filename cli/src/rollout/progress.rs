@@ -31,8 +31,8 @@ pub(super) fn of(status: &ClassStatus, generation: Option<i64>, revision: Option
     let is_underway = condition(conditions::RECONCILING).map_or(step.is_some(), |it| it.status == "True");
     match ready.status.as_str() {
         "True" if step.is_none() => (Progress::Complete, "all namespaces have the latest revision"),
-        // All namespaces have left the scope.
-        "True" if !is_underway => (Progress::Complete, &step.unwrap_or(ready).message),
+        // All namespaces have left the scope, so only a promotion ends the step.
+        "True" if !is_underway => (Progress::Failed, &step.unwrap_or(ready).message),
         "False" if !is_underway => (Progress::Failed, &ready.message),
         _ => (Progress::Underway, &step.unwrap_or(ready).message),
     }
@@ -43,4 +43,16 @@ pub(super) fn counts(status: &ClassStatus) -> Option<&str> {
     get_condition(&status.conditions, conditions::RECONCILING)
         .filter(|it| it.status == "True")
         .map(|it| it.message.as_str())
+}
+
+/// Whether the rollout is unfinished, and all its namespaces have left the scope. `Ready` does not wait for those.
+pub(super) fn is_stranded(status: &ClassStatus) -> bool {
+    status.rollout.is_some()
+        && get_condition(&status.conditions, conditions::READY).is_some_and(|ready| ready.status == "True")
+}
+
+/// How many namespaces wait for their turn to lose objects, until when, and how to speed that up.
+pub(super) fn waiting_removals(status: &ClassStatus) -> Option<&str> {
+    let waiting = get_condition(&status.conditions, conditions::REMOVALS_WAITING)?;
+    (waiting.status == "True").then_some(&waiting.message)
 }

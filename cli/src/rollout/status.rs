@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use kube::Client;
 use nsclass_shared::api::{FullClassStatus, NamespaceCounts, Revision};
+use nsclass_shared::rollout::promote_command;
 use nsclass_shared::wanted::Catalog;
 use serde::Serialize;
 use serde_json::json;
@@ -28,6 +29,8 @@ struct Standing {
     namespaces: NamespaceCounts,
     #[serde(rename = "outOfScope")]
     out_of_scope: u32,
+    #[serde(rename = "removalsWaiting", skip_serializing_if = "Option::is_none")]
+    removals_waiting: Option<String>,
     /// The one that its namespaces get, once the controller has processed the last edit.
     #[serde(skip)]
     revision: Option<Revision>,
@@ -73,6 +76,11 @@ pub(super) async fn run(
         if own.progress != Progress::Complete || worst.progress == Progress::Complete {
             lines.push(format!("NamespaceClass {name}: {}", own.line));
         }
+        for Standing { class, removals_waiting, .. } in others.iter().chain([&own]) {
+            lines.extend(
+                removals_waiting.iter().map(|waiting| format!("NamespaceClass {class}: {}", one_line(waiting))),
+            );
+        }
         for line in lines.iter().filter(|line| !printed.contains(*line)) {
             out.line(line)?;
         }
@@ -83,6 +91,9 @@ pub(super) async fn run(
             let mut data = json!({ "class": name, "progress": worst.progress, "message": worst.message, "namespaces": own.namespaces });
             data["outOfScope"] = json!(own.out_of_scope);
             (data["revision"], data["revisionNumber"]) = (json!(shown), json!(number));
+            if let Some(waiting) = &own.removals_waiting {
+                data["removalsWaiting"] = json!(waiting);
+            }
             if !others.is_empty() {
                 data["includedBy"] = json!(others);
             }
@@ -107,11 +118,16 @@ impl Standing {
         let counts =
             progress::counts(&status).filter(|counts| progress == Progress::Underway && !message.contains(counts));
         let left = Some(super::left_scope(&status)).filter(|left| !message.contains(left)).unwrap_or_default();
-        let line = one_line(message) + &counts.map(|counts| format!("; {counts}")).unwrap_or_default() + &left;
+        let stranded = status.revision.filter(|_| progress == Progress::Failed && progress::is_stranded(&status));
+        let promote =
+            stranded.map(|revision| format!(". To go on without them, run {}", promote_command(name, revision)));
+        let end = left + &promote.unwrap_or_default();
+        let line = one_line(message) + &counts.map(|counts| format!("; {counts}")).unwrap_or_default() + &end;
         Some(Self {
             class: name.to_owned(),
             progress,
-            message: message.to_owned() + &left,
+            message: message.to_owned() + &end,
+            removals_waiting: progress::waiting_removals(&status).map(str::to_owned),
             line,
             revision: status.revision.filter(|revision| {
                 status.observed_generation == class.metadata.generation
@@ -120,5 +136,27 @@ impl Standing {
             namespaces: status.namespaces,
             out_of_scope: status.out_of_scope.unwrap_or_default(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn c75_an_unfinished_rollout_whose_namespaces_have_all_left_fails_and_offers_a_promotion() {
+        let standing = |rollout: serde_json::Value| {
+            let conditions = [("Ready", "True"), ("Reconciling", "False"), ("RolledOut", "False")].map(|(kind, status)| {
+                json!({ "type": kind, "status": status, "reason": "", "message": "waits", "lastTransitionTime": "2027-01-01T00:00:00Z" })
+            });
+            let status =
+                json!({ "revision": "0000000b", "rollout": rollout, "outOfScope": 2, "conditions": conditions });
+            let class = json!({ "metadata": { "name": "std" }, "spec": {}, "status": status });
+            Standing::of(&[serde_json::from_value(class).unwrap()].into_iter().collect(), "std").unwrap()
+        };
+        let stranded = standing(json!({ "previous": "0000000a" }));
+        assert_eq!(stranded.progress, Progress::Failed);
+        assert!(stranded.line.ends_with("run nsclass rollout promote std --revision 0000000b"), "{}", stranded.line);
+        assert_eq!(standing(json!(null)).progress, Progress::Complete);
     }
 }
