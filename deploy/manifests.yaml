@@ -225,6 +225,7 @@ data:
       matchConditions:
       - expression: request.operation != 'UPDATE' || object.metadata.generation != oldObject.metadata.generation
           || object.metadata.?annotations[?'nsclass.io/allow-removals-until'] != oldObject.metadata.?annotations[?'nsclass.io/allow-removals-until']
+          || object.metadata.?annotations[?'nsclass.io/undo'] != oldObject.metadata.?annotations[?'nsclass.io/undo']
           || ((object.metadata.?annotations[?'nsclass.io/suspend'] != oldObject.metadata.?annotations[?'nsclass.io/suspend']
           || ('nsclass.io/finalizer' in object.metadata.?finalizers.orValue([])) != ('nsclass.io/finalizer'
           in oldObject.metadata.?finalizers.orValue([]))) && !authorizer.group('nsclass.io').resource('namespaceclassbindings').check('manage').allowed())
@@ -1642,6 +1643,11 @@ spec:
                   changes its class, until it has the new guardrails or loses the
                   label.
                 type: boolean
+              undoneRevision:
+                description: 'Set while objects of a revision that an undo has taken
+                  back are left: that revision. They do not wait for a turn.'
+                maxLength: 8
+                type: string
               values:
                 additionalProperties:
                   type: string

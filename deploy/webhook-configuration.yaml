@@ -30,7 +30,7 @@ webhooks:
     scope: Cluster
   matchConditions:
   # The generation changes with each change of the spec. Of the metadata, only those fields are validated that change
-  # how objects are managed: two annotations, our finalizer, without which nothing is repaired, and the owners, because
+  # how objects are managed: three annotations, our finalizer, without which nothing is repaired, and the owners, because
   # the garbage collector deletes a class whose owners are gone.
   #
   # Other metadata can be changed while the webhook is down. Users who can manage all bindings can also change the
@@ -42,6 +42,7 @@ webhooks:
       request.operation != 'UPDATE' || object.metadata.generation != oldObject.metadata.generation ||
       object.metadata.?annotations[?'nsclass.io/allow-removals-until'] !=
       oldObject.metadata.?annotations[?'nsclass.io/allow-removals-until'] ||
+      object.metadata.?annotations[?'nsclass.io/undo'] != oldObject.metadata.?annotations[?'nsclass.io/undo'] ||
       ((object.metadata.?annotations[?'nsclass.io/suspend'] != oldObject.metadata.?annotations[?'nsclass.io/suspend'] ||
       ('nsclass.io/finalizer' in object.metadata.?finalizers.orValue([])) !=
       ('nsclass.io/finalizer' in oldObject.metadata.?finalizers.orValue([]))) &&

@@ -46,6 +46,8 @@ pub(crate) struct Output {
     format: Format,
     /// The lines that were not printed because of the format. They are the result of a command that has no data.
     messages: Option<Vec<String>>,
+    /// Whether standard output has only manifests, so that lines go to standard error.
+    is_reserved: bool,
 }
 
 impl Output {
@@ -63,6 +65,7 @@ impl Output {
             escape: format!("\0{:x}", nsclass_shared::backoff::random()),
             format: Format::Text,
             messages: None,
+            is_reserved: false,
         }
     }
 
@@ -101,7 +104,7 @@ impl Output {
     pub(crate) fn line(&mut self, text: impl AsRef<str>) -> Result<()> {
         if self.format == Format::Text {
             let text = self.printable(text.as_ref());
-            writeln!(self, "{text}")?;
+            if self.is_reserved { unless_closed(writeln!(io::stderr(), "{text}")) } else { writeln!(self, "{text}") }?;
         } else if let Some(messages) = &mut self.messages {
             messages.push(text.as_ref().to_owned());
         }
@@ -126,6 +129,21 @@ impl Output {
     /// Prints objects for programs, as a list that kubectl reads.
     pub(crate) fn objects(&mut self, items: &[Value]) -> Result<()> {
         self.data(&json!({ "apiVersion": "v1", "kind": "List", "items": items }))
+    }
+
+    /// Keeps standard output for [`Self::manifests`], so that the user can redirect it into a file.
+    pub(crate) fn reserve_for_manifests(&mut self) {
+        self.is_reserved = true;
+    }
+
+    /// Prints objects as YAML documents. Programs get a list that also has the lines so far.
+    pub(crate) fn manifests(&mut self, items: &[Value]) -> Result<()> {
+        if let Some(messages) = self.messages.take() {
+            return self.data(&json!({ "apiVersion": "v1", "kind": "List", "items": items, "messages": messages }));
+        }
+        let documents: Vec<String> = items.iter().map(nsclass_manifests::edit::new_file).collect();
+        let text = self.printable(&documents.join("---\n"));
+        Ok(self.write_all(text.as_bytes())?)
     }
 
     /// Prints a line to standard error that begins with a word in colour.

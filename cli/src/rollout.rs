@@ -2,6 +2,7 @@
 
 mod appliers;
 pub(crate) mod including;
+mod pause;
 mod progress;
 mod promote;
 pub(crate) mod revision;
@@ -12,16 +13,15 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use clap::{Args as ClapArgs, Subcommand};
 use k8s_openapi::api::apps::v1::ControllerRevision;
-use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
+use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::{FullClassStatus, NamespaceClassBinding, v1alpha1::NamespaceClass};
 use nsclass_shared::names::REVISION_LABEL;
 use nsclass_shared::rollout::left_scope_note;
 use nsclass_shared::text::url_segment;
-use nsclass_shared::wanted::Catalog;
 use serde_json::{Value, json};
 
 use crate::cluster::block_on;
@@ -39,11 +39,12 @@ Example:
   nsclass rollout status team-standard --timeout 10m
 
 It also waits for the namespaces of the classes that include this one. It does not wait for namespaces
-that have left the scope, and does not succeed while no controller leads.
+that have left the scope, and does not succeed while no controller leads. It does not wait for paced
+removals either, but says how many namespaces still wait for their turn.
 
 Exit code 0: all namespaces have it, or it is on its way and --watch is false; 1: namespaces fail, the
-class is suspended or not accepted, the rollout is halted, no controller leads, or the time is over;
-2: an error.")]
+class is suspended or not accepted, the rollout is halted or all its namespaces have left the scope, no
+controller leads, or the time is over; 2: an error.")]
     Status {
         #[command(flatten)]
         class: Class,
@@ -64,7 +65,8 @@ Examples:
   nsclass rollout history team-standard                # the number and the hash of each revision
   nsclass rollout history team-standard --revision 3
 
-A revision keeps its hash. It gets a new number when it becomes the latest one again.")]
+A revision keeps its hash. It gets a new number when it becomes the latest one again. It is finished when
+its rollout has taken the last step.")]
     History {
         #[command(flatten)]
         class: Class,
@@ -105,18 +107,21 @@ Examples:
   nsclass rollout undo team-standard --dry-run
   nsclass rollout undo team-standard --to-revision 3
 
-A revision that was taken back comes back only with --to-revision, so a second undo changes nothing.
+A revision that was taken back, or whose rollout did not finish, comes back only with --to-revision. So
+a second undo changes nothing. What the edit has added is removed without the pace of removals, if you
+have the rights for nsclass allow-removals.
 If an included class was edited, it is restored too, which also concerns other classes that include it.
 The fields rollout and namespaceSelector stay as they are.
 During a rollout of this class, it takes back all edits that have not reached every namespace.
 So name the class that has the rollout, also after an edit of one that it includes.
-If Argo CD or Flux manages a class, the command changes nothing and prints the manifest to commit.
+If Argo CD or Flux manages a class, the command does not change it, and says what to revert. Standard
+output then has only the manifest, which you can commit instead.
 
-Exit code 0: restored; 1: there is something to commit; 2: an error, or the revision was taken back.")]
+Exit code 0: restored; 1: there is something to commit; 2: an error, or no revision can be chosen.")]
     Undo {
         #[command(flatten)]
         class: Class,
-        /// The number or the hash of the revision to restore; by default the one before the last edit
+        /// The number or the hash of the revision to restore; by default the last finished one before the edit
         #[arg(long, value_name = "REVISION", value_parser = Named::parse)]
         to_revision: Option<Named>,
         /// Say what would be restored, and change nothing
@@ -146,7 +151,7 @@ pub(crate) fn run(command: &Rollout, out: &mut Output) -> Result<ExitCode> {
             }
             Rollout::History { class, revision } => history(&client, class, *revision, out).await,
             Rollout::Pause(class) | Rollout::Resume(class) => {
-                let done = pause(&client, &class.name, matches!(command, Rollout::Pause(_)), out).await;
+                let done = pause::run(&client, &class.name, matches!(command, Rollout::Pause(_)), out).await;
                 including::warn(&client, &class.name, out).await;
                 done
             }
@@ -224,9 +229,10 @@ async fn history(client: &Client, class: &Class, named: Option<Named>, out: &mut
     let bindings: Api<NamespaceClassBinding> = Api::all(client.clone());
     let of_class = format!("spec.className={}", class.name);
     let bindings = pages::all(async |page| bindings.list(&page.fields(&of_class)).await).await?;
-    out.line(
-        out.paint(Style::Strong, &format!("{:<10} {:<10} {:<22} {:>10}", "REVISION", "HASH", "CREATED", "NAMESPACES")),
-    )?;
+    out.line(out.paint(
+        Style::Strong,
+        &format!("{:<10} {:<10} {:<22} {:<8} {:>10}", "REVISION", "HASH", "CREATED", "FINISHED", "NAMESPACES"),
+    ))?;
     let mut rows = Vec::new();
     for revision in &all {
         let has = |binding: &&NamespaceClassBinding| {
@@ -236,8 +242,10 @@ async fn history(client: &Client, class: &Class, named: Option<Named>, out: &mut
         let created = revision.creation_timestamp().map(|time| time.0.to_string()).unwrap_or_default();
         let count = bindings.iter().filter(has).count();
         let hash = revision::hash(revision).map(|hash| hash.to_string()).unwrap_or_default();
-        out.line(format!("{:<10} {hash:<10} {created:<22} {count:>10}", revision.revision))?;
-        rows.push(json!({ "revision": revision.revision, "hash": hash, "created": created, "namespaces": count }));
+        let (number, is_finished) = (revision.revision, revision::is_finished(revision));
+        let finished = if is_finished { "yes" } else { "no" };
+        out.line(format!("{number:<10} {hash:<10} {created:<22} {finished:<8} {count:>10}"))?;
+        rows.push(json!({ "revision": number, "hash": hash, "created": created, "finished": is_finished, "namespaces": count }));
     }
     out.data(&json!({ "class": class.name, "revisions": rows }))?;
     Ok(ExitCode::SUCCESS)
@@ -249,57 +257,4 @@ pub(crate) fn manifest(name: &str, spec: &Value) -> String {
 
 fn object(name: &str, spec: &Value) -> Value {
     json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": name }, "spec": spec })
-}
-
-async fn pause(client: &Client, name: &str, paused: bool, out: &mut Output) -> Result<ExitCode> {
-    let class = class(client, name).await?;
-    ensure!(
-        class.data["spec"].get("rollout").is_some(),
-        "NamespaceClass {name} has no spec.rollout, so its edits have no steps"
-    );
-    let word = if paused { "paused" } else { "resumed" };
-    let is_paused = class.data["spec"]["rollout"]["paused"] == true;
-    let is_halted = !paused && class.data["status"]["haltedBy"].is_array();
-    ensure!(
-        is_paused != paused || is_halted,
-        "NamespaceClass {name} is {} paused",
-        if paused { "already" } else { "not" }
-    );
-    let (api, params, what) = (classes(client), PatchParams::default(), || format!("NamespaceClass {name}"));
-    if is_paused != paused {
-        let patch = Patch::Merge(json!({ "spec": { "rollout": { "paused": paused } } }));
-        api.patch(name, &params, &patch).await.with_context(what)?;
-    }
-    if is_halted {
-        // The controller adds those again that still fail.
-        let note = match api.patch_status(name, &params, &Patch::Merge(json!({ "status": { "haltedBy": null } }))).await
-        {
-            // Ending a pause needs no right on the status.
-            Err(kube::Error::Api(status)) if is_paused && status.code == 403 => {
-                "the rollout stays halted; to lift that, you need patch on namespaceclasses/status"
-            }
-            lifted => {
-                until_written_again(&api, &lifted.with_context(what)?).await;
-                "namespaces that still fail halt the rollout again"
-            }
-        };
-        out.line(format!("{}: {note}", out.paint(Style::Warning, "Note")))?;
-    }
-    out.data(&json!({ "class": name, "paused": paused }))?;
-    out.line(format!("NamespaceClass {name} {word}"))?;
-    let known = including::Known::with_includes(client, name).await.ok().filter(|_| !paused);
-    if let Some(part) = known.and_then(|known| known.suspended_part(name)) {
-        out.line(format!("Its rollout still takes no step until you run nsclass resume {part}"))?;
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
-/// Gives the controller ten seconds to answer, so that the next `rollout status` does not report the old halt.
-async fn until_written_again(api: &Api<DynamicObject>, class: &DynamicObject) {
-    for _ in 0..50 {
-        if !api.get(&class.name_any()).await.is_ok_and(|now| now.data["status"] == class.data["status"]) {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
 }

@@ -42,6 +42,8 @@ pub mod validate;
 pub mod variables;
 pub(crate) mod wait_for;
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::Value;
 
@@ -53,7 +55,7 @@ pub use read::{MAX_AT_ONCE, ReadClass, Spec, Unreadable};
 pub use repeat::Repeat;
 pub use settings::{IncludedKeys, ItemSettings};
 
-use crate::api::{Adoption, FieldId, NamespaceMetadata, OnDelete};
+use crate::api::{Adoption, FieldId, NamespaceMetadata, OnDelete, Revision};
 use crate::class::budget::{
     MAX_CLASS_BYTES, MAX_CLIENT_SIDE_BYTES, MAX_ITEMS, MAX_LEVELS, MAX_OBJECT_BYTES, MAX_TEMPLATE_PATHS,
 };
@@ -84,6 +86,8 @@ pub struct CompiledClass<'t> {
     selector: Option<Selector>,
     canary: Option<Selector>,
     findings: Vec<Finding>,
+    /// The hash of its own spec, and of that of each class that it includes. Only a `ParsedClass` knows them.
+    pub(crate) specs: BTreeMap<String, Revision>,
 }
 
 impl CompiledClass<'static> {
@@ -117,6 +121,7 @@ impl<'t> CompiledClass<'t> {
             selector: None,
             canary: None,
             findings,
+            specs: BTreeMap::new(),
         }
     }
 

@@ -93,6 +93,8 @@ pub struct KeptRevisions {
     pub checkpoint: Option<Checkpoint>,
     /// Whether a stored checkpoint is out of date. It stays after a rollout that ended only because no namespace was left.
     pub is_rolled_out: bool,
+    /// Of the last revision and the one that it replaces, those whose rollout has not taken its last step (class.md C74).
+    pub unfinished: BTreeSet<Revision>,
 }
 
 /// One reconcile of a class.
@@ -173,6 +175,8 @@ impl<'a> ClassPass<'a> {
         let stored = before.as_ref().map(Standing::of).unwrap_or_default();
         let is_new = stored.state.revision != Some(latest.revision);
         let mut used = self.used(&stored.state);
+        // An earlier pass can have ended its rollout, and then failed to write the status.
+        let replaced = stored.state.revision.filter(|_| is_new && stored.state.progress.is_some());
 
         let standing = if is_frozen { stored } else { self.stored_rollout(leader) };
         let unhealthy = if is_frozen { None } else { self.unhealthy(&standing.state, leader) };
@@ -203,6 +207,7 @@ impl<'a> ClassPass<'a> {
                 halted_by: standing.halted_by.clone(),
             }),
             is_rolled_out: progress.is_none() && usage.namespaces.iter().any(|it| it.revision == Some(latest.revision)),
+            unfinished: progress.map(|_| latest.revision).into_iter().chain(replaced).collect(),
         };
         let holds_until = if let Wait::Holding(until) = wait { Some(until) } else { None };
         let suspended = caches.catalog.suspended_part(name);

@@ -42,7 +42,7 @@ pub use input::rebuild::{Search, damage};
 pub(crate) use input::rendering::marked;
 pub use input::rendering::{as_last_applied, rendering, short_hash};
 pub use input::situation::Situation;
-pub(crate) use input::situation::{ItemFacts, Successor, WaitingSwitch};
+pub(crate) use input::situation::{ItemFacts, Successor, Undone, WaitingSwitch};
 pub use live::altered::{admission_changed, altered, opened};
 pub use live::host::with_fields;
 pub use live::object::{Held, LiveObject, Ownership};

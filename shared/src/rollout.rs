@@ -5,6 +5,7 @@
 
 pub(crate) mod advance;
 pub(crate) mod summary;
+pub mod undo;
 
 use std::collections::BTreeMap;
 

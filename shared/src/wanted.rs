@@ -15,6 +15,7 @@ mod parsed;
 mod records;
 mod slips;
 mod snapshot;
+mod undone;
 mod version;
 
 use std::collections::BTreeMap;
@@ -72,6 +73,8 @@ pub struct Wanted<'a> {
     left: Option<ClassState>,
     /// What the namespace has, if no class can be applied, or if a bad value can make its switch wait.
     own: Option<OwnRevision>,
+    /// What the namespace has, if an undo takes that back.
+    undone: Option<Version>,
 }
 
 impl<'a> Wanted<'a> {
@@ -85,13 +88,16 @@ impl<'a> Wanted<'a> {
         settings: &'a Settings,
         subject: Subject<'a>,
     ) -> Result<Self, E> {
-        let mut wanted = Self { catalog, settings, subject, target: None, requested: None, left: None, own: None };
+        let mut wanted =
+            Self { catalog, settings, subject, target: None, requested: None, left: None, own: None, undone: None };
         let is_managed = subject.scope == Verdict::InScope && !settings.is_reserved(subject.name);
         let Some(namespace) = subject.namespace.filter(|_| is_managed) else { return Ok(wanted) };
         let (target, label) = (Target::of(namespace, subject.binding.map(Arc::as_ref)), class_of(namespace));
         wanted.target = Some(target);
         if let Some(class) = label {
-            wanted.requested = Some((class, Version::of(catalog, history, settings, class, target)?));
+            let version = Version::of(catalog, history, settings, class, target)?;
+            wanted.undone = undone::revision(catalog, history, settings, target, &version)?;
+            wanted.requested = Some((class, version));
         }
         wanted.left = target.bound().filter(|bound| Some(*bound) != label).map(|bound| version::left(catalog, bound));
         let may_wait = wanted.class().is_none_or(|class| wanted.left.is_some() && class.has_inputs());
@@ -106,10 +112,12 @@ impl<'a> Wanted<'a> {
         self.classes().next()
     }
 
-    /// That class, and during a switch the one that the namespace may have to keep. [`Lookups`] must have their kinds and sources.
+    /// That class, during a switch the one that the namespace may have to keep, and during an undo the revision that it has.
+    /// [`Lookups`] must have their kinds and sources.
     pub fn classes(&self) -> impl Iterator<Item = &CompiledClass<'static>> {
         let requested = self.requested.as_ref().and_then(|(_, version)| version.class());
-        requested.into_iter().chain(self.own.as_ref().map(|own| &*own.class))
+        let undone = self.undone.as_ref().and_then(Version::class);
+        requested.into_iter().chain(self.own.as_ref().map(|own| &*own.class)).chain(undone)
     }
 
     /// Whether [`Lookups::annotations`] matters: the class uses an annotation, or the one before it did.
@@ -198,6 +206,7 @@ impl<'a> Wanted<'a> {
         if let Some(target) = target {
             records::check_permits(&mut situation, settings);
             records::spare(&mut situation, catalog, settings, target);
+            situation.undone = self.undone.as_ref().and_then(|had| undone::contents(had, target, lookups, settings));
             let today = target.variables(lookups, "");
             records::compare_keys(&mut situation, settings, &today);
             situation.has_pod_security = target.labels.contains_key(POD_SECURITY_LABEL);

@@ -21,7 +21,7 @@ use nsclass_shared::{
     class::{
         ReadClass,
         finding::Finding,
-        rights::{State, all_of, needed, needed_by_controller},
+        rights::{Needed, State, all_of, needed, needed_by_controller, needed_to_undo},
         schema::add_mistakes,
     },
     config::Settings,
@@ -92,6 +92,7 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     async fn write(&self, request: &Request<'_>) -> Result<Answer, Failure> {
         let object = request.object.ok_or_else(|| Failure::Malformed("request.object: missing".to_owned()))?;
         let old = request.old_object.filter(|_| request.operation == Operation::Update);
+        let mut sets_undo = false;
         let (old, new, is_edited) = match old.map(|old| written(old, "oldObject")).transpose()? {
             None => (None, state::created(object, &request.name)?, true),
             Some(old) => {
@@ -101,6 +102,9 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
                     // A stored class that has become invalid must be releasable and deletable (admission.md A06).
                     return Ok(Answer::Unjudged);
                 }
+                // Every new value counts, because one for a later generation would take effect with the edit of somebody else.
+                let undo = &new.metadata.annotations.undo;
+                sets_undo = undo.is_some() && *undo != old.metadata.annotations.undo;
                 (Some(state::of(old, &request.name)), state::of(new, &request.name), is_edited)
             }
         };
@@ -117,7 +121,8 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
             }
         }
         findings.extend(state::bad_time(&new));
-        let own = self.lacking(request, old.as_ref(), Some(&new));
+        let needed = if sets_undo { needed_to_undo } else { needed };
+        let own = self.lacking(request, || needed(old.as_ref(), Some(&new)));
         let of_author = try_join(own, self.lacking_to_suspend(request, old.as_ref(), &new));
         let edited = is_edited.then_some(&new);
         let (of_author, of_controller, roles) =
@@ -137,7 +142,7 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         let Some(old) = request.old_object else { return Ok(Answer::Unjudged) };
         let Some(namespaces) = deletion::namespaces(old)? else { return Ok(Answer::Unjudged) };
         let old = state::of(written(old, "oldObject")?, &request.name);
-        let mut findings = self.lacking(request, Some(&old), None).await?;
+        let mut findings = self.lacking(request, || needed(Some(&old), None)).await?;
         if namespaces > 0 {
             findings.push(deletion::warning(namespaces, &old));
         }
@@ -158,11 +163,10 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     async fn lacking(
         &self,
         request: &Request<'_>,
-        old: Option<&State<'_>>,
-        new: Option<&State<'_>>,
+        needed: impl FnOnce() -> Vec<Needed>,
     ) -> Result<Vec<Finding>, Failure> {
         let Some(authors) = &self.authors else { return Ok(Vec::new()) };
-        authors.check(request.user_info, needed(old, new)).await
+        authors.check(request.user_info, needed()).await
     }
 
     /// Only warnings, because a role and its class can come in one commit.

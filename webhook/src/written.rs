@@ -47,6 +47,9 @@ pub struct Annotations {
     /// Until when removals are not slowed down.
     #[serde(rename = "nsclass.io/allow-removals-until")]
     pub allow_removals: Option<String>,
+    /// Which change of the spec is not slowed down.
+    #[serde(rename = "nsclass.io/undo")]
+    pub undo: Option<String>,
 }
 
 /// Treats null like a missing field.

@@ -4,19 +4,56 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntr
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use nsclass_manifests::appliers::Tool;
+use nsclass_shared::names::UNDO_ANNOTATION;
 use serde_json::{Value, json};
 
 use super::classes;
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
+use crate::managers::LAST_APPLIED;
 
 /// The field manager of an undo.
 pub(super) const UNDO_MANAGER: &str = "nsclass-undo";
 
+/// The field that `pause` and `resume` set.
+pub(super) const PAUSED: [&str; 3] = ["spec", "rollout", "paused"];
+
 /// The tool that would undo a change of the class.
-pub(super) fn gitops_tool(class: &DynamicObject) -> Option<&'static str> {
-    let mut tools = class.managed_fields().iter().filter_map(|entry| Tool::of_manager(entry.manager.as_deref()?));
-    tools.find(|tool| tool.is_gitops).map(|tool| tool.name)
+pub(super) fn gitops_tool(class: &DynamicObject) -> Option<&'static Tool> {
+    class.managed_fields().iter().find_map(gitops_tool_of)
+}
+
+fn gitops_tool_of(entry: &ManagedFieldsEntry) -> Option<&'static Tool> {
+    Tool::of_manager(entry.manager.as_deref()?).filter(|tool| tool.is_gitops)
+}
+
+/// What such a tool has applied of a class.
+pub(super) struct Applied {
+    pub(super) tool: &'static Tool,
+    live: Value,
+    /// The fields that the tool owns.
+    owned: Value,
+    /// Its last client-side apply. That does not make it the owner of a field which had its value already.
+    last_applied: Value,
+}
+
+impl Applied {
+    pub(super) fn of(class: &DynamicObject) -> Option<Self> {
+        let mut applied =
+            Self { tool: gitops_tool(class)?, live: json!(class), owned: json!({}), last_applied: Value::Null };
+        for entry in class.managed_fields().iter().filter(|entry| gitops_tool_of(entry).is_some()) {
+            add(&mut applied.owned, fields(entry));
+        }
+        let text = applied.value(&["metadata", "annotations", LAST_APPLIED]).and_then(Value::as_str);
+        applied.last_applied = text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+        Some(applied)
+    }
+
+    /// The value that Git has for a field.
+    pub(super) fn value(&self, path: &[&str]) -> Option<&Value> {
+        let is_owned = path.iter().try_fold(&self.owned, |fields, key| fields.get(format!("f:{key}"))).is_some();
+        path.iter().try_fold(if is_owned { &self.live } else { &self.last_applied }, |value, key| value.get(key))
+    }
 }
 
 /// An undo owns the fields that it changes, so the next server-side apply would meet a conflict. If only one manager has applied the
@@ -48,6 +85,10 @@ async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> 
         let mut all = json!({});
         for entry in &merged {
             add(&mut all, fields(entry));
+        }
+        // Otherwise applying the corrected file would remove the mark while the undo is still on its way.
+        if let Some(annotations) = all.pointer_mut("/f:metadata/f:annotations").and_then(Value::as_object_mut) {
+            annotations.remove(&format!("f:{UNDO_ANNOTATION}"));
         }
         entries.push(ManagedFieldsEntry { fields_v1: Some(FieldsV1(all)), ..applier.clone() });
         let metadata = json!({ "resourceVersion": class.resource_version(), "managedFields": entries });
@@ -88,7 +129,7 @@ mod tests {
             ("kubectl", None),
         ] {
             let class = serde_json::from_value(json!({ "metadata": { "managedFields": [{ "manager": manager }] } }));
-            assert_eq!(gitops_tool(&class.unwrap()), expected, "{manager}");
+            assert_eq!(gitops_tool(&class.unwrap()).map(|tool| tool.name), expected, "{manager}");
         }
     }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
 use nsclass_shared::api::Revision;
-use nsclass_shared::names::FIRST_NUMBER_ANNOTATION;
+use nsclass_shared::names::{FIRST_NUMBER_ANNOTATION, UNFINISHED_ANNOTATION};
 
 /// A revision as a flag names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +41,11 @@ impl fmt::Display for Named {
 /// It is the end of the object's name.
 pub(crate) fn hash(stored: &ControllerRevision) -> Option<Revision> {
     stored.metadata.name.as_ref()?.rsplit('-').next()?.parse().ok()
+}
+
+/// Whether its rollout has taken the last step. The revisions of earlier releases do not say, and count as finished.
+pub(super) fn is_finished(stored: &ControllerRevision) -> bool {
+    !stored.annotations().contains_key(UNFINISHED_ANNOTATION)
 }
 
 /// Both names, such as `3 (5f0c91ab)`.

@@ -1,5 +1,8 @@
 //! `nsclass rollout undo` (class.md C74). It reads each class once, and changes it only while its spec is the one that was read.
 
+mod commit;
+mod guardrails;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
@@ -8,15 +11,16 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, FullClassStatus, Revision};
-use nsclass_shared::names::{RESTORED_ANNOTATION, SUSPEND_ANNOTATION};
+use nsclass_shared::names::{RESTORED_ANNOTATION, SUSPEND_ANNOTATION, UNDO_ANNOTATION};
 use nsclass_shared::rollout::promote_command;
+use nsclass_shared::rollout::undo::{UndoMark, revision_to_restore};
 use nsclass_shared::wanted::{Catalog, spec_of_revision};
 use serde_json::Value;
 
-use super::appliers::{UNDO_MANAGER, gitops_tool, hand_back};
+use super::appliers::{Applied, UNDO_MANAGER, gitops_tool, hand_back};
 use super::including::Known;
-use super::revision::{Named, hash, title, was_taken_back};
-use super::{Class, classes, manifest, object, revisions, specs};
+use super::revision::{Named, hash, is_finished, title, was_taken_back};
+use super::{Class, classes, object, revisions, specs};
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
 use crate::escape::one_line;
@@ -35,20 +39,23 @@ async fn target<'r>(
     live: &mut Live,
 ) -> Result<&'r ControllerRevision> {
     let status = live[own].as_ref().and_then(ClassStatus::of).unwrap_or_default();
-    let target = match (named, &status.rollout) {
-        (Some(named), _) => named.find(all),
-        // An edit that has not reached all namespaces is taken back completely.
-        (None, Some(progress)) => Named::Hash(progress.previous).find(all),
+    let target = if let Some(named) = named {
+        let found = named.find(all);
+        found
+            .with_context(|| format!("NamespaceClass {own} has no such revision; see nsclass rollout history {own}"))?
+    } else {
         // An edit has no revision if it is not accepted, or not yet.
-        (None, None) => {
-            let last = all.last().map(specs).unwrap_or_default();
-            read(client, last.keys(), live).await?;
-            let is_current = last.iter().all(|(name, spec)| live[name].as_ref().is_some_and(|it| has_spec(it, spec)));
-            all.iter().rev().nth(usize::from(is_current))
-        }
-    };
-    let Some(target) = target else {
-        bail!("NamespaceClass {own} has no such revision; see nsclass rollout history {own}")
+        let last = all.last().filter(|_| status.rollout.is_none()).map(specs).unwrap_or_default();
+        read(client, last.keys(), live).await?;
+        let is_stored = last.iter().all(|(name, spec)| live[name].as_ref().is_some_and(|it| has_spec(it, spec)));
+        let stored: Vec<_> = all.iter().filter_map(|stored| Some((hash(stored)?, is_finished(stored)))).collect();
+        let found = revision_to_restore(&stored, &status, is_stored).and_then(|hash| Named::Hash(hash).find(all));
+        found.with_context(|| {
+            format!(
+                "NamespaceClass {own} has no earlier revision whose rollout has finished, so nothing was changed. \
+                 Choose one from nsclass rollout history {own}, and pass it to --to-revision"
+            )
+        })?
     };
     let current = Known::with_includes(client, own).await.ok().map(|known| known.revision(own));
     if named.is_none() && was_taken_back(target, all, current) {
@@ -88,34 +95,123 @@ pub(super) async fn run(
     let now = with_managers(client, &classes(client), own).await.with_context(|| format!("NamespaceClass {own}"))?;
     let (mut live, last) = (Live::from([(own.clone(), Some(now))]), all.last().map(specs).unwrap_or_default());
     let target = target(client, own, named, &all, &mut live).await?;
-    let params = PostParams { dry_run, field_manager: Some(UNDO_MANAGER.to_owned()) };
-    let (wanted, mut is_to_commit) = (specs(target), false);
+    let wanted = specs(target);
     read(client, wanted.keys(), &mut live).await?;
-    // This is only for the advice, so the undo does not need the right to list classes.
+    // This is only for the advice and for one check, so the undo does not need the right to list classes.
     let others = pages::all(async |page| classes(client).list(&page).await).await.unwrap_or_default();
-    let mut restored = Vec::new();
-    for (name, spec) in &wanted {
-        let what = || format!("NamespaceClass {name}");
+    let before: Known = others.into_iter().chain(live.values().flatten().cloned()).collect();
+
+    // The edits of a class that was no longer included were no edits of this class.
+    let stays = |name: &String| named.is_none() && !last.contains_key(name) && live[name].is_some();
+    let mut restored = BTreeMap::new();
+    for (name, spec) in wanted.iter().filter(|(name, _)| !stays(name)) {
+        let class = match &live[name] {
+            Some(class) if has_spec(class, spec) => continue,
+            Some(class) => with_spec(class, spec),
+            None => serde_json::from_value(object(name, spec))?,
+        };
+        restored.insert(name.clone(), class);
+    }
+    let unchanged = before.all().into_iter().map(|class| DynamicObject::clone(&class));
+    let after: Known = unchanged.chain(restored.values().cloned()).collect();
+    if named.is_none() {
+        refuse_unfinished(client, operator_namespace, target, &before, &after).await?;
+    }
+
+    let is_to_commit = restored.values().any(|class| gitops_tool(class).is_some());
+    if is_to_commit {
+        out.reserve_for_manifests();
+    }
+    let undo = Undo {
+        own,
+        target,
+        undone: all.iter().rev().filter(|stored| stored.revision > target.revision).map(specs).collect(),
+        is_redo: !is_finished(target) || was_taken_back(target, &all, Some(before.revision(own))),
+        params: PostParams { dry_run, field_manager: Some(UNDO_MANAGER.to_owned()) },
+    };
+    let (mut manifests, mut paced) = (Vec::new(), BTreeSet::new());
+    for (name, new) in &restored {
+        let (what, spec) = (|| format!("NamespaceClass {name}"), &new.data["spec"]);
         let Some(class) = &live[name] else {
-            let class = serde_json::from_value(object(name, spec))?;
-            restored.push(classes(client).create(&params, &class).await.with_context(what)?);
-            out.line(format!("NamespaceClass {name} created again{}", mark(&params)))?;
+            classes(client).create(&undo.params, new).await.with_context(what)?;
+            out.line(format!("NamespaceClass {name} created again{}", mark(&undo.params)))?;
             continue;
         };
-        if named.is_none() && !last.contains_key(name) {
-            // Its edits since then were no edits of this class.
-            out.line(format!("NamespaceClass {name} stays as it is, because it was no longer included"))?;
-        } else if !has_spec(class, spec) {
-            is_to_commit |= restore(client, (own, target), class, spec, &params, out).await.with_context(what)?;
-            let mut after = class.clone();
-            after.data["spec"] = with_other_fields(spec.clone(), class);
-            restored.push(after);
+        if let Some(applied) = Applied::of(class) {
+            out.line(commit::advice(applied.tool.name, class, spec))?;
+            manifests.push(commit::manifest_for_git(class, &applied, spec));
+            paced.insert(name.clone());
+        } else if !undo.restore(client, class, spec, out).await.with_context(what)? {
+            paced.insert(name.clone());
         }
     }
-    let unchanged = if restored.is_empty() { "; it has that already, so nothing was changed" } else { mark(&params) };
+
+    for name in wanted.keys().filter(|name| stays(name)) {
+        out.line(format!("NamespaceClass {name} stays as it is, because it was no longer included"))?;
+    }
+    let is_skipped = |stored: &&ControllerRevision| {
+        named.is_none()
+            && stored.revision > target.revision
+            && !is_finished(stored)
+            && hash(stored) != Some(before.revision(own))
+    };
+    for skipped in all.iter().filter(is_skipped) {
+        out.line(format!("Revision {} is skipped, because its rollout did not finish", title(skipped)))?;
+    }
+    let unchanged =
+        if restored.is_empty() { "; it has that already, so nothing was changed" } else { mark(&undo.params) };
     out.line(format!("NamespaceClass {own}: revision {}{unchanged}", title(target)))?;
-    let changed: BTreeSet<String> = restored.iter().map(ResourceExt::name_any).collect();
-    let after: Known = others.into_iter().chain(live.into_values().flatten()).chain(restored).collect();
+    // During a rollout, namespaces can have each of the edits that are taken back.
+    let is_going = live[own].as_ref().and_then(ClassStatus::of).is_some_and(|status| status.rollout.is_some());
+    let had = undo.undone.iter().take(if is_going { usize::MAX } else { 1 }).cloned().chain([before.specs(own)]);
+    let had: Vec<Value> = had.flat_map(BTreeMap::into_values).collect();
+    let removed = guardrails::removed(&had, &Vec::from_iter(after.specs(own).into_values()));
+    if !removed.is_empty() && !restored.is_empty() {
+        out.line(format!("The undo removes these guardrails: {}", one_line(&removed.join(", "))))?;
+    }
+    let when = if is_to_commit { " once the commit is applied" } else { "" };
+    advise(&after, &wanted, &restored.into_keys().collect(), &paced, when, out)?;
+    if is_to_commit {
+        out.manifests(&manifests)?;
+    }
+    Ok(ExitCode::from(u8::from(is_to_commit)))
+}
+
+/// Each revision of a class without `rollout` counts as finished, also if a class that includes it has stopped that edit at its canaries.
+async fn refuse_unfinished(
+    client: &Client,
+    operator_namespace: &str,
+    target: &ControllerRevision,
+    before: &Known,
+    after: &Known,
+) -> Result<()> {
+    for name in after.all().iter().map(|class| class.name_any()) {
+        let revision = after.revision(&name);
+        if revision == before.revision(&name) {
+            continue;
+        }
+        let stored = revisions(client, operator_namespace, &name).await?;
+        if let Some(unfinished) = Named::Hash(revision).find(&stored).filter(|stored| !is_finished(stored)) {
+            bail!(
+                "NamespaceClass {name} would get revision {}, whose rollout did not finish, so nothing was changed. \
+                 Run nsclass rollout undo {name}, or add --to-revision {} to restore it anyway.",
+                title(unfinished),
+                target.revision
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Says what holds the undo up in each class that it concerns, and how to go on. The removals of the `paced` classes keep their pace.
+fn advise(
+    after: &Known,
+    wanted: &BTreeMap<String, Value>,
+    changed: &BTreeSet<String>,
+    paced: &BTreeSet<String>,
+    when: &str,
+    out: &mut Output,
+) -> Result<()> {
     for class in after.all() {
         let name = class.name_any();
         if wanted.contains_key(&name)
@@ -123,16 +219,23 @@ pub(super) async fn run(
         {
             out.line(format!("NamespaceClass {name} is suspended, so the undo waits for nsclass resume {name}"))?;
         }
-        if !after.included_in(&name).is_disjoint(&changed) && goes_in_steps(&class, after.revision(&name)) {
+        let (parts, status) = (after.included_in(&name), FullClassStatus::of(&class).unwrap_or_default());
+        if parts.is_disjoint(changed) || (status.namespaces.total == 0 && status.out_of_scope.is_none()) {
+            continue;
+        }
+        if goes_in_steps(&class, &status, after.revision(&name)) {
             if class.data["spec"]["rollout"]["paused"] == true {
                 out.line(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {name}"))?;
             }
-            let when = if is_to_commit { " once the commit is applied" } else { "" };
             out.line(format!("The undo reaches the namespaces of {name} in steps. To skip these{when}, run:"))?;
             out.line(format!("  {} --full", promote_command(&name, after.revision(&name))))?;
         }
+        if !parts.is_disjoint(paced) {
+            out.line(format!("Large removals in the namespaces of {name} keep their pace. To lift it{when}, run:"))?;
+            out.line(format!("  nsclass allow-removals {name} --for 1h"))?;
+        }
     }
-    Ok(ExitCode::from(u8::from(is_to_commit)))
+    Ok(())
 }
 
 fn mark(params: &PostParams) -> &'static str {
@@ -140,11 +243,9 @@ fn mark(params: &PostParams) -> &'static str {
 }
 
 /// Only the revision that last reached all namespaces comes back at once.
-fn goes_in_steps(class: &DynamicObject, revision: Revision) -> bool {
-    let status = FullClassStatus::of(class).unwrap_or_default();
+fn goes_in_steps(class: &DynamicObject, status: &ClassStatus, revision: Revision) -> bool {
     let completed = status.rollout.as_ref().map(|progress| progress.previous).or(status.revision);
-    let has_namespaces = status.namespaces.total > 0 || status.out_of_scope.is_some();
-    class.data["spec"].get("rollout").is_some() && has_namespaces && completed != Some(revision)
+    class.data["spec"].get("rollout").is_some() && completed != Some(revision)
 }
 
 /// Adds the classes that were not read yet.
@@ -161,53 +262,89 @@ fn has_spec(class: &DynamicObject, spec: &Value) -> bool {
     spec_of_revision(&class.data["spec"]) == spec_of_revision(spec)
 }
 
-/// The spec of a revision, with the fields of the class that are in no revision.
-fn with_other_fields(mut spec: Value, class: &DynamicObject) -> Value {
+/// The class with the spec of a revision. It keeps the fields that are in no revision.
+fn with_spec(class: &DynamicObject, spec: &Value) -> DynamicObject {
+    let mut restored = class.clone();
+    restored.data["spec"] = spec.clone();
     for field in Revision::OTHER_FIELDS {
         if let Some(value) = class.data["spec"].get(field) {
-            spec[field] = value.clone();
+            restored.data["spec"][field] = value.clone();
         }
     }
-    spec
+    restored
 }
 
-/// Restores the spec of a class, or prints it if another tool would undo that. Returns whether it was printed.
-async fn restore(
-    client: &Client,
-    (of, revision): (&str, &ControllerRevision),
-    class: &DynamicObject,
-    spec: &Value,
-    params: &PostParams,
-    out: &mut Output,
-) -> Result<bool> {
-    let (api, name, spec) = (classes(client), class.name_any(), with_other_fields(spec.clone(), class));
-    if let Some(tool) = gitops_tool(class) {
-        out.line(format!("# {tool} manages NamespaceClass {name}. Commit this:\n{}", manifest(&name, &spec)))?;
-        return Ok(true);
-    }
-    let replace = async |mut class: DynamicObject| {
-        (class.data["spec"], class.metadata.managed_fields) = (spec.clone(), None);
-        class.annotations_mut().extend(hash(revision).map(|hash| (RESTORED_ANNOTATION.to_owned(), hash.to_string())));
-        api.replace(&name, params, &class).await
-    };
-    let basis = |class: &DynamicObject| (class.data["spec"].clone(), gitops_tool(class));
-    write_while_unchanged(class.clone(), async || with_managers(client, &api, &name).await, basis, replace).await?;
-    out.line(format!("NamespaceClass {name} restored{}", mark(params)))?;
-    if let Some(note) = hand_back(client, class, params.dry_run).await {
-        out.line(format!("{}: {}", out.paint(Style::Warning, "Note"), one_line(&note)))?;
-    }
-    if name != of {
-        let includes = |class: &&DynamicObject| {
-            let includes = class.data["spec"]["includes"].as_array();
-            includes.is_some_and(|all| all.iter().any(|it| *it == name)) && class.name_any() != of
+/// The writes of one undo.
+struct Undo<'a> {
+    /// The class that the user has named.
+    own: &'a str,
+    target: &'a ControllerRevision,
+    /// The specs of the revisions after the target, the latest first.
+    undone: Vec<BTreeMap<String, Value>>,
+    /// Whether the target was taken back or did not finish. It may be the very mistake that the pace protects from.
+    is_redo: bool,
+    params: PostParams,
+}
+
+impl Undo<'_> {
+    /// Gives a class this spec. Returns whether that lifts the pace of removals.
+    async fn restore(&self, client: &Client, class: &DynamicObject, spec: &Value, out: &mut Output) -> Result<bool> {
+        let name = class.name_any();
+        let why_paced = if self.is_redo {
+            Some(format!("revision {} was taken back or did not finish", title(self.target)))
+        } else {
+            match self.replace(client, class, spec, true).await {
+                Err(kube::Error::Api(status)) if status.code == 403 => {
+                    Some(format!("you lack a right for that: {}", status.message))
+                }
+                written => written.map(|()| None)?,
+            }
         };
-        let all = pages::all(async |page| api.list(&page).await).await?;
-        let others: Vec<String> = all.iter().filter(includes).map(ResourceExt::name_any).collect();
-        if !others.is_empty() {
-            out.line(format!("{}: {} also include it", out.paint(Style::Warning, "Note"), others.join(", ")))?;
+        if why_paced.is_some() {
+            self.replace(client, class, spec, false).await?;
         }
+        out.line(format!("NamespaceClass {name} restored{}", mark(&self.params)))?;
+        let mut notes = Vec::from_iter(
+            why_paced.iter().map(|why| format!("the undo does not lift the pace of removals, because {why}")),
+        );
+        notes.extend(hand_back(client, class, self.params.dry_run).await);
+        if name != self.own {
+            let includes = |class: &&DynamicObject| {
+                let includes = class.data["spec"]["includes"].as_array();
+                includes.is_some_and(|all| all.iter().any(|it| *it == name)) && class.name_any() != self.own
+            };
+            let all = pages::all(async |page| classes(client).list(&page).await).await?;
+            let others: Vec<String> = all.iter().filter(includes).map(ResourceExt::name_any).collect();
+            notes.extend((!others.is_empty()).then(|| format!("{} also include it", others.join(", "))));
+        }
+        for note in notes {
+            out.line(format!("{}: {}", out.paint(Style::Warning, "Note"), one_line(&note)))?;
+        }
+        Ok(why_paced.is_none())
     }
-    Ok(false)
+
+    async fn replace(
+        &self,
+        client: &Client,
+        class: &DynamicObject,
+        spec: &Value,
+        lifts_pace: bool,
+    ) -> kube::Result<()> {
+        let (api, name) = (classes(client), class.name_any());
+        let hash_of = |spec: &Value| Revision::of_spec(&spec_of_revision(spec));
+        let replace = async |mut class: DynamicObject| {
+            let undone =
+                [&class.data["spec"]].into_iter().chain(self.undone.iter().filter_map(|specs| specs.get(&name)));
+            let mark = lifts_pace.then(|| UndoMark::new(&class, undone.map(hash_of), hash_of(spec)));
+            (class.data["spec"], class.metadata.managed_fields) = (spec.clone(), None);
+            let annotations = class.annotations_mut();
+            annotations.extend(hash(self.target).map(|hash| (RESTORED_ANNOTATION.to_owned(), hash.to_string())));
+            annotations.extend(mark.map(|mark| (UNDO_ANNOTATION.to_owned(), mark.to_string())));
+            api.replace(&name, &self.params, &class).await.map(drop)
+        };
+        let basis = |class: &DynamicObject| (class.data["spec"].clone(), gitops_tool(class));
+        write_while_unchanged(class.clone(), async || with_managers(client, &api, &name).await, basis, replace).await
+    }
 }
 
 #[cfg(test)]

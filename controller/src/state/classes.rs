@@ -21,6 +21,7 @@ use nsclass_shared::{
     identity::Gvk,
     mutex::lock,
     names,
+    rollout::undo::UndoMark,
     runtime::{Scopes, ServedKinds},
     scope::Selector,
     wanted::{Catalog, ParsedClass},
@@ -174,9 +175,10 @@ pub async fn definition_is_going(client: &Client) -> Result<bool, kube::Error> {
 /// annotation.
 pub fn slim(class: &mut DynamicObject) {
     let metadata = &mut class.metadata;
-    // Valid values, `true` and timestamps, are shorter than that.
+    // Valid values are shorter than that.
     metadata.annotations.get_or_insert_default().retain(|key, value| {
-        [names::SUSPEND_ANNOTATION, names::ALLOW_REMOVALS_ANNOTATION].contains(&key.as_str()) && value.len() <= 64
+        [names::SUSPEND_ANNOTATION, names::ALLOW_REMOVALS_ANNOTATION, names::UNDO_ANNOTATION].contains(&key.as_str())
+            && value.len() <= UndoMark::MAX_LENGTH
     });
     (metadata.labels, metadata.owner_references) = (None, None);
 }

@@ -19,7 +19,10 @@ use nsclass_shared::{
     class_pass::KeptRevisions,
     json::escaped,
     mutex::lock,
-    names::{CHECKPOINT_ANNOTATION, FIELD_MANAGER, FIRST_NUMBER_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL},
+    names::{
+        CHECKPOINT_ANNOTATION, FIELD_MANAGER, FIRST_NUMBER_ANNOTATION, MANAGED_BY_LABEL, REVISION_LABEL,
+        UNFINISHED_ANNOTATION,
+    },
     rollout::Checkpoint,
     runtime::Unscoped,
     wanted::{Parts, parse_revision},
@@ -104,11 +107,24 @@ impl Revisions {
         } else if self.known(class, last).is_none() {
             self.remember(class, last, specs().into_iter().collect());
         }
-        let wanted = kept.checkpoint.as_ref().map(|checkpoint| json!(checkpoint).to_string());
-        let has = find(last).and_then(|found| found.annotations().get(CHECKPOINT_ANNOTATION));
-        if has != wanted.as_ref() && (wanted.is_some() || kept.is_rolled_out) {
-            let patch = json!({ "metadata": { "annotations": { CHECKPOINT_ANNOTATION: wanted } } });
-            self.amend(namespace, &last.object_name(class), patch).await?;
+        for revision in
+            kept.unfinished.iter().copied().filter(|other| *other != last && find(*other).is_some()).chain([last])
+        {
+            let mut wanted =
+                vec![(UNFINISHED_ANNOTATION, kept.unfinished.contains(&revision).then(|| "true".to_owned()))];
+            if revision == last && (kept.checkpoint.is_some() || kept.is_rolled_out) {
+                wanted.push((
+                    CHECKPOINT_ANNOTATION,
+                    kept.checkpoint.as_ref().map(|checkpoint| json!(checkpoint).to_string()),
+                ));
+            }
+            wanted.retain(|(key, value)| {
+                find(revision).and_then(|found| found.annotations().get(*key)) != value.as_ref()
+            });
+            if !wanted.is_empty() {
+                let patch = json!({ "metadata": { "annotations": BTreeMap::from_iter(wanted) } });
+                self.amend(namespace, &revision.object_name(class), patch).await?;
+            }
         }
         Ok(())
     }
@@ -168,8 +184,8 @@ impl Revisions {
         self.client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
     }
 
-    /// Patches the revision that the class has now. One that was stored without escapes refuses that, and is created
-    /// again. If that is interrupted, the class has all that is needed to record it.
+    /// Patches a revision. One that was stored without escapes refuses that, and is created again. If that is interrupted,
+    /// the class has all that is needed to record the latest revision. One that it replaces was patched during its rollout.
     async fn amend(&self, namespace: &str, name: &str, patch: Value) -> Result<(), kube::Error> {
         let (api, patch) = (self.api(namespace), Patch::Merge(patch));
         match api.patch_metadata(name, &params(), &patch).await {

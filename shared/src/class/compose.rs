@@ -132,6 +132,7 @@ impl Composition<'_> {
             key_templates,
             included_keys,
             findings,
+            specs: self.parts.values().flat_map(|part| part.class.specs.clone()).collect(),
             ..CompiledClass::clone(class)
         };
         merged.keep_used_inputs(self.parts.values().flat_map(|part| part.class.inputs.clone()));

@@ -15,7 +15,7 @@ mod update;
 
 use std::collections::BTreeMap;
 
-use crate::api::{BindingStatus, Exception};
+use crate::api::{BindingStatus, Exception, Revision};
 use crate::identity::ObjectIdentity;
 use crate::plan::{Intent, Observed};
 use field::FieldRecord;
@@ -31,6 +31,8 @@ pub(crate) struct Records {
     exceptions: Vec<Exception>,
     /// The values of the variables, unless the stored ones stay.
     values: Option<BTreeMap<String, String>>,
+    /// The revision that an undo takes back.
+    undone: Option<Revision>,
 }
 
 impl Records {
@@ -44,6 +46,7 @@ impl Records {
             fields: status.fields.iter().map(|entry| FieldRecord::read(entry, &observed.name)).collect(),
             exceptions: status.exceptions.clone(),
             values: None,
+            undone: None,
         }
     }
 
@@ -55,6 +58,8 @@ impl Records {
         if let Some(values) = &self.values {
             status.values.clone_from(values);
         }
+        // After this pass the binding names the restored revision, also if a deletion has failed.
+        status.set_undone_revision(self.undone.filter(|_| self.lifecycles().any(|lifecycle| lifecycle.is_undone)));
         // invariant: an inventory has at most MAX_INVENTORY entries.
         status.objects = u32::try_from(self.objects.len()).unwrap_or(u32::MAX);
     }

@@ -21,6 +21,7 @@ use crate::config::Settings;
 use crate::names::{
     ALLOW_REMOVALS_ANNOTATION, EXCEPT_ANNOTATION, PROTECTED_LABEL, SELECTED_ANNOTATION, SUSPEND_ANNOTATION,
 };
+use crate::rollout::undo::UndoMark;
 use crate::scope::{Verdict, WatchedNamespace};
 
 /// The annotations that decide about removals. Those that templates use are never cached.
@@ -133,7 +134,7 @@ fn of_namespace(namespace: &WatchedNamespace, binding: Option<&NamespaceClassBin
 fn of_class(class: &DynamicObject) -> (&Value, Value) {
     let (spec, status) = (&class.data["spec"], &class.data["status"]);
     let progress = [&status["revision"], &status["rollout"]["previous"], &status["rollout"]["below"]];
-    (spec, json!([of_metadata(class), spec.get("rollout").map(|_| progress)]))
+    (spec, json!([of_metadata(class), spec.get("rollout").map(|_| progress), UndoMark::of(class)]))
 }
 
 fn of_metadata(object: &impl ResourceExt) -> Value {

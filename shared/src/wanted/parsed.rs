@@ -36,7 +36,8 @@ impl ParsedClass {
         let revision = Revision::of_spec(&spec_of_revision(spec));
         match ReadClass::of_value(name, spec.clone()) {
             Err(error) => Self { facts: None, compiled: Err(error.to_string()), rollout: None, revision },
-            Ok(class) => {
+            Ok(mut class) => {
+                class.compiled.specs.insert(name.to_owned(), revision);
                 let spec = class.settings();
                 let facts = Some(ClassFacts::of_spec(generation, &spec));
                 Self { facts, compiled: Ok(Arc::new(class.compiled)), rollout: spec.rollout, revision }

@@ -336,7 +336,7 @@ impl<'a> Target<'a> {
         inventory.any(|entry| entry.is(&object.identity) && entry.rendered_hash() == Some(&object.hash))
     }
 
-    fn status_for(self, class: &str) -> Option<&'a BindingStatus> {
+    pub(super) fn status_for(self, class: &str) -> Option<&'a BindingStatus> {
         self.binding.filter(|binding| binding.spec.class_name == class)?.status.as_ref()
     }
 

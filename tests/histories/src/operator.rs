@@ -16,14 +16,17 @@ use nsclass_shared::class_pass::{Awaited, Caches, ClassPass, Leader};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
-use nsclass_shared::names::{CLASS_LABEL, FINALIZER, RENDERED_ANNOTATION, SELECTED_ANNOTATION};
+use nsclass_shared::names::{CLASS_LABEL, FINALIZER, RENDERED_ANNOTATION, SELECTED_ANNOTATION, UNDO_ANNOTATION};
 use nsclass_shared::plan::{
     Cluster, Confirmation, Desired, ObjectRef, Outcome, Paces, Progress, Search, Situation, Step, Suspect, Trial,
     damage, reconcile,
 };
 use nsclass_shared::rollout::Checkpoint;
+use nsclass_shared::rollout::undo::UndoMark;
 use nsclass_shared::scope::{Index, Snapshot, Verdict, WatchedNamespace};
-use nsclass_shared::wanted::{Basis, Catalog, Lookups, ParsedClass, Subject, Wanted, parse_revision, selecting};
+use nsclass_shared::wanted::{
+    Basis, Catalog, Lookups, ParsedClass, Subject, Wanted, parse_revision, selecting, spec_of_revision,
+};
 use serde_json::{Value, json};
 
 use crate::at_once;
@@ -50,6 +53,8 @@ pub struct Operator {
     pub now: Timestamp,
     pub classes: Classes,
     pub revisions: BTreeMap<String, BTreeMap<Revision, ParsedClass>>,
+    /// The revisions of each class, the latest at the end, and whether the rollout of each has finished.
+    pub history: BTreeMap<String, Vec<(Revision, bool)>>,
     pub(crate) checkpoints: BTreeMap<(String, Revision), Checkpoint>,
     pub servers: BTreeMap<&'static str, Server>,
     /// The namespaces whose objects have the condition `Ready=False`, and since when.
@@ -99,6 +104,17 @@ impl Classes {
         self.version += 1;
     }
 
+    /// Writes a spec as `nsclass rollout undo` does. It takes back the present spec, and those in `undone`.
+    pub fn undo(&mut self, name: &str, spec: Value, undone: &[Value], now: Timestamp) {
+        let hash = |spec: &Value| Revision::of_spec(&spec_of_revision(spec));
+        self.change(name, |class| {
+            class.metadata.uid.get_or_insert_with(|| name.to_owned());
+            let mark = UndoMark::new(class, [&class.data["spec"]].into_iter().chain(undone).map(hash), hash(&spec));
+            class.annotations_mut().insert(UNDO_ANNOTATION.to_owned(), mark.to_string());
+        });
+        self.write(name, spec, now);
+    }
+
     /// Changes a class, if it exists. A deleted one goes with its last finalizer.
     pub fn change(&mut self, name: &str, change: impl FnOnce(&mut DynamicObject)) {
         self.version += 1;
@@ -115,6 +131,7 @@ impl Operator {
             now: "2027-01-01T00:00:00Z".parse().unwrap(),
             classes: Classes::default(),
             revisions: BTreeMap::new(),
+            history: BTreeMap::new(),
             checkpoints: BTreeMap::new(),
             servers: NAMESPACES.map(|name| (name, Server::new(name))).into(),
             unhealthy: BTreeMap::new(),
@@ -133,7 +150,7 @@ impl Operator {
 
     /// The cluster is as it was in `backup`. The leader does not know yet, and time goes on.
     pub(crate) fn rewind(&mut self, backup: Self) {
-        (self.classes, self.revisions) = (backup.classes, backup.revisions);
+        (self.classes, self.revisions, self.history) = (backup.classes, backup.revisions, backup.history);
         (self.checkpoints, self.servers) = (backup.checkpoints, backup.servers);
     }
 
@@ -208,6 +225,12 @@ impl Operator {
                 let stored = ParsedClass::of_revision(name, last, &parts, &self.settings.guarded).unwrap();
                 self.revisions.entry(name.to_owned()).or_default().insert(last, stored);
                 self.classes.version += 1;
+            }
+            let history = self.history.entry(name.to_owned()).or_default();
+            history.retain(|(revision, _)| *revision != last);
+            history.push((last, true));
+            for (revision, is_finished) in history {
+                *is_finished &= !outcome.revisions.unfinished.contains(revision);
             }
             if let Some(checkpoint) = outcome.revisions.checkpoint {
                 self.checkpoints.insert((name.to_owned(), last), checkpoint);

@@ -4,6 +4,7 @@ mod edits;
 mod labels;
 mod restarts;
 mod suspend;
+mod undo;
 
 use std::time::Duration;
 

@@ -283,18 +283,80 @@ async fn c74_undo_restores_included_classes_but_not_those_of_a_gitops_tool() -> 
 
     // Argo CD would undo the change.
     let apply = json!({
-        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": world.name("base") }, "spec": base("3"),
+        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "spec": base("3"),
+        "metadata": { "name": world.name("base"), "annotations": { "argocd.argoproj.io/sync-options": "Prune=false" } },
     });
     let params = PatchParams::apply("argocd-controller").force();
     world.classes().patch(&world.name("base"), &params, &Patch::Apply(&apply)).await?;
     have(&world, &["a"], "3").await?;
-    eventually("undo prints the manifest", async || {
-        let (code, said) = rollout(&world, "undo").await?;
-        ensure!(code == 1, "{said}");
-        says(&said, &["Argo CD manages NamespaceClass", "Commit this", "v: "])
-    })
-    .await?;
+    let kubeconfig = world.cp.kubeconfig("c74-gitops", &Identity::Admin)?;
+    let undo = Program::named("nsclass").args(["rollout", "undo", &world.name("std")]);
+    let undo = undo.env("KUBECONFIG", &kubeconfig).start().await?;
+    ensure!(undo.wait(GENEROUS).await?.code() == Some(1), "{}", undo.stderr()?);
+    let allow = format!("nsclass allow-removals {}", world.name("std"));
+    says(&undo.stderr()?, &["Argo CD manages NamespaceClass", "Revert the commit", "v: \"3\"", &allow])?;
+    let printed: Value = serde_saphyr::from_str(&undo.stdout()?)?;
+    ensure!(printed["metadata"] == apply["metadata"], "{printed}");
+    ensure!(printed["spec"]["resources"] == base("1")["resources"], "{printed}");
     have(&world, &["a"], "3").await
+}
+
+#[tokio::test]
+async fn c74_undo_skips_an_edit_that_was_corrected_at_its_canary() -> Result<()> {
+    let canary = json!({ "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "pause": "1h" });
+    let world = open("c74-skip", &canary).await?;
+    let (name, kubeconfig) = (world.name("std"), world.cp.kubeconfig("c74-skip", &Identity::Admin)?);
+    let run = async |line: String, code| {
+        let command = Program::named("nsclass").arg("rollout").args(line.split(' '));
+        command.env("KUBECONFIG", &kubeconfig).exits_with(code).await
+    };
+    says(&run(format!("undo {name}"), 2).await?, &["no earlier revision whose rollout has finished"])?;
+    let base =
+        async |value: &str| world.class("base", json!({ "resources": spec(value, &[], &canary)["resources"] })).await;
+    let included = base("1").await?.name_any();
+    let first = health(&world, ["True", "False", "False"]).await?.revision;
+    world.class("std", json!({ "includes": [included], "rollout": canary })).await?;
+    class_says(&world, "std", |status| (status.revision != first).then_some(()).context("no new revision")).await?;
+    run(format!("promote {name} --full"), 0).await?;
+    for value in ["broken", "corrected"] {
+        base(value).await?;
+        have(&world, &["canary"], value).await?;
+    }
+    run(format!("promote {name} --revision 4 --full"), 0).await?;
+
+    let history: Value = serde_json::from_str(&run(format!("history {name} -o json"), 0).await?)?;
+    let finished: Vec<_> = history["revisions"].as_array().into_iter().flatten().map(|row| &row["finished"]).collect();
+    ensure!(finished == [true, true, false, true], "{history}");
+    says(&run(format!("undo {included}"), 2).await?, &["did not finish", &format!("nsclass rollout undo {name}")])?;
+    says(&run(format!("undo {name} --to-revision 3 --dry-run"), 0).await?, &["does not lift the pace"])?;
+    says(&run(format!("undo {name}"), 0).await?, &["Revision 3 (", "is skipped", "revision 2 ("])?;
+    have(&world, &["canary"], "1").await
+}
+
+#[tokio::test]
+async fn c74_pause_and_resume_warn_if_git_has_the_other_value() -> Result<()> {
+    let world = Stage::open("c74-pause").await?;
+    let (name, kubeconfig) = (world.name("std"), world.cp.kubeconfig("c74-pause", &Identity::Admin)?);
+    for (in_git, command, warning) in [
+        (json!({}), "pause", None),
+        (
+            json!({ "paused": false }),
+            "pause",
+            Some("paused: true. To stop the rollout until then, run nsclass suspend"),
+        ),
+        (json!({ "paused": true }), "resume", Some("Commit spec.rollout.paused: false")),
+    ] {
+        let (metadata, spec) = (json!({ "name": name }), spec("1", &[], &in_git));
+        let class = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": metadata, "spec": spec });
+        world.classes().patch(&name, &PatchParams::apply("kustomize-controller").force(), &Patch::Apply(class)).await?;
+        let run =
+            Program::named("nsclass").args(["rollout", command, &name]).env("KUBECONFIG", &kubeconfig).start().await?;
+        ensure!(run.wait(GENEROUS).await?.success(), "{}", run.stderr()?);
+        let said = run.stderr()?;
+        ensure!(warning.map_or(said.is_empty(), |warning| said.contains(warning)), "{in_git}: {said}");
+        ensure!(world.classes().get(&name).await?.data["spec"]["rollout"]["paused"] == (command == "pause"));
+    }
+    Ok(())
 }
 
 #[tokio::test]

@@ -1,7 +1,9 @@
 //! A user who removes or weakens an item of a class needs the permission to change the object directly (admission.md A01).
 
 use anyhow::Result;
-use nsclass_shared::names::{ALLOW_REMOVALS_ANNOTATION, EXACT_ANNOTATION, ON_DELETE_ANNOTATION, SUSPEND_ANNOTATION};
+use nsclass_shared::names::{
+    ALLOW_REMOVALS_ANNOTATION, EXACT_ANNOTATION, ON_DELETE_ANNOTATION, SUSPEND_ANNOTATION, UNDO_ANNOTATION,
+};
 use serde_json::{Value, json};
 
 use crate::policies::ask::Ask;
@@ -45,6 +47,7 @@ async fn a01_weakening_a_class_requires_permission_to_change_its_objects() -> Re
         (items(&[map("1"), quota(&json!({ EXACT_ANNOTATION: "false" }))]), changes),
         (annotate(&path, SUSPEND_ANNOTATION, "true"), changes),
         (annotate(&path, ALLOW_REMOVALS_ANNOTATION, "2100-01-01T00:00:00Z"), deletes),
+        (annotate(&path, UNDO_ANNOTATION, "any value"), deletes),
     ];
     for (ask, says) in &refusals {
         refused(&author.client, ask, says).await?;

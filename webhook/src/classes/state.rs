@@ -46,7 +46,7 @@ pub(super) fn of<'a>(written: Written<'a>, name: &str) -> State<'a> {
 }
 
 fn with<'a>(class: Result<ReadClass<'a>, Unreadable>, metadata: Metadata<'a>) -> State<'a> {
-    let Metadata { annotations: Annotations { suspend, allow_removals }, protected, owners, .. } = metadata;
+    let Metadata { annotations: Annotations { suspend, allow_removals, .. }, protected, owners, .. } = metadata;
     let removals_until = allow_removals.map(|text| text.parse()).transpose();
     State { class, suspended: suspend.as_deref() == Some("true"), protected, owners, removals_until }
 }
@@ -75,7 +75,11 @@ mod tests {
         let annotations = json!({ SUSPEND_ANNOTATION: "true", ALLOW_REMOVALS_ANNOTATION: "x", "other": "y" });
         let text = json!({ "annotations": annotations, "finalizers": ["other", FINALIZER], "ownerReferences": [1] });
         let read = Metadata {
-            annotations: Annotations { suspend: Some("true".to_owned()), allow_removals: Some("x".to_owned()) },
+            annotations: Annotations {
+                suspend: Some("true".to_owned()),
+                allow_removals: Some("x".to_owned()),
+                undo: None,
+            },
             protected: true,
             owners: Some("[1]"),
             ..Metadata::default()

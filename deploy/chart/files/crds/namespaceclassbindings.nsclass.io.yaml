@@ -191,6 +191,10 @@ spec:
                   Set while a namespace with the label `nsclass.io/protected` changes its class,
                   until it has the new guardrails or loses the label.
                 type: boolean
+              undoneRevision:
+                description: "Set while objects of a revision that an undo has taken back are left: that revision. They do not wait for a turn."
+                type: string
+                maxLength: 8
               values:
                 description: The variables and values that the last successful rendering used.
                 type: object

@@ -6,10 +6,11 @@ use schemars::Schema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{BindingStatus, InventoryEntry, Unknown};
+use super::{BindingStatus, InventoryEntry, Revision, Unknown};
 
 const WAITS_UNTIL: &str = "waitsUntil";
 const LEFT_INSTANCE: &str = "leftInstance";
+const UNDONE_REVISION: &str = "undoneRevision";
 const ELSEWHERE: &str = "elsewhere";
 const AWAITS_ROLE: &str = "awaitsRole";
 const LOST: &str = "lost";
@@ -21,6 +22,8 @@ pub(super) fn add_to_status_schema(schema: &mut Schema) {
         let description =
             "Set while the namespace is out of scope: the instance of the operator whose scope it has left.";
         properties[LEFT_INSTANCE] = json!({ "description": description, "type": "string", "maxLength": 63 });
+        let description = "Set while objects of a revision that an undo has taken back are left: that revision. They do not wait for a turn.";
+        properties[UNDONE_REVISION] = json!({ "description": description, "type": "string", "maxLength": 8 });
     }
 }
 
@@ -33,6 +36,15 @@ impl BindingStatus {
     /// The instance whose scope the namespace has left. Earlier releases do not record it.
     pub fn left_instance(&self) -> Option<&str> {
         self.unknown.get(LEFT_INSTANCE)?.as_str()
+    }
+
+    pub(crate) fn undone_revision(&self) -> Option<Revision> {
+        self.unknown.get(UNDONE_REVISION)?.as_str()?.parse().ok()
+    }
+
+    pub(crate) fn set_undone_revision(&mut self, revision: Option<Revision>) {
+        self.unknown.remove(UNDONE_REVISION);
+        self.unknown.extend(revision.map(|revision| (UNDONE_REVISION.to_owned(), json!(revision))));
     }
 
     pub(crate) fn set_left_instance(&mut self, instance: Option<&str>) {

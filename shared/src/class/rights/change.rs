@@ -8,7 +8,7 @@
 //! | changes which items for the same object come before an item | the same as an edit of that item |
 //! | changes how objects are managed: a setting of the class, suspension, our finalizer | `create`, `patch` and
 //! `delete` on the kinds of all items |
-//! | removes objects faster | `delete` on the kinds of all items |
+//! | removes objects faster, with `allow-removals` or an undo | `delete` on the kinds of all items |
 //! | changes the owners of the class, with which it is garbage-collected | `delete` on the kinds of all items |
 //! | changes `namespaceMetadata`, or how it is managed | `patch` on namespaces |
 //! | removes an item, or deletes the class with all items | `delete` on its kind |
@@ -72,6 +72,15 @@ impl<'t> State<'t> {
 /// Items whose kind cannot be read require nothing, because they never had objects. If the whole class cannot be read,
 /// its objects are unknown, so the change requires all permissions.
 pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
+    needed_for(old, new, false)
+}
+
+/// The same for a change that also sets the annotation `nsclass.io/undo`, which lifts the pace of removals (class.md C47).
+pub fn needed_to_undo(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
+    needed_for(old, new, true)
+}
+
+fn needed_for(old: Option<&State<'_>>, new: Option<&State<'_>>, lifts_pace: bool) -> Vec<Needed> {
     if [old, new].into_iter().flatten().any(|state| state.class.is_err()) {
         return everything();
     }
@@ -81,8 +90,8 @@ pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
     };
     let both = old.zip(new);
     let is_kept_otherwise = both.is_some_and(|(old, new)| old.keeping() != new.keeping());
-    let may_go_sooner =
-        both.is_some_and(|(old, new)| old.removals_until() < new.removals_until() || old.owners != new.owners);
+    let may_go_sooner = lifts_pace
+        || both.is_some_and(|(old, new)| old.removals_until() < new.removals_until() || old.owners != new.owners);
 
     let mut rights = Rights::default();
     for item in after {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::api::{BindingStatus, FieldId};
+use crate::api::{BindingStatus, FieldId, Revision};
 use crate::class::inputs::BadValue;
 use crate::class::keys::Slip;
 use crate::class::render::Fallbacks;
@@ -56,6 +56,16 @@ pub struct Situation {
     pub(crate) waiting_switch: Option<WaitingSwitch>,
     /// Whether the namespace has the label that enforces a Pod Security level.
     pub(crate) has_pod_security: bool,
+    pub(crate) undone: Option<Undone>,
+}
+
+/// The revision that an undo takes from the namespace, and what it gives there. That does not wait for the pace (class.md C47).
+#[derive(Clone, Debug)]
+pub(crate) struct Undone {
+    pub(crate) revision: Revision,
+    pub(crate) objects: BTreeSet<ObjectIdentity>,
+    /// The labels and annotations of the namespace.
+    pub(crate) keys: BTreeSet<FieldId>,
 }
 
 /// What the renderer says about items, beside their [`Rendering`].
@@ -108,6 +118,7 @@ impl From<Observed> for Situation {
             items: ItemFacts::default(),
             waiting_switch: None,
             has_pod_security: false,
+            undone: None,
         }
     }
 }

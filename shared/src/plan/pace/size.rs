@@ -36,8 +36,9 @@ impl Records {
         let had = self.managed_objects().count();
         let new_fields = self.fields.iter().filter(|field| field.is_pending).count();
         let lost_fields = self.paced_fields().count().saturating_sub(new_fields);
+        let had_fields = self.fields.iter().filter(|field| !field.is_pending && !field.lifecycle.is_undone).count();
         // Objects are also counted alone, so that many labels do not outweigh them.
-        2 * lost > had || 2 * (lost + lost_fields) > had + self.fields.len() - new_fields
+        2 * lost > had || 2 * (lost + lost_fields) > had + had_fields
     }
 
     /// Whether it loses its Pod Security level, or its last guardrail of a kind.
@@ -77,8 +78,10 @@ impl Records {
         self.paced_objects().count() + self.paced_fields().count() > 1
     }
 
+    /// What an undo removes does not count, or it would make another removal in the same pass look small.
     fn managed_objects(&self) -> impl Iterator<Item = &ObjectRecord> {
-        self.objects.iter().filter(|object| object.state.was_created() && !object.lifecycle.is_exception)
+        let created = self.objects.iter().filter(|object| object.state.was_created());
+        created.filter(|object| !object.lifecycle.is_exception && !object.lifecycle.is_undone)
     }
 
     fn paced_objects(&self) -> impl Iterator<Item = &ObjectRecord> {

@@ -14,6 +14,8 @@ pub(crate) struct Lifecycle {
     pub(crate) is_stale: bool,
     /// Whether the namespace names it as an exception. Not stored.
     pub(crate) is_exception: bool,
+    /// Whether it is stale only because of an undo. Not stored.
+    pub(crate) is_undone: bool,
     /// What this pass does with it. Not stored.
     pub(crate) decision: Decision,
 }

@@ -49,6 +49,7 @@ const RULES: &[Rule] = &[
     (is_orphaned, Release.because("onDelete: Orphan applies to it, or a class copies it")),
     (namespace_is_deleted, DeleteNow.because("its namespace is deleted")),
     (guards_remaining_access, Keep.because("guardrails stay until the old grants are gone")),
+    (is_undone, DeleteNow.because("an undo takes back the edit that added it")),
     (class_is_deleted, DeleteInTurn.because("its class is deleted")),
     (namespace_leaves_class, DeleteInTurn.because("the namespace has no class any more")),
     (|_| true, DeleteInTurn.because("the class of the namespace does not have it")),
@@ -169,7 +170,11 @@ fn is_default_account(case: &Case<'_>) -> bool {
 }
 
 fn waits_for_turn(case: &Case<'_>) -> bool {
-    case.obstacles.must_wait
+    case.obstacles.must_wait && !is_undone(case)
+}
+
+fn is_undone(case: &Case<'_>) -> bool {
+    case.record.lifecycle().is_undone
 }
 
 fn replacement_is_missing(case: &Case<'_>) -> bool {

@@ -26,6 +26,7 @@ impl Records {
         }
         if let Intent::Converge(goal) = intent {
             records.add_objects_of(goal, &observed.name);
+            records.note_undone(situation);
         }
         records.decide(situation, intent, obstacles);
         if let Intent::Converge(goal) = intent {
@@ -175,6 +176,20 @@ impl Records {
             {
                 object.state.doubt();
             }
+        }
+    }
+
+    /// Finds what an undo removes. What waits for its turn already belongs to an earlier removal.
+    fn note_undone(&mut self, situation: &Situation) {
+        let Some(undone) = &situation.undone else { return };
+        self.undone = Some(undone.revision);
+        let objects = self.objects.iter_mut().filter(|object| undone.objects.contains(&object.identity));
+        let fields = self
+            .fields
+            .iter_mut()
+            .filter(|field| undone.keys.contains(&field.id) || undone.objects.contains(&field.host));
+        for lifecycle in objects.map(|object| &mut object.lifecycle).chain(fields.map(|field| &mut field.lifecycle)) {
+            lifecycle.is_undone = lifecycle.is_stale && lifecycle.removal.class().is_none();
         }
     }
 

@@ -8,6 +8,7 @@ mod inputs;
 mod named;
 mod one_namespace;
 mod rollouts;
+mod undo;
 
 use nsclass_histories::events::{Event, Timing, history};
 use nsclass_histories::model::{CLASSES, Item, NAMESPACES, Spec};

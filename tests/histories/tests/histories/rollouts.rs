@@ -9,13 +9,16 @@ use nsclass_histories::model::{CLASS, Item, NAMESPACES, OUTSIDE, SUSPEND};
 use nsclass_histories::operator::Operator;
 use nsclass_histories::{is_default_run, play_random};
 use nsclass_needs::size;
-use nsclass_shared::api::{FullClassStatus, Host, Promotion, get_condition};
+use nsclass_shared::api::{FullClassStatus, Host, Promotion, Revision, get_condition};
+use nsclass_shared::names::UNDO_ANNOTATION;
 use nsclass_shared::plan::Requeue;
+use nsclass_shared::rollout::undo::{UndoMark, revision_to_restore};
+use nsclass_shared::wanted::spec_of_revision;
 use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value, json};
 
-use Event::{Edit, Healthy, Label, Pause, Promote, Restart, Scope, Suspend, SuspendClass, Undo, Wait};
+use Event::{Edit, Healthy, Label, Pause, Promote, Restart, Revert, Scope, Suspend, SuspendClass, Undo, Wait};
 
 const CANARIES: [&str; 2] = ["n0", "n1"];
 const OTHERS: [&str; 3] = ["n2", "n3", "n4"];
@@ -28,10 +31,15 @@ const OWNER: &str = "owner";
 /// Only the version [`STRICT`] needs this one.
 const COST_CENTRE: &str = "cost-centre";
 const STRICT: u8 = 3;
+/// This version and the higher ones have a network policy. Its removal is large.
+const GUARDED: u8 = 10;
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Edit(u8),
+    /// An edit back to the version before the last one.
+    Revert,
+    /// `nsclass rollout undo`, without `--to-revision`.
     Undo,
     Label(&'static str, &'static str, bool),
     Healthy(&'static str, bool),
@@ -51,7 +59,7 @@ fn event() -> impl Strategy<Value = Event> {
     let (namespace, seldom) = (|| select(&NAMESPACES[..]), || prop::bool::weighted(0.35));
     prop_oneof![
         5 => (0..=STRICT).prop_map(Edit),
-        2 => Just(Undo),
+        2 => Just(Revert),
         4 => (namespace(), select(&[OWNER, COST_CENTRE][..]), seldom()).prop_map(|(name, key, has)| Label(name, key, has)),
         3 => (select(&CANARIES[..]), any::<bool>()).prop_map(|(name, is_healthy)| Healthy(name, is_healthy)),
         2 => (namespace(), any::<bool>()).prop_map(|(name, is_suspended)| Suspend(name, is_suspended)),
@@ -86,6 +94,12 @@ struct World {
     failing: BTreeSet<&'static str>,
     /// The namespaces besides the canaries that the rollout has spared since it was paused or halted.
     spared: BTreeSet<&'static str>,
+    /// The versions that the class has accepted, the latest at the end.
+    accepted: Vec<u8>,
+    /// Those whose last rollout has not taken its last step.
+    unfinished: BTreeSet<u8>,
+    /// If the last edit was an undo, the namespaces that had a policy from the versions that it took back.
+    undone_in: Vec<&'static str>,
 }
 
 impl World {
@@ -108,20 +122,23 @@ impl World {
             new_failures: BTreeSet::new(),
             failing: BTreeSet::new(),
             spared: BTreeSet::new(),
+            accepted: Vec::new(),
+            unfinished: BTreeSet::new(),
+            undone_in: Vec::new(),
         };
         world.play([Edit(0)]);
         world
     }
 
-    fn write_class(&mut self) {
+    fn spec(&self, version: u8) -> Value {
         let annotations = if self.waits_for_health {
             json!({ "nsclass.io/wait-for": "Ready", "nsclass.io/wait-timeout": format!("{TIMEOUT}s") })
         } else {
             json!({})
         };
-        let keys = [OWNER].into_iter().chain((self.versions[0] == STRICT).then_some(COST_CENTRE));
+        let keys = [OWNER].into_iter().chain((version == STRICT).then_some(COST_CENTRE));
         let data: BTreeMap<_, _> = keys.map(|key| (key, format!("{{{{ .Namespace.Labels.{key} }}}}"))).collect();
-        let spec = json!({
+        let mut spec = json!({
             "rollout": {
                 "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "steps": [1, 2],
                 "pause": format!("{PAUSE}s"), "maxFailing": self.max_failing, "paused": self.is_paused,
@@ -129,12 +146,36 @@ impl World {
             "resources": [
                 {
                     "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "compute", "annotations": annotations },
-                    "spec": { "hard": { "pods": self.versions[0] } },
+                    "spec": { "hard": { "pods": version } },
                 },
                 { "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": data },
             ],
         });
-        self.operator.classes.write("one", spec, self.operator.now);
+        let policy =
+            json!({ "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "deny" } });
+        spec["resources"].as_array_mut().unwrap().extend((version >= GUARDED).then_some(policy));
+        spec
+    }
+
+    fn revision(&self, version: u8) -> Revision {
+        Revision::of_classes([("one", Revision::of_spec(&spec_of_revision(&self.spec(version))))])
+    }
+
+    fn undo(&mut self) {
+        let stored = &self.operator.history["one"];
+        let is_stored = stored.last().is_some_and(|(last, _)| *last == self.revision(self.versions[0]));
+        let Some(target) = revision_to_restore(stored, &self.status(), is_stored) else { return };
+        let place = self.accepted.iter().rposition(|version| self.revision(*version) == target).unwrap();
+        let (version, undone) = (self.accepted[place], &self.accepted[place + 1..]);
+        if version == self.versions[0] {
+            return;
+        }
+        let has_undone_policy = |name: &&str| self.version(name) >= GUARDED && undone.contains(&self.version(name));
+        self.undone_in = NAMESPACES.into_iter().filter(has_undone_policy).collect();
+        let (spec, undone): (_, Vec<_>) =
+            (self.spec(version), undone.iter().map(|version| self.spec(*version)).collect());
+        self.versions = [version, self.versions[0]];
+        self.operator.classes.undo("one", spec, &undone, self.operator.now);
     }
 
     fn patch(&mut self, name: &str, metadata: &Value) {
@@ -149,8 +190,15 @@ impl World {
     fn act(&mut self, event: Event) {
         match event {
             Edit(version) => self.versions = [version, self.versions[0]],
-            Undo => self.versions.reverse(),
-            Pause(is_paused) => self.is_paused = is_paused,
+            Revert => self.versions.reverse(),
+            Undo => self.undo(),
+            Pause(is_paused) => {
+                self.is_paused = is_paused;
+                self.operator.classes.change("one", |class| {
+                    let mark = UndoMark::of(class).map(|mark| (UNDO_ANNOTATION.to_owned(), mark.renewed().to_string()));
+                    class.annotations_mut().extend(mark);
+                });
+            }
             Label(name, key, has) => self.patch(name, &json!({ "labels": { key: has.then_some("a") } })),
             Suspend(name, is_suspended) => {
                 self.patch(name, &json!({ "annotations": { SUSPEND: is_suspended.then_some("true") } }));
@@ -165,8 +213,7 @@ impl World {
             SuspendClass(is_suspended) => {
                 self.is_suspended = is_suspended;
                 self.operator.classes.change("one", |class| {
-                    *class.annotations_mut() =
-                        is_suspended.then(|| (SUSPEND.to_owned(), "true".to_owned())).into_iter().collect();
+                    class.annotations_mut().insert(SUSPEND.to_owned(), is_suspended.to_string());
                 });
             }
             Promote { full } => {
@@ -178,8 +225,11 @@ impl World {
             Restart => self.operator.change_leader(),
             Wait(seconds) => self.operator.now += SignedDuration::from_secs(seconds),
         }
-        if matches!(event, Edit(_) | Undo | Pause(_)) {
-            self.write_class();
+        if matches!(event, Edit(_) | Revert | Pause(_)) {
+            self.operator.classes.write("one", self.spec(self.versions[0]), self.operator.now);
+        }
+        if matches!(event, Edit(_) | Revert) {
+            self.undone_in.clear();
         }
     }
 
@@ -207,7 +257,10 @@ impl World {
                     self.new_failures.clear();
                 }
                 self.edits.insert(self.versions[0]);
+                self.accepted.push(self.versions[0]);
             }
+            let latest = *self.accepted.last().unwrap();
+            _ = if self.step().is_some() { self.unfinished.insert(latest) } else { self.unfinished.remove(&latest) };
             self.note_failures();
             if !self.is_stopped() || revision != self.status().revision {
                 self.spared.clear();
@@ -353,6 +406,25 @@ fn laws(before: &World, event: Event, after: &World) -> [Law; 7] {
     ]
 }
 
+/// The laws of `nsclass rollout undo`.
+fn undo_laws(before: &World, event: Event, after: &World) -> [Law; 2] {
+    let reached: Vec<_> = after.undone_in.iter().filter(|name| !after.is_on_hold(name)).collect();
+    [
+        (
+            "once an undo has finished, no object of the undone edit waits for its turn",
+            after.step().is_none() && after.versions[0] < GUARDED && !reached.is_empty(),
+            reached
+                .iter()
+                .all(|name| !after.operator.servers[**name].objects.contains_key(&Item::Policy.identity(name))),
+        ),
+        (
+            "an undo without --to-revision gives no namespace an unfinished revision",
+            matches!(event, Undo) && before.unfinished.iter().any(|version| *version != before.versions[0]),
+            after.versions == before.versions || !before.unfinished.contains(&after.versions[0]),
+        ),
+    ]
+}
+
 fn the_rollout_ends(world: &mut World) -> Law {
     world.play([Pause(false), SuspendClass(false)]);
     let is_in_progress = world.step().is_some();
@@ -367,27 +439,75 @@ fn the_rollout_ends(world: &mut World) -> Law {
     )
 }
 
+/// Whether the premise of each law has held.
+#[derive(Default)]
+struct Tried(RefCell<BTreeMap<&'static str, bool>>);
+
+impl Tried {
+    fn check(&self, (law, premise, conclusion): Law, world: &World) {
+        *self.0.borrow_mut().entry(law).or_insert(false) |= premise;
+        assert!(!premise || conclusion, "broken law: {law}; the class says: {}", world.message());
+    }
+
+    fn check_premises(self) {
+        let tried = self.0.into_inner();
+        let are_all_tried = tried.values().all(|was_tried| *was_tried);
+        assert!(are_all_tried || !is_default_run(), "no history meets some premises: {tried:#?}");
+    }
+}
+
 #[test]
 fn c72_c78_c125_a_rollout_halts_and_ends_as_promised_in_every_history() {
     let histories = (any::<bool>(), select(&[0, 0, 1][..]), prop::collection::vec(event(), 0..24));
-    let tried = RefCell::new(BTreeMap::new());
-    let check = |(law, premise, conclusion): Law, world: &World| {
-        *tried.borrow_mut().entry(law).or_insert(false) |= premise;
-        assert!(!premise || conclusion, "broken law: {law}; the class says: {}", world.message());
-    };
+    let tried = Tried::default();
     play_random(size(60, 200), &histories, |(waits_for_health, max_failing, events)| {
         let mut world = World::new(waits_for_health, max_failing);
         for event in events {
             let before = world.clone();
             world.play([event]);
             for law in laws(&before, event, &world) {
-                check(law, &world);
+                tried.check(law, &world);
             }
         }
-        check(the_rollout_ends(&mut world), &world);
+        tried.check(the_rollout_ends(&mut world), &world);
     });
-    let are_all_tried = tried.borrow().values().all(|was_tried| *was_tried);
-    assert!(are_all_tried || !is_default_run(), "no history meets some premises: {tried:#?}");
+    tried.check_premises();
+}
+
+#[test]
+fn c47_c74_an_undo_brings_back_a_finished_revision_without_the_pace_in_every_history() {
+    let event = prop_oneof![
+        3 => (GUARDED..GUARDED + 2).prop_map(Edit),
+        2 => Just(Promote { full: true }),
+        3 => Just(Undo),
+        8 => event(),
+    ];
+    let tried = Tried::default();
+    play_random(size(60, 200), &(any::<bool>(), prop::collection::vec(event, 0..24)), |(waits_for_health, events)| {
+        let mut world = World::new(waits_for_health, 0);
+        for event in events {
+            let before = world.clone();
+            world.play([event]);
+            for law in undo_laws(&before, event, &world) {
+                tried.check(law, &world);
+            }
+        }
+    });
+    tried.check_premises();
+}
+
+#[test]
+fn c78_a_halt_at_a_stateful_set_says_that_its_broken_pod_must_be_deleted() {
+    let mut world = World::new(true, 0);
+    let mut spec = world.spec(0);
+    let metadata = json!({ "name": "db", "annotations": spec["resources"][0]["metadata"]["annotations"] });
+    let set = json!({ "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata });
+    spec["resources"].as_array_mut().unwrap().push(set);
+    world.operator.classes.write("one", spec, world.operator.now);
+    assert!(!world.play([Wait(0)]).message().contains("delete"), "its pods can still be starting");
+    let message = world.play([Wait(TIMEOUT)]).message();
+    assert!(message.starts_with("Rollout halted: StatefulSet db"), "{message}");
+    assert!(message.contains("delete that pod after you undo or correct the edit"), "{message}");
 }
 
 #[test]
@@ -396,7 +516,7 @@ fn c72_an_undo_is_not_blamed_for_a_namespace_that_was_not_ready_before() {
         for (cause, expected) in [(Label(name, OWNER, false), 5), (Suspend(name, true), 4)] {
             let mut world = World::new(false, 0);
             assert_eq!(world.play([cause, Edit(1)]).play([Wait(PAUSE); 3]).count(), expected);
-            assert_eq!(world.play([Undo]).play([Wait(PAUSE); 3]).count(), 5, "{}", world.message());
+            assert_eq!(world.play([Revert]).play([Wait(PAUSE); 3]).count(), 5, "{}", world.message());
         }
     }
 }
@@ -443,13 +563,13 @@ fn c125_a_promotion_has_no_effect_on_a_later_edit() {
     let mut world = World::new(false, 0);
     world.play([Edit(1)]).act(Promote { full: true });
     assert_eq!(world.play([Edit(2)]).count(), 2);
-    assert_eq!(world.play([Undo]).count(), 2);
+    assert_eq!(world.play([Revert]).count(), 2);
 }
 
 #[test]
 fn c125_a_halted_undo_offers_a_promotion_and_the_bad_edit_does_not_when_it_comes_again() {
     let mut world = World::new(false, 0);
-    world.play([Edit(1), Promote { full: true }, Undo, Label("n0", OWNER, false)]);
+    world.play([Edit(1), Promote { full: true }, Revert, Label("n0", OWNER, false)]);
     let advice = "This rollout restores an earlier revision. To finish it, run nsclass rollout promote one --revision HASH --full";
     assert_eq!(world.message(), format!("Rollout halted: n0 lacks the label owner. {advice}"));
     world.play([Promote { full: true }, Edit(1), Label("n1", OWNER, false)]);

@@ -1,0 +1,120 @@
+//! The undo of an edit that has added a first guardrail (class.md C47, C74, C75).
+
+use anyhow::{Result, ensure};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::api::ListParams;
+use kube::{Api, ResourceExt};
+use nsclass_shared::names::OBJECT_CLASS_LABEL;
+use nsclass_testkit::webhook::{ServingFiles, Webhook, ask_about_classes};
+use nsclass_testkit::{Identity, Operator, Program, World, eventually, nsclass};
+use serde_json::{Value, json};
+
+use crate::namespaces::classes::stage::says;
+use crate::namespaces::removals::{allow_removals, class, fill, waiting};
+
+const NAMESPACES: usize = 5;
+
+fn with_policy(mut spec: Value) -> Value {
+    spec["resources"].as_array_mut().into_iter().for_each(|items| {
+        items.push(json!({
+            "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "deny" },
+            "spec": { "podSelector": {}, "policyTypes": ["Ingress"] },
+        }));
+    });
+    spec
+}
+
+/// Waits until so many namespaces of the class `std` have the policy.
+async fn have_policy(world: &World, count: usize) -> Result<()> {
+    let of_class = ListParams::default().labels(&format!("{OBJECT_CLASS_LABEL}={}", world.name("std")));
+    eventually(format!("{count} namespaces have the policy"), async || {
+        let found = Api::<NetworkPolicy>::all(world.client()).list(&of_class).await?.items.len();
+        ensure!(found == count, "{found} have it");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn c47_c74_c75_an_undo_lifts_the_pace_once_also_in_an_including_class_that_was_paused() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let world = World::new(cp, "c47-undo");
+    let name = world.name("std");
+    let rollout = async |line: &str| {
+        let arguments: Vec<&str> = ["rollout"].into_iter().chain(line.split(' ')).chain([name.as_str()]).collect();
+        nsclass(cp, &arguments).await
+    };
+    let base = world.class("base", class(&["a"])).await?.name_any();
+    world.class("std", json!({ "includes": [base], "rollout": { "pause": "0s" } })).await?;
+    fill(&world, NAMESPACES).await?;
+    rollout("status").await?;
+    let add_policy = async || {
+        world.class("base", with_policy(class(&["a"]))).await?;
+        have_policy(&world, NAMESPACES).await?;
+        rollout("status").await
+    };
+
+    add_policy().await?;
+    rollout("pause").await?;
+    says(&rollout("undo").await?, &["removes these guardrails: NetworkPolicy deny", "is paused"])?;
+    rollout("resume").await?;
+    have_policy(&world, 0).await?;
+    ensure!(!rollout("status").await?.contains("allow-removals"));
+
+    add_policy().await?;
+    world.class("base", class(&["a"])).await?;
+    waiting(&world, NAMESPACES - 3).await?;
+    says(&rollout("status").await?, &["2 namespaces wait", "is due at", &format!("nsclass allow-removals {name}")])?;
+    allow_removals(cp, &world, "std").await?;
+    have_policy(&world, 0).await
+}
+
+#[tokio::test]
+async fn c47_a_user_who_may_not_hurry_removals_gets_a_paced_undo_and_is_told() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let (world, files) = (World::new(cp, "c47-undo-rights"), ServingFiles::new()?);
+    let webhook = Webhook::start(cp, &files, "").await?;
+    ask_about_classes(cp, "c47-undo-rights-", webhook.address(), files.ca()).await?;
+    let (name, user, rbac) = (world.name("std"), world.name("author"), "rbac.authorization.k8s.io");
+    let rules = json!([
+        { "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses"], "verbs": ["get", "update"] },
+        { "apiGroups": ["apps"], "resources": ["controllerrevisions"], "verbs": ["list"] },
+        { "apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["delete"] },
+    ]);
+    let (version, metadata) = (format!("{rbac}/v1"), json!({ "name": user }));
+    let role = json!({ "apiVersion": version, "kind": "ClusterRole", "metadata": metadata, "rules": rules });
+    let binding = json!({
+        "apiVersion": version, "kind": "ClusterRoleBinding", "metadata": metadata,
+        "roleRef": { "apiGroup": rbac, "kind": "ClusterRole", "name": user }, "subjects": [{ "kind": "User", "name": user }],
+    });
+    cp.apply_yaml(&format!("{role}\n---\n{binding}")).await?;
+    let author = Identity::user(&user, &[]);
+    let undo =
+        Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", cp.kubeconfig(&user, &author)?);
+
+    let mut spec = class(&["a"]);
+    spec["rollout"] = json!({ "pause": "0s" });
+    world.class("std", spec.clone()).await?;
+    fill(&world, NAMESPACES).await?;
+    nsclass(cp, &["rollout", "status", &name]).await?;
+    let add_policy = async || {
+        world.class("std", with_policy(spec.clone())).await?;
+        have_policy(&world, NAMESPACES).await?;
+        nsclass(cp, &["rollout", "status", &name]).await
+    };
+
+    // An admin has the rights, and resuming the rollout keeps the undo in effect.
+    add_policy().await?;
+    nsclass(cp, &["rollout", "pause", &name]).await?;
+    nsclass(cp, &["rollout", "undo", &name]).await?;
+    nsclass(cp, &["rollout", "resume", &name]).await?;
+    have_policy(&world, 0).await?;
+
+    add_policy().await?;
+    says(
+        &undo.exits_with(0).await?,
+        &["restored", "does not lift the pace", "cannot delete configmaps", "allow-removals"],
+    )?;
+    waiting(&world, NAMESPACES - 3).await?;
+    allow_removals(cp, &world, "std").await
+}
