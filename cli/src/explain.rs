@@ -37,6 +37,7 @@ Examples:
   nsclass explain -n payments netpol/allow-dns        # the same
 
 The command only reads, with your own permissions, and says which permission would show more.
+It also lists the role bindings of the namespace, and marks those that the class does not manage.
 To tell the state, it needs get on the namespace, on its binding, and on its classes.
 An object is marked ok if it follows its class now, !! if it fails, -- if it is kept or differs from
 its class, and ?? if that is unknown.

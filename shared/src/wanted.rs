@@ -27,6 +27,7 @@ use kube::ResourceExt;
 use crate::api::NamespaceClassBinding;
 use crate::class::CompiledClass;
 use crate::class::inputs::BadValue;
+use crate::class::keys::withdrawn_keys;
 use crate::class::rank::Rank;
 use crate::class::template::Variable;
 use crate::config::Settings;
@@ -195,8 +196,8 @@ impl<'a> Wanted<'a> {
             search: None,
             refused: BTreeMap::new(),
         });
-        let is_claimed = subject.namespace.is_some_and(|it| it.labels().contains_key(HOME_LABEL));
-        situation.guardrails_first = is_claimed || settings.config.controller.guardrails_first;
+        situation.home = subject.namespace.and_then(|it| it.labels().get(HOME_LABEL).cloned());
+        situation.guardrails_first = situation.home.is_some() || settings.config.controller.guardrails_first;
         if let Some(namespace) = subject.namespace {
             // What was looked up is newer. Keys that changed together with an exception must not reach its object.
             let is_looked_up = lookups.annotations.contains_key(EXCEPT_ANNOTATION);
@@ -213,11 +214,16 @@ impl<'a> Wanted<'a> {
             if let Some(class) = applied.or(own.map(|(own, _)| &*own.class)) {
                 situation.bad_values = if bad_values.is_empty() { class.bad_values(&today) } else { bad_values };
                 situation.note_failed_items(class, &today);
+                let withdrawn = subject.namespace.into_iter().flat_map(|it| withdrawn_keys(it.annotations())).collect();
+                records::note_withdrawn_keys(&mut situation, class, settings, &withdrawn, &today);
                 records::note_elsewhere(&mut situation, class, settings, target, &today.in_class(class.name()));
             }
         }
         if let Some((own, target)) = own {
-            let (access, of_own) = own.access(target, lookups, settings, latest.as_deref()).unzip();
+            situation.is_leaving_class = self.left.is_some() && self.requested.is_some();
+            let access =
+                if situation.is_leaving_class { OwnRevision::access_without_additions } else { OwnRevision::access };
+            let (access, of_own) = access(own, target, lookups, settings, latest.as_deref()).unzip();
             (situation.own_access, items) = (access.map(Arc::new), of_own.unwrap_or_default());
         }
         (situation.items, situation.waiting_switch) = (items, waiting_switch);

@@ -1,4 +1,4 @@
-//! Who has access to a namespace, and what its quotas allow. Both come from the live objects of its class.
+//! Who has access to a namespace, and what its quotas allow. Both come from live objects.
 
 use nsclass_shared::identity::{GroupKind, ObjectIdentity};
 use nsclass_shared::plan::is_role_binding;
@@ -22,8 +22,17 @@ pub(crate) struct Table<T> {
 #[derive(Serialize)]
 pub(crate) struct Entry<T> {
     pub(crate) object: String,
+    /// Whether the class manages the object.
+    managed: bool,
     #[serde(flatten)]
     pub(crate) row: T,
+}
+
+impl<T> Entry<T> {
+    /// The object, for people.
+    pub(crate) fn source(&self) -> String {
+        format!("{}{}", self.object, if self.managed { "" } else { ", not managed by the class" })
+    }
 }
 
 /// The limit of one resource.
@@ -62,11 +71,11 @@ impl Row for Quota {
     }
 }
 
-pub(super) fn access(objects: &[Found], explained: &[Explained], unlisted: &[GroupKind]) -> Table<Grant> {
+pub(super) fn access(objects: [&[Found]; 2], explained: &[Explained], unlisted: &[GroupKind]) -> Table<Grant> {
     Table::of(objects, explained, unlisted, is_role_binding, Grant::all_in)
 }
 
-pub(super) fn quotas(objects: &[Found], explained: &[Explained], unlisted: &[GroupKind]) -> Table<Quota> {
+pub(super) fn quotas(objects: [&[Found]; 2], explained: &[Explained], unlisted: &[GroupKind]) -> Table<Quota> {
     let limits = |quota: &Value| {
         let limit = |(resource, hard): (&String, &Value)| Quota {
             resource: resource.clone(),
@@ -80,17 +89,18 @@ pub(super) fn quotas(objects: &[Found], explained: &[Explained], unlisted: &[Gro
 
 impl<T: Row> Table<T> {
     fn of(
-        objects: &[Found],
+        [of_class, others]: [&[Found]; 2],
         explained: &[Explained],
         unlisted: &[GroupKind],
         is_wanted: fn(&ObjectIdentity) -> bool,
         rows: fn(&Value) -> Vec<T>,
     ) -> Self {
+        let objects = || of_class.iter().map(|it| (it, it.has_marks())).chain(others.iter().map(|it| (it, false)));
         let kinds = unlisted.iter().filter(|kind| is_wanted(&ObjectIdentity::new(kind, None, "")));
         let may_exist = |object: &ObjectIdentity| {
-            objects
-                .iter()
-                .any(|found| found.object.identity == *object && (found.content().is_some() || found.is_unreadable()))
+            objects().any(|(found, _)| {
+                found.object.identity == *object && (found.content().is_some() || found.is_unreadable())
+            })
         };
         let absent =
             explained.iter().filter(|it| is_wanted(&it.identity) && !it.is_leaving && !may_exist(&it.identity));
@@ -99,11 +109,15 @@ impl<T: Row> Table<T> {
             unknown: kinds.map(|kind| format!("{}s", kind.kind)).collect(),
             absent: absent.map(|object| object.identity.readable()).collect(),
         };
-        for found in objects.iter().filter(|found| is_wanted(&found.object.identity)) {
+        for (found, managed) in objects().filter(|(found, _)| is_wanted(&found.object.identity)) {
             let object = found.object.identity.readable();
             match found.content() {
                 Some(content) => {
-                    table.entries.extend(rows(content).into_iter().map(|row| Entry { object: object.clone(), row }));
+                    table.entries.extend(rows(content).into_iter().map(|row| Entry {
+                        object: object.clone(),
+                        managed,
+                        row,
+                    }));
                 }
                 None if found.is_unreadable() => table.unknown.push(object),
                 None => {}

@@ -167,7 +167,7 @@ impl Seen {
             binding,
             home,
             objects: found,
-            excepted,
+            unmanaged,
             unlisted,
             events,
             is_earlier,
@@ -231,7 +231,6 @@ impl Seen {
         objects.extend(evidence.absent(&found, &planned, |object| from(object, None)));
         notes.append(&mut reader.notes);
         lacking_rights.extend(reader.lacking_rights.take().unwrap_or_default());
-        let in_effect: Vec<_> = found.into_iter().chain(excepted).collect();
         Explanation {
             name,
             class: namespace.as_ref().map(choice),
@@ -241,8 +240,8 @@ impl Seen {
             halt,
             removal: binding.as_ref().and_then(|it| Some(it.leaves_at()?).max(status?.waits_until())),
             inputs: inputs.unwrap_or_default(),
-            access: entitlements::access(&in_effect, &objects, &unlisted),
-            quotas: entitlements::quotas(&in_effect, &objects, &unlisted),
+            access: entitlements::access([&found, &unmanaged], &objects, &unlisted),
+            quotas: entitlements::quotas([&found, &unmanaged], &objects, &unlisted),
             objects,
             skipped,
             exceptions,

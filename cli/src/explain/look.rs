@@ -28,7 +28,8 @@ pub(super) struct Seen {
     pub(super) binding: Option<Arc<NamespaceClassBinding>>,
     pub(super) home: Option<Home>,
     pub(super) objects: Vec<Found>,
-    pub(super) excepted: Vec<Found>,
+    /// The exceptions, and the other role bindings of the namespace.
+    pub(super) unmanaged: Vec<Found>,
     /// The kinds in which the user cannot look for objects.
     pub(super) unlisted: Vec<GroupKind>,
     pub(super) events: Vec<Event>,
@@ -76,11 +77,15 @@ pub(super) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
         Some(None) => (Vec::new(), Vec::new()),
         None => objects::labelled(reader, name).await?,
     };
-    let mut excepted = match &namespace {
+    let excepted = match &namespace {
         Some(namespace) => objects::excepted(reader, namespace).await?,
         None => Vec::new(),
     };
-    excepted.retain(|found| objects.iter().all(|other| other.object.identity != found.object.identity));
+    let listed =
+        allowed(objects::role_bindings(reader, name).await, &mut missing, &format!("list rolebindings in {name}"))?;
+    let mut known: BTreeSet<_> = objects.iter().map(|found| found.object.identity.clone()).collect();
+    let mut unmanaged: Vec<Found> = listed.into_iter().flatten().chain(excepted).collect();
+    unmanaged.retain(|found| known.insert(found.object.identity.clone()));
     let home = match super::claims::read(&reader.client, namespace.as_ref()).await {
         Ok(home) => home,
         Err(error) => allowed(Err(error.downcast()?), &mut missing, "list namespaces and namespaceclaims")?,
@@ -109,7 +114,7 @@ pub(super) async fn look(reader: &Reader, name: &str) -> Result<(Seen, BTreeMap<
             binding,
             home,
             objects,
-            excepted,
+            unmanaged,
             unlisted,
             events,
             is_earlier,

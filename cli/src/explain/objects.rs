@@ -5,6 +5,7 @@ use std::fmt;
 
 use anyhow::Result;
 use futures::{StreamExt, stream};
+use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::discovery::{Discovery, Scope, verbs};
 use kube::{Api, ResourceExt};
@@ -24,6 +25,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::with_managers;
 use crate::output::{Output, Style};
+use crate::pages;
 use crate::preview::classes::Classes;
 use crate::preview::live::live;
 use crate::preview::reader::Reader;
@@ -93,6 +95,21 @@ pub(super) async fn excepted(reader: &Reader, namespace: &WatchedNamespace) -> R
         }
     }
     Ok(found)
+}
+
+/// Lists all role bindings of a namespace, also those that no class knows.
+pub(super) async fn role_bindings(reader: &Reader, namespace: &str) -> kube::Result<Vec<Found>> {
+    let (kind, resource) = (
+        GroupKind { group: RBAC_GROUP.to_owned(), kind: "RoleBinding".to_owned() },
+        ApiResource::erase::<RoleBinding>(&()),
+    );
+    let api = Api::<DynamicObject>::namespaced_with(reader.client.clone(), namespace, &resource);
+    let found = |live: &DynamicObject| {
+        let identity = ObjectIdentity::new(&kind, Some(namespace), &live.name_any());
+        let object = ObjectRef { identity, version: resource.version.clone() };
+        Found { object, resource: Some(resource.clone()), entry: None, live: Ok(with_content(live)) }
+    };
+    Ok(pages::served(async |page| api.list(&page).await).await?.iter().map(found).collect())
 }
 
 async fn read(reader: &Reader, object: ObjectRef, entry: Option<InventoryEntry>) -> Result<Found> {
@@ -177,6 +194,11 @@ impl Found {
     /// The whole live object. It can be a Secret.
     pub(super) fn content(&self) -> Option<&Value> {
         self.live.as_ref().ok().map(|live| &live.whole)
+    }
+
+    /// Whether the live object has the marks of a class. One of others with the name of an item does not.
+    pub(super) fn has_marks(&self) -> bool {
+        self.live.as_ref().is_ok_and(|live| live.labels.contains_key(OBJECT_NAMESPACE_LABEL))
     }
 
     pub(super) fn is_unreadable(&self) -> bool {

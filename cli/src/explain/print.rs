@@ -7,7 +7,7 @@ use nsclass_shared::class::inputs::InputValue;
 use nsclass_shared::class::skipped::Skipped;
 use nsclass_shared::plan::failure_message;
 
-use super::entitlements::{Entry, Row, Table};
+use super::entitlements::{Row, Table};
 use super::explanation::Explanation;
 use super::verdicts::{Explained, Verdict};
 use crate::escape::one_line;
@@ -51,8 +51,10 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
             out.line(format!("       {}", one_line(description.trim())))?;
         }
     }
-    if explanation.has_class() {
+    if explanation.has_class() || !explanation.access.entries.is_empty() {
         table(&explanation.access, out)?;
+    }
+    if explanation.has_class() {
         table(&explanation.quotas, out)?;
     }
     objects(explanation, message.unwrap_or_default(), out)?;
@@ -86,8 +88,8 @@ pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
 
 fn table<T: Row>(table: &Table<T>, out: &mut Output) -> Result<()> {
     out.line(format!("\n{}", out.paint(Style::Strong, T::TITLE)))?;
-    for Entry { object, row } in &table.entries {
-        let (name, value) = row.cells();
+    for entry in &table.entries {
+        let ((name, value), object) = (entry.row.cells(), entry.source());
         out.line(format!("  {}", one_line(&format!("{name}: {value} ({object})"))))?;
     }
     if let Some(remark) = table.remark() {

@@ -41,6 +41,36 @@ pub(crate) struct Access {
     pub(crate) namespaces: Vec<String>,
 }
 
+/// A role that a subject keeps through a role binding which its class no longer manages.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub(crate) struct Orphan {
+    pub(crate) object: String,
+    #[serde(flatten)]
+    pub(crate) grant: Grant,
+}
+
+/// That, in some namespaces.
+#[derive(Debug, Serialize)]
+pub(crate) struct LeftBehind {
+    #[serde(flatten)]
+    pub(crate) orphan: Orphan,
+    pub(crate) namespaces: Vec<String>,
+}
+
+/// What the role bindings give that these changes release. `rendered` gives the objects of the class before them.
+pub(super) fn orphans(
+    changes: &[(&ObjectIdentity, &Change)],
+    rendered: impl FnOnce() -> BTreeMap<ObjectIdentity, Arc<Value>>,
+) -> Vec<Orphan> {
+    let (rendered, mut orphans) = (LazyCell::new(rendered), Vec::new());
+    for (object, _) in changes.iter().filter(|(object, change)| is_role_binding(object) && **change == Change::Released)
+    {
+        let grants = rendered.get(object).map(|manifest| Grant::all_in(manifest)).unwrap_or_default();
+        orphans.extend(grants.into_iter().map(|grant| Orphan { object: object.readable(), grant }));
+    }
+    orphans
+}
+
 /// The result of these changes. `rendered` gives the objects of the class before them. A subject loses no role that it
 /// still has from another binding of the class.
 pub(super) fn changes(

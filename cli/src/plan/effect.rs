@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use similar::TextDiff;
 
-use super::access::{self, Shift};
+use super::access::{self, Orphan, Shift};
 use super::lists;
 use super::workloads::Restrictions;
 use crate::preview::classes::{Classes, General, class_of, with_variables};
@@ -114,6 +114,8 @@ pub(crate) struct Compared {
     pub(crate) pending: Option<String>,
     /// The roles that subjects gain and lose. They are not part of the effect, which many namespaces share.
     pub(crate) access: Vec<Shift>,
+    /// The roles that stay in effect without a class.
+    pub(crate) orphans: Vec<Orphan>,
     /// The role bindings from which an edit of the class takes the last subject.
     pub(crate) emptied: Vec<String>,
     /// The repeated lists of other objects that it empties.
@@ -177,8 +179,9 @@ impl Comparison<'_> {
         let (now, existing) = (self.now, self.existing);
         let as_it_was = || now.rendered(&old, before, stored);
         let applied = || stored.into_iter().flat_map(|binding| now.applied(before, binding));
+        let in_effect = || as_it_was().into_iter().chain(applied()).collect();
+        let orphans = access::orphans(&differing, in_effect);
         let shifts = |simulation: &Simulation<'_>| {
-            let in_effect = || as_it_was().into_iter().chain(applied()).collect();
             access::changes(&caused(simulation, &anyway), in_effect, stored, existing, &simulation.failures)
         };
         let access = access::with_way(shifts(&then), first.iter().flat_map(|(.., first)| shifts(first)).collect());
@@ -226,7 +229,7 @@ impl Comparison<'_> {
             delay: then.delay.map(|delay| format!("{:#}", delay.round(jiff::Unit::Second).unwrap_or(delay))),
             earlier_revision,
         };
-        Compared { effect: Some(effect), pending, access, emptied, emptied_lists, items }
+        Compared { effect: Some(effect), pending, access, orphans, emptied, emptied_lists, items }
     }
 
     /// The earlier revision that a namespace has until the rollout of the change reaches it, and what that does.

@@ -57,7 +57,7 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
         let summary = (findings.len() > MAX_GROUPS).then(|| workloads::summary(&report.workloads));
         lines.push(section("Workloads", summary.iter().chain(&findings).map(|line| text(line)).collect()));
     }
-    if !report.access.is_empty() {
+    if !report.access.is_empty() || !report.left_behind.is_empty() {
         lines.push(section("Access", summary::access(report, text)));
     }
     for groups in report.groups.chunk_by(|a, b| a.effect.class == b.effect.class) {

@@ -6,7 +6,7 @@ use nsclass_shared::plan::pace::{AT_ONCE, WINDOW, rate};
 use nsclass_shared::text::first_few;
 use serde::Serialize;
 
-use super::access::{Access, Direction, Shift};
+use super::access::{Access, Direction, LeftBehind, Orphan, Shift};
 use super::effect::{Action, Compared, Effect};
 use super::timing::WrongOrder;
 use super::workloads::{Finding, Restrictions};
@@ -22,6 +22,9 @@ pub(crate) struct Report {
     /// Who gains and who loses which role.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) access: Vec<Access>,
+    /// Who keeps which role through a role binding that is no longer managed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) left_behind: Vec<LeftBehind>,
     /// The workloads that the change would stop, the worst first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) workloads: Vec<Finding>,
@@ -113,6 +116,7 @@ pub(crate) struct Groups {
     pub(crate) items: BTreeMap<(String, String), Vec<String>>,
     pub(crate) restrictions: Restrictions,
     access: BTreeMap<Shift, Vec<String>>,
+    orphans: BTreeMap<Orphan, Vec<String>>,
     pub(crate) other_instance: BTreeMap<String, Vec<String>>,
     pub(crate) other_class: BTreeMap<String, Vec<String>>,
     pub(crate) suspended: Vec<String>,
@@ -123,7 +127,7 @@ impl Groups {
     pub(crate) fn add(
         &mut self,
         namespace: &str,
-        Compared { effect, pending, access, emptied, emptied_lists, items }: Compared,
+        Compared { effect, pending, access, orphans, emptied, emptied_lists, items }: Compared,
     ) {
         for object in emptied {
             self.emptied.entry(object).or_default().push(namespace.to_owned());
@@ -133,6 +137,9 @@ impl Groups {
         }
         for change in access {
             self.access.entry(change).or_default().push(namespace.to_owned());
+        }
+        for orphan in orphans {
+            self.orphans.entry(orphan).or_default().push(namespace.to_owned());
         }
         if let Some(effect) = effect {
             for item in items {
@@ -158,6 +165,7 @@ impl Groups {
         append(&mut self.items, others.items);
         self.restrictions.merge(others.restrictions);
         append(&mut self.access, others.access);
+        append(&mut self.orphans, others.orphans);
         append(&mut self.other_class, others.other_class);
         append(&mut self.other_instance, others.other_instance);
     }
@@ -169,6 +177,11 @@ impl Groups {
         let mut report = Report {
             groups: groups.collect(),
             access: access.collect(),
+            left_behind: self
+                .orphans
+                .into_iter()
+                .map(|(orphan, namespaces)| LeftBehind { orphan, namespaces })
+                .collect(),
             restrictions: self.restrictions,
             emptied: self.emptied,
             emptied_lists: self.emptied_lists,

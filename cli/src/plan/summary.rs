@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::text::{counted, first_few};
 
-use super::access::{Access, Direction, Shift};
+use super::access::{Access, Direction, LeftBehind, Orphan, Shift};
 use super::effect::{Action, Change};
 use super::report::{Group, Report};
 use super::timing::{NAMESPACES, WrongOrder};
@@ -53,7 +53,11 @@ pub(super) fn access(report: &Report, text: fn(&str) -> String) -> Vec<String> {
         let until = if *until_rollout { ", until the rollout arrives" } else { "" };
         format!("{} {verb} {} in {}{until}", text(&grant.subject), text(&grant.role), places(namespaces))
     };
-    all.into_iter().map(line).collect()
+    let left_behind = report.left_behind.iter().map(|LeftBehind { orphan: Orphan { object, grant }, namespaces }| {
+        let [subject, role, object] = [&grant.subject, &grant.role, object].map(|words| text(words));
+        format!("{subject} keeps {role} in {}, through {object}, which is no longer managed", places(namespaces))
+    });
+    all.into_iter().map(line).chain(left_behind).collect()
 }
 
 /// The deletions that no group shows.

@@ -66,6 +66,8 @@ pub(crate) struct Simulation<'a> {
     /// What happened so far.
     pub(crate) changes: BTreeMap<ObjectIdentity, Change>,
     pub(crate) failures: Vec<Failure>,
+    /// What the first grants wait for because of these.
+    awaited: Option<String>,
     /// The class whose pace of removals applies.
     pub(crate) paced: Option<String>,
     /// How long the operator waits before it removes the objects.
@@ -90,6 +92,7 @@ impl<'a> Simulation<'a> {
             decisions: BTreeMap::new(),
             changes: BTreeMap::new(),
             failures: Vec::new(),
+            awaited: None,
             paced: None,
             delay: None,
         }
@@ -110,6 +113,7 @@ impl<'a> Simulation<'a> {
             let report = pass.report();
             (self.binding, self.failures) = (pass.binding().cloned(), report.failures);
             self.waiting = pass.intent().rendering().map(|rendering| rendering.waiting.clone()).unwrap_or_default();
+            self.awaited = pass.wait_for_first_grants().map(str::to_owned);
             self.decisions.extend(pass.decisions().clone());
             let observed = &mut self.situation.observed;
             match report.requeue {
@@ -249,7 +253,8 @@ impl<'a> Simulation<'a> {
 
     /// What cannot be applied, in sentences.
     pub(crate) fn problems(&self) -> Vec<String> {
-        self.failures.iter().map(|failure| format!("{} ({})", failure.phrase(), failure.reason)).collect()
+        let failures = self.failures.iter().map(|failure| format!("{} ({})", failure.phrase(), failure.reason));
+        failures.chain(self.awaited.clone()).collect()
     }
 }
 

@@ -133,6 +133,9 @@ async fn observe_and_run(
     if let (None, Some(message)) = (before, after) {
         context.events.warn_of_namespace(name, conditions::ACCESS_REMAINS, message);
     }
+    if let Some(note) = pass.grants_left_behind() {
+        context.events.warn_of_namespace(name, "GrantsLeftBehind", &note);
+    }
     if let Some((reason, note)) = situation.notice_for_tenants(&pass) {
         context.events.tell_tenants(name, reason, note);
     }
@@ -157,7 +160,12 @@ fn conclude(context: &Context, name: &str, worker: &Worker, Ran { pass, reason_b
         // A binding that cannot be written never gets the reason.
         let repeated = report.failures.first().filter(|_| !is_news).map(|failure| failure.reason.as_str());
         let (reason_before, depth) = (repeated.or(reason_before.as_deref()), context.namespace_queue.depth());
-        context.events.record_reconcile(name, class, pass.intent(), &report, reason_before, depth);
+        let mut announced = report.clone();
+        if let Some((failure, wait)) = announced.failures.first_mut().zip(pass.wait_for_first_grants()) {
+            // A long event is cut at its end, so the failure gives way.
+            failure.message = format!("{:.600}; {wait}", failure.message);
+        }
+        context.events.record_reconcile(name, class, pass.intent(), &announced, reason_before, depth);
     }
     log_changes(context, name, pass, &report);
     if is_news {

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{ClaimReason, Decision, Home, Rules, Unlicensed, Write, home_of, life};
 use crate::api::{Assessment, NamespaceClaim};
+use crate::class::keys::WITHDRAWN;
 use crate::class::list;
 use crate::names::{
     CLAIMS_PREFIX, CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, INHERITED_ANNOTATION, NAMESPACE_NAME_LABEL,
@@ -43,29 +44,62 @@ pub(super) fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace,
     if is_home(home) {
         copy_keys(namespace, home, rules);
     } else if home.creation_timestamp().zip(namespace.creation_timestamp()).is_some_and(|(home, own)| home <= own) {
-        copy_keys(namespace, &without_additions(home, namespace, rules), rules);
+        let settings = settings(namespace, rules);
+        copy_keys(namespace, &without_additions(home, namespace, &settings, rules), rules);
+        note_withdrawn_keys(namespace, home, &settings);
+    }
+}
+
+/// The keys of the inputs that name no subject. Without such a value, the namespace could lose a guardrail or get another grant.
+fn settings(namespace: &WatchedNamespace, rules: Rules<'_>) -> BTreeSet<String> {
+    let specs = class_of(namespace).map(|class| rules.catalog.specs(class)).unwrap_or_default();
+    let class = class_of(namespace).and_then(|class| rules.catalog.get(class));
+    let class = class.and_then(|class| rules.catalog.composed(&class, &rules.settings.guarded).compiled.ok());
+    let conditions = class.iter().flat_map(|class| class.items()).flat_map(|item| item.when().keys());
+    let inputs = specs.values().filter_map(|spec| spec["inputs"].as_object()).flatten();
+    let typed =
+        inputs.filter(|(_, input)| input["type"].as_str().is_some_and(|kind| !["string", "list"].contains(&kind)));
+    let names = conditions.filter_map(|key| key.strip_prefix(".Inputs.")).chain(typed.map(|(name, _)| name.as_str()));
+    names.map(|name| format!("{GUARDED_PREFIX}{name}")).collect()
+}
+
+/// Records the keys in which the namespace does not follow its former home, so that its binding can report what they still give.
+fn note_withdrawn_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, settings: &BTreeSet<String>) {
+    let value = |of: &WatchedNamespace, key: &str| of.annotations().get(key).or(of.labels().get(key)).cloned();
+    let recorded = namespace.annotations().get(INHERITED_ANNOTATION).cloned().unwrap_or_default();
+    let inherited: BTreeSet<&str> = recorded.split(',').filter(|key| !key.is_empty() && !key.contains(':')).collect();
+    let is_withdrawn = |key: &&str| match (value(namespace, key), value(home, key)) {
+        (own, theirs) if own == theirs => false,
+        (Some(own), Some(theirs)) if !settings.contains(*key) && !own.is_empty() => {
+            let lists = list::split_input(&own).zip(list::split_input(&theirs));
+            lists.is_none_or(|(own, theirs)| own.iter().any(|element| !theirs.contains(element)))
+        }
+        _ => true,
+    };
+    let unset = settings.iter().map(String::as_str).filter(|key| value(namespace, key).is_none());
+    let withdrawn = inherited.iter().copied().chain(unset).filter(is_withdrawn).map(|key| format!("{WITHDRAWN}{key}"));
+    let entries: Vec<String> =
+        Some(recorded.clone()).filter(|keys| !keys.is_empty()).into_iter().chain(withdrawn).collect();
+    if !entries.is_empty() {
+        namespace.annotations_mut().insert(INHERITED_ANNOTATION.to_owned(), entries.join(","));
     }
 }
 
 /// The home with only those keys, and elements of lists, that the namespace has inherited.
-fn without_additions(home: &WatchedNamespace, namespace: &WatchedNamespace, rules: Rules<'_>) -> WatchedNamespace {
+fn without_additions(
+    home: &WatchedNamespace,
+    namespace: &WatchedNamespace,
+    settings: &BTreeSet<String>,
+    rules: Rules<'_>,
+) -> WatchedNamespace {
     let specs = class_of(namespace).map(|class| rules.catalog.specs(class)).unwrap_or_default();
     let has_default = |name: &str| specs.values().any(|spec| !spec["inputs"][name]["default"].is_null());
-    let class = class_of(namespace).and_then(|class| rules.catalog.get(class));
-    let class = class.and_then(|class| rules.catalog.composed(&class, &rules.settings.guarded).compiled.ok());
-    // Such an input names no subject. Without its value, the namespace could lose a guardrail or get another grant.
-    let is_setting = |name: &str| {
-        let mut conditions = class.iter().flat_map(|class| class.items()).flat_map(|item| item.when().keys());
-        let mut types = specs.values().filter_map(|spec| spec["inputs"][name]["type"].as_str());
-        conditions.any(|key| key.strip_prefix(".Inputs.") == Some(name))
-            || types.any(|kind| !["string", "list"].contains(&kind))
-    };
     let inherited = namespace.annotations().get(INHERITED_ANNOTATION).map_or("", String::as_str);
     let [labels, annotations] = [ResourceExt::labels, ResourceExt::annotations].map(|of| {
         let (theirs, own): (&BTreeMap<String, String>, _) = (of(home), of(namespace));
         let kept = |key: &str| {
             let own = own.get(key)?;
-            if key.strip_prefix(GUARDED_PREFIX).is_some_and(is_setting) {
+            if settings.contains(key) {
                 return Some((key.to_owned(), own.clone()));
             }
             // Without its key, an input would get its default, which can give more.

@@ -31,7 +31,7 @@ pub(super) fn of_served(
         (home.members.get(&name), |at: Timestamp| Timestamp::from_second(at.as_second()).ok().map(Time));
     let expires_at = member.and_then(|namespace| whole(Life::of(namespace)?.expires?));
     if let Some(namespace) = member.filter(|it| it.metadata.deletion_timestamp.is_none()) {
-        let ready = within_limits(readiness(home, claim, namespace, usage, rules), usage);
+        let ready = within_limits(readiness(home, claim, namespace, usage, rules), usage, &home.name);
         decision.is_waiting |= home.unenforced.contains_key(&name);
         // A renewal that could not be written is recorded here. One that is held starts when the hold ends.
         let expires_at = match member::held(home, namespace, rules) {
@@ -105,9 +105,9 @@ pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -
 }
 
 /// A namespace stays in use if its home is over a limit, but its claim says so.
-fn within_limits(ready: Assessment, usage: &Usage) -> Assessment {
+fn within_limits(ready: Assessment, usage: &Usage, home: &str) -> Assessment {
     let (budget, others) = (usage.over_budget(), [usage.over_count(), usage.unknown()].concat());
-    let remedy = "delete a claim of this home, or ask an admin";
+    let remedy = super::usage::make_room(home);
     match (budget.first(), others.first()) {
         _ if ready.status != Some(true) => ready,
         (Some(what), _) => {

@@ -124,7 +124,7 @@ impl Usage {
         let over = |what: String| {
             let stuck =
                 home.finalizers.keys().next().map(|name| format!("; {name} is being deleted{}", stuck(home, name)));
-            let remedy = "delete another claim of this home, or ask an admin for more";
+            let remedy = make_room(&home.name);
             ClaimReason::OverBudget.because(format!("{what}{}; {remedy}", stuck.unwrap_or_default()))
         };
         let class = class_of(namespace).unwrap_or_default();
@@ -197,4 +197,11 @@ impl Usage {
         });
         json!({ "classes": classes.collect::<Value>(), "budget": self.budget.is_ok().then(|| budget.collect::<Value>()) })
     }
+}
+
+/// The remedy of `OverBudget`. Deleting only a claim frees nothing, because its namespace stays. The user chooses which one goes.
+pub(super) fn make_room(home: &str) -> String {
+    format!(
+        "ask an admin for more, or delete a namespace that you no longer need with: nsclass claim delete NAME -n {home}"
+    )
 }

@@ -285,5 +285,14 @@ fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
     is_likely.then_some(typos)
 }
 
+/// How an entry of `nsclass.io/inherited-keys` begins if its key no longer has the value of the former home (class.md C112).
+pub(crate) const WITHDRAWN: &str = "withdrawn:";
+
+/// These keys of a claimed namespace.
+pub(crate) fn withdrawn_keys(annotations: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {
+    let entries = annotations.get(INHERITED_ANNOTATION).into_iter().flat_map(|keys| keys.split(','));
+    entries.filter_map(|entry| entry.strip_prefix(WITHDRAWN))
+}
+
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,6 @@
 //! Items that give one object for each element of a list (class.md C69).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -115,6 +115,31 @@ impl List {
         let mut seen = BTreeSet::from([String::new()]);
         all.retain(|element| seen.insert(element.clone()));
         Ok(all)
+    }
+
+    /// Takes the elements that the list lacks `today` out of its `recorded` keys in `values`, and adds none.
+    pub(super) fn narrow(
+        &self,
+        today: &Variables<'_>,
+        recorded: &Variables<'_>,
+        values: &mut BTreeMap<String, String>,
+    ) {
+        let (Ok(had), Ok(has)) = (self.in_order(recorded), self.in_order(today)) else { return };
+        let common: Vec<&String> = had.iter().filter(|element| has.contains(element)).collect();
+        if common.len() == had.len() {
+            return;
+        }
+        for (index, holder) in self.holders().enumerate() {
+            let value = if common.len() == has.len() {
+                today.get(holder).map(str::to_owned)
+            } else {
+                (index == 0).then(|| serde_json::json!(common).to_string())
+            };
+            match value {
+                Some(value) => values.insert(holder.to_string(), value),
+                None => values.remove(&holder.to_string()),
+            };
+        }
     }
 }
 

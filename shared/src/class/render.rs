@@ -163,6 +163,21 @@ impl CompiledClass<'_> {
         })
     }
 
+    /// The recorded `values`, without the elements that their lists have lost since.
+    pub(crate) fn without_additions(
+        &self,
+        values: &BTreeMap<String, String>,
+        today: &Variables<'_>,
+    ) -> BTreeMap<String, String> {
+        let (mut narrowed, recorded) = (values.clone(), today.with_recorded(values));
+        for item in self.items() {
+            for list in item.lists() {
+                list.narrow(&item.variables(today), &item.variables(&recorded), &mut narrowed);
+            }
+        }
+        narrowed
+    }
+
     /// The values of the variables that the class uses, without missing ones. Besides the name and the UID of the
     /// namespace, a rendering depends only on them.
     pub fn values(&self, variables: &Variables<'_>) -> BTreeMap<String, String> {

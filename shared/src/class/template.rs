@@ -156,6 +156,24 @@ impl Template {
         self.expressions().any(|expression| expression.cast.is_some())
     }
 
+    /// All values that it can have, if it is nothing but an input with an `enum`. A default outside the `enum` makes the class invalid.
+    pub(super) fn choices(&self) -> Option<&[String]> {
+        let [
+            Segment::Expression(Expression {
+                variable: Operand::Input(input),
+                default: None,
+                functions,
+                cast: None,
+                is_list: false,
+                ..
+            }),
+        ] = &self.segments[..]
+        else {
+            return None;
+        };
+        Some(&input.choices[..]).filter(|choices| functions.is_empty() && !choices.is_empty())
+    }
+
     fn expressions(&self) -> impl Iterator<Item = &Expression> {
         self.segments.iter().filter_map(|segment| match segment {
             Segment::Expression(expression) => Some(expression),

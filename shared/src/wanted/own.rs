@@ -1,6 +1,7 @@
 //! The revision that a namespace has. While no class can be applied, its objects are repaired to that, and its access still follows
 //! its keys (class.md C02, C50).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::catalog::Catalog;
@@ -9,9 +10,10 @@ use crate::api::NamespaceClassBinding;
 use crate::class::CompiledClass;
 use crate::class::render::gives_access;
 use crate::class::rights::RBAC_GROUP;
+use crate::class::template::Variable;
 use crate::config::Settings;
 use crate::identity::{GroupKind, Gvk, ObjectIdentity};
-use crate::plan::{ClassFacts, ClassState, ItemFacts, Rendering};
+use crate::plan::{ClassFacts, ClassState, Desired, ItemFacts, Rendering, is_role_binding};
 
 /// The class of a binding, as it was last applied.
 pub(super) struct OwnRevision {
@@ -47,6 +49,47 @@ impl OwnRevision {
         let stored = has.filter(|_| !is_last).map(|revision| history(name, revision)).transpose()?.flatten();
         let Some(parsed) = stored.or(last) else { return Ok(None) };
         Ok(parsed.compiled.ok().map(|class| Self { class, is_lost: Some(parsed.revision) != has }))
+    }
+
+    /// The access that it gives while a switch waits. Today's keys are meant for the new class, so they only take away: objects get the
+    /// recorded keys, without the elements that a list has lost. The pass lets role bindings only lose subjects.
+    pub(super) fn access_without_additions(
+        &self,
+        target: Target<'_>,
+        lookups: &Lookups<'_>,
+        settings: &Settings,
+        latest: Option<&CompiledClass<'_>>,
+    ) -> Option<(Rendering, ItemFacts)> {
+        let (mut rendering, items) = self.access(target, lookups, settings, latest)?;
+        let (mut labels, mut annotations) = (BTreeMap::new(), BTreeMap::new());
+        let recorded = &target.binding?.status.as_ref()?.values;
+        for (key, value) in self.class.without_additions(recorded, &target.variables(lookups, "")) {
+            match Variable::parse(&key) {
+                Ok(Variable::NamespaceLabel(key)) => drop(labels.insert(key, value)),
+                Ok(Variable::NamespaceAnnotation(key)) => drop(annotations.insert(key, value)),
+                _ => {}
+            }
+        }
+        let (target, lookups) =
+            (Target { labels: &labels, ..target }, Lookups { annotations: &annotations, ..*lookups });
+        let (narrow, narrow_items) = self.access(target, &lookups, settings, latest)?;
+        let narrowed = |object: Desired| {
+            if is_role_binding(&object.identity) {
+                return Some(object);
+            }
+            narrow
+                .desired
+                .iter()
+                .chain(narrow_items.updated(&narrow))
+                .find(|it| it.identity == object.identity)
+                .cloned()
+        };
+        rendering.desired = rendering.desired.into_iter().filter_map(narrowed).collect();
+        for item in &mut rendering.waiting {
+            item.last = item.last.take().and_then(narrowed);
+        }
+        rendering.values = narrow.values;
+        Some((rendering, items))
     }
 
     /// The access that it gives with today's keys. The values are the recorded ones, with today's lists and peers.

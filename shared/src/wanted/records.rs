@@ -1,16 +1,18 @@
 //! What the classes, as they are now, say about the objects and fields that a binding records.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::catalog::Catalog;
 use super::version::{Target, on_delete};
 use crate::api::{Host, InventoryEntry, OnDelete};
 use crate::class::CompiledClass;
 use crate::class::copy::Source;
+use crate::class::rights::RBAC_GROUP;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
 use crate::config::Settings;
 use crate::identity::ObjectIdentity;
+use crate::names::GUARDED_PREFIX;
 use crate::plan::record::field::FieldRecord;
 use crate::plan::record::lifecycle::Lifecycle;
 use crate::plan::record::object::ObjectRecord;
@@ -101,6 +103,38 @@ pub(super) fn note_elsewhere(
         situation
             .unrendered_elsewhere
             .extend(objects.filter(|object| class.item_for(object, today, &settings.guarded).is_some()));
+    }
+}
+
+/// Finds the grants that depend on a key which a former home has `withdrawn`, and names that home where such a key is a bad value
+/// (class.md C112). An emptied key gives nothing.
+pub(super) fn note_withdrawn_keys(
+    situation: &mut Situation,
+    class: &CompiledClass<'_>,
+    settings: &Settings,
+    withdrawn: &BTreeSet<&str>,
+    today: &Variables<'_>,
+) {
+    let Situation { observed, bad_values, of_former_home, home: Some(home), .. } = situation else { return };
+    for bad in bad_values.iter_mut().filter(|bad| withdrawn.contains(&*format!("{GUARDED_PREFIX}{}", bad.name))) {
+        bad.problem = format!("{}, because the former home {home} has deleted or changed it", bad.problem);
+    }
+    let Some((_, ClassState::Accepted(_, rendering))) = observed.requested.as_ref().filter(|_| !withdrawn.is_empty())
+    else {
+        return;
+    };
+    let recorded = observed.status().into_iter().flat_map(|status| &status.inventory).map(InventoryEntry::identity);
+    for grant in
+        recorded.chain(rendering.desired.iter().map(|it| it.identity.clone())).filter(|it| it.group == RBAC_GROUP)
+    {
+        let read: Vec<_> = class
+            .item_for(&grant, today, &settings.guarded)
+            .into_iter()
+            .flat_map(|item| item.variables_read())
+            .collect();
+        let is_emptied = |key: &str| read.iter().any(|it| it.key() == Some(key) && today.get(it) == Some(""));
+        let key = read.iter().filter_map(|it| it.key()).find(|key| withdrawn.contains(key) && !is_emptied(key));
+        of_former_home.extend(key.map(|key| (grant, key.to_owned())));
     }
 }
 

@@ -12,7 +12,7 @@ use super::super::advice::{self, Advice};
 use super::super::cluster::{Namespace, State};
 use super::parts::{badge, callout, command, icon, remedy, sentence, time, without_remedy};
 use super::{Page, View};
-use crate::explain::entitlements::{Entry, Row, Table};
+use crate::explain::entitlements::{Row, Table};
 use crate::explain::{Explained, Explanation, Verdict};
 
 pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Result<Explanation>) -> Option<Page> {
@@ -77,7 +77,8 @@ fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>
         @if let Some(halt) = &explanation.halt { (callout("failing", &html! { strong { (halt) } })) }
         @for note in notes { (callout("waiting", &html! { p { (sentence(note)) } })) }
         (inputs(&explanation.inputs))
-        @if explanation.has_class() { (table(&explanation.access)) (table(&explanation.quotas)) }
+        @if explanation.has_class() || !explanation.access.entries.is_empty() { (table(&explanation.access)) }
+        @if explanation.has_class() { (table(&explanation.quotas)) }
         h2 { "Objects" }
         @if objects.is_empty() {
             p.soft { "The namespace has no objects of a class." }
@@ -128,9 +129,9 @@ fn table<T: Row>(table: &Table<T>) -> Markup {
     html! {
         h2 { (T::TITLE) }
         ul.rows.facts {
-            @for Entry { object, row } in &table.entries {
-                @let (name, value) = row.cells();
-                li.row { strong { (name) } span { (value) } span.kind { (object) } }
+            @for entry in &table.entries {
+                @let (name, value) = entry.row.cells();
+                li.row { strong { (name) } span { (value) } span.kind { (entry.source()) } }
             }
         }
         @if let Some(remark) = table.remark() { p.soft { (sentence(&remark)) } }

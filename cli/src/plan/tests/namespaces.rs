@@ -122,3 +122,23 @@ fn c80_the_correction_of_an_object_that_was_never_created_is_shown() {
         "{said}"
     );
 }
+
+#[test]
+fn c51_c86_a_role_binding_that_a_switch_leaves_behind_is_named_with_its_subjects() {
+    let outside = binding("outside", "admin", &json!([{ "kind": "Group", "name": "vendor" }]));
+    let classes = [class("team", &json!({ "onDelete": "Orphan", "resources": [outside] })), class("new", &json!({}))];
+    let report = Cluster::settled(&classes, teams(1))
+        .plan(&Edit { labelled: Some(("ns-0".into(), "new".into())), ..Edit::default() });
+    let access = "Access\n\n  Group vendor keeps ClusterRole admin in ns-0, through RoleBinding outside, which is no longer managed\n";
+    assert!(text(&report).starts_with(access), "{}", text(&report));
+}
+
+#[test]
+fn c50_c80_a_plan_says_what_the_first_roles_wait_for() {
+    let quota = guardrail("ResourceQuota", "few", &json!({ "hard": { "pods": "{{ .Namespace.Labels.pods }}" } }));
+    let admins = binding("admins", "admin", &json!([{ "kind": "Group", "name": "devs" }]));
+    let cluster = Cluster::settled(&[class("team", &json!({}))], teams(1));
+    let said = text(&cluster.plan(&edit(class("team", &json!({ "resources": [quota, admins] })))));
+    let wait = "roles and role bindings wait until the namespace has ResourceQuota few, or nsclass.io/except makes that an exception";
+    assert!(said.contains(wait), "{said}");
+}

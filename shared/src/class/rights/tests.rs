@@ -120,6 +120,26 @@ fn a01_a_role_binding_requires_bind_on_its_role_or_on_all_roles_for_a_template()
 }
 
 #[test]
+fn a01_c49_an_enum_that_is_the_whole_name_of_a_role_requires_bind_only_on_its_entries() {
+    let with_role = |name: &str, choices: &[&str]| {
+        let item = binding("RoleBinding", json!({ "kind": "ClusterRole", "name": name }));
+        with(&[item], &json!({ "inputs": { "role": { "enum": choices, "default": "view" } } }))
+    };
+    let bound = |old: Option<&State<'_>>, new: &State<'_>| {
+        let all = lines(&needed(old, Some(new)));
+        let roles = all.lines().filter_map(|line| line.strip_prefix("bind rbac.authorization.k8s.io/ClusterRole "));
+        roles.collect::<Vec<_>>().join(", ")
+    };
+    let (role, two) = ("{{ .Inputs.role }}", ["view", "edit"]);
+    assert_eq!(bound(None, &with_role(role, &two)), r#""edit" <- 0, "view" <- 0"#);
+    let added = bound(Some(&with_role(role, &two)), &with_role(role, &["view", "edit", "admin"]));
+    assert!(added.contains(r#""admin""#), "{added}");
+    for name in ["team-{{ .Inputs.role }}", "{{ .Inputs.role | upper }}", "{{ .Inputs.role }}{{ .Inputs.role }}"] {
+        assert_eq!(bound(None, &with_role(name, &two)), "<- 0", "{name}");
+    }
+}
+
+#[test]
 fn a01_unchanged_items_require_nothing_in_any_order() {
     let old = [config_map("a", json!({ "x": "1" })), role("reader"), manifest("v1", "Secret", "s", json!({}))];
     let new = [manifest("v1", "Secret", "s", json!({})), config_map("a", json!({ "x": "2" })), role("reader")];

@@ -6,11 +6,13 @@ use crate::api::{LONGEST_MESSAGE, LostElement};
 use crate::identity::ObjectIdentity;
 use crate::plan::Refusal;
 use crate::plan::live::role_binding::role_of;
-use crate::reason::Reason;
 use crate::text::{excerpt, few, shell_word};
 
 /// The most objects in the message, and the most subjects of each.
 const MAX_NAMED: usize = 10;
+
+/// The one reason that `Ready` does not have, because such a namespace is ready.
+const FORMER_HOME: &str = "FormerHome";
 
 /// Subjects that have a role.
 #[derive(Clone, Debug, Default)]
@@ -29,6 +31,11 @@ impl Holders {
         Self { subjects: subjects.into_iter().map(readable).collect(), role: role_of(binding).readable() }
     }
 
+    /// Such as `ClusterRole view to Group "devs"`.
+    pub(crate) fn phrase(&self) -> Option<String> {
+        (!self.subjects.is_empty()).then(|| format!("{} to {}", self.role, few(&self.subjects, MAX_NAMED, ", ")))
+    }
+
     pub(super) fn excess(&self) -> Option<Excess> {
         (!self.subjects.is_empty()).then(|| Excess::Holders(self.clone()))
     }
@@ -45,7 +52,8 @@ pub(super) enum Excess {
 /// What the condition says about one object.
 #[derive(Clone, Debug)]
 pub(crate) struct Remaining {
-    pub(crate) reason: Reason,
+    /// A reason of `Ready`, or [`FORMER_HOME`].
+    pub(crate) reason: &'static str,
     fact: String,
     /// The cause, and the remedy if there is one.
     details: String,
@@ -57,9 +65,7 @@ impl Remaining {
             format!("{:.200} in {}", lost.value.to_string(), lost.list.join(".").replace(".[]", "[]"))
         };
         let what = match excess {
-            Excess::Holders(Holders { subjects, role }) => {
-                format!(" still gives {role} to {}", few(subjects, MAX_NAMED, ", "))
-            }
+            Excess::Holders(holders) => format!(" still gives {}", holders.phrase().unwrap_or_default()),
             Excess::Elements(elements) => {
                 format!("{} still has {}", object.place(""), few(elements.iter().map(element), MAX_NAMED, ", "))
             }
@@ -74,7 +80,16 @@ impl Remaining {
                  kubectl delete {kind}{place} -- {name}"
             );
         }
-        Self { reason: why.reason, fact: format!("{}{what}.", object.readable()), details }
+        Self { reason: why.reason.as_str(), fact: format!("{}{what}.", object.readable()), details }
+    }
+
+    pub(super) fn of_former_home(object: &ObjectIdentity, home: &str, key: &str) -> Self {
+        Self {
+            reason: FORMER_HOME,
+            fact: format!("{} depends on {key}, which the former home {home} has deleted or changed.", object.readable()),
+            details: "A namespace without a label under claims.nsclass.io/ does not pass that on. Change the key in this namespace too."
+                .to_owned(),
+        }
     }
 }
 

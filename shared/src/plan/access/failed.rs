@@ -2,11 +2,17 @@
 
 use crate::class::render::{Fallback, gives_access};
 use crate::identity::ObjectIdentity;
+use crate::plan::live::role_binding::is_role_binding;
 use crate::plan::record::Records;
 use crate::plan::{Desired, Intent, ItemFacts, Rendering, Situation, Waiting};
 use crate::reason::Reason;
 
 impl Situation {
+    /// Whether this is a role binding that may only lose subjects, because the namespace is leaving its class.
+    pub(crate) fn only_reduces(&self, object: &ObjectIdentity) -> bool {
+        self.is_leaving_class && is_role_binding(object)
+    }
+
     /// What names the subjects: the class, or else the revision that the namespace has.
     pub(crate) fn access<'s>(&'s self, intent: &'s Intent) -> Option<&'s Rendering> {
         match intent {

@@ -3,7 +3,7 @@
 use crate::api::{FieldId, Host};
 use crate::class::rank::Rank;
 use crate::identity::ObjectIdentity;
-use crate::names::POD_SECURITY_LABEL;
+use crate::names::{EXCEPT_ANNOTATION, POD_SECURITY_LABEL};
 use crate::plan::record::Records;
 use crate::plan::{Failure, Rendering, Situation, Waiting};
 use crate::reason::Reason;
@@ -39,11 +39,17 @@ pub(crate) fn awaited(
         Some(name) => ObjectIdentity::new(&item.kind, None, name).readable(),
         None => format!("a {}", item.kind.kind),
     };
-    let absent =
-        refused.map(|object| object.identity.readable()).chain(class.waiting.iter().filter(is_absent).map(readable));
+    let objects: Vec<String> = refused
+        .map(|object| object.identity.readable())
+        .chain(class.waiting.iter().filter(is_absent).map(readable))
+        .collect();
+    // In a claimed namespace, exceptions have no effect.
+    let may_except = situation.home.is_none() && !objects.is_empty();
+    let or_exception =
+        if may_except { format!(", or {EXCEPT_ANNOTATION} makes that an exception") } else { String::new() };
     let label = lacks_pod_security(situation, class, records).then(|| format!("the label {POD_SECURITY_LABEL}"));
-    let absent: Vec<String> = absent.chain(label).collect();
-    (!absent.is_empty()).then(|| format!("the namespace has {}", first_few(absent, ", ")))
+    let absent = first_few(objects.into_iter().chain(label), ", ");
+    (!absent.is_empty()).then(|| format!("the namespace has {absent}{or_exception}"))
 }
 
 /// Whether the class has a Pod Security level, and the namespace has none at all.

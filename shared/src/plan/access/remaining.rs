@@ -33,8 +33,11 @@ pub(crate) fn decide(outcome: &Outcome<'_>) -> Vec<Remaining> {
     };
     let unrecorded = outcome.unrecorded().into_iter().filter(|it| gives_access(&it.group, &it.kind));
     let unrecorded = unrecorded.map(|object| remaining(object, Excess::Unknown));
-    let recorded = outcome.records.objects.iter();
-    unrecorded.chain(recorded.filter_map(|it| Some(remaining(&it.identity, outcome.excess(it)?)))).collect()
+    let recorded = outcome.records.objects.iter().filter_map(|record| match outcome.excess(record) {
+        Some(excess) => Some(remaining(&record.identity, excess)),
+        None => outcome.of_former_home(record),
+    });
+    unrecorded.chain(recorded).collect()
 }
 
 impl Outcome<'_> {
@@ -75,6 +78,14 @@ impl Outcome<'_> {
         }
     }
 
+    /// A grant that follows the keys of its namespace, although one of them is no longer that of the home.
+    fn of_former_home(&self, record: &ObjectRecord) -> Option<Remaining> {
+        let Situation { of_former_home, home, .. } = self.situation;
+        let is_in_effect = record.state.uid().is_some() && record.lifecycle.fate() == Fate::Keep;
+        let key = of_former_home.get(&record.identity).filter(|_| is_in_effect)?;
+        Some(Remaining::of_former_home(&record.identity, home.as_ref()?, key))
+    }
+
     /// Whether an object that stays can differ from what its item gives with today's keys.
     fn may_give_more(&self, record: &ObjectRecord, failure: Option<Reason>) -> bool {
         let Self { situation, intent, .. } = self;
@@ -83,7 +94,7 @@ impl Outcome<'_> {
         if record.state.uid().is_none() || waits_for_turn {
             return false;
         }
-        let Some(class) = situation.access(intent).filter(|_| situation.waiting_switch.is_none()) else { return true };
+        let Some(class) = situation.access(intent).filter(|_| !situation.is_leaving_class) else { return true };
         let is_applied = |wanted: &Desired| record.state.hashes().is_some_and(|it| it.manifest == wanted.hash);
         if let Some(wanted) = class.desired.iter().find(|desired| desired.identity == *object) {
             let was_refused = failure.is_some_and(|it| !matches!(it, Reason::AdmissionChanged | Reason::NotOwned));

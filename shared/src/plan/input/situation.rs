@@ -14,6 +14,7 @@ use crate::plan::{Desired, Exceptions, Intent, NamespaceState, ObjectRef, Observ
 /// The observed state of a namespace, and what follows for its recorded objects from the rest of the cluster.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub struct Situation {
     /// The namespace, its binding and its class.
     pub observed: Observed,
@@ -56,6 +57,12 @@ pub struct Situation {
     pub(crate) waiting_switch: Option<WaitingSwitch>,
     /// Whether the namespace has the label that enforces a Pod Security level.
     pub(crate) has_pod_security: bool,
+    /// Whether it asks for another class, and keeps its revision until that can be applied. Access then only shrinks (class.md C50).
+    pub(crate) is_leaving_class: bool,
+    /// The home of a claimed namespace.
+    pub(crate) home: Option<String>,
+    /// The grants that depend on a key which its former home has deleted or changed, each with that key (class.md C112).
+    pub(crate) of_former_home: BTreeMap<ObjectIdentity, String>,
     pub(crate) undone: Option<Undone>,
 }
 
@@ -118,6 +125,9 @@ impl From<Observed> for Situation {
             items: ItemFacts::default(),
             waiting_switch: None,
             has_pod_security: false,
+            is_leaving_class: false,
+            home: None,
+            of_former_home: BTreeMap::new(),
             undone: None,
         }
     }

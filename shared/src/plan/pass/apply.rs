@@ -90,7 +90,8 @@ pub(super) fn objects<'a, C>(pass: &Pass<'a, C>, rank: Rank) -> Vec<&'a Desired>
     let is_being_replaced = |record: &ObjectRecord| record.extras.awaits_role && record.state.uid().is_none();
     all.extend(following.iter().filter(|object| {
         kept(object).is_some_and(|record| {
-            (!is_as(record, object) || is_being_replaced(record)) && !record.leaves_as_it_is(situation, intent)
+            (!is_as(record, object) || is_being_replaced(record) || situation.only_reduces(&object.identity))
+                && !record.leaves_as_it_is(situation, intent)
         })
     }));
     last.extend(following);

@@ -63,7 +63,9 @@ pub(super) async fn allow_access(pass: &mut Pass<'_, impl Cluster>) -> Result<bo
     if has_unconfirmed_grant(pass).await? {
         return Ok(true);
     }
-    pass.fail(None, Reason::Applying, format!("roles and role bindings wait until {until}"));
+    let message = format!("roles and role bindings wait until {until}");
+    pass.fail(None, Reason::Applying, message.clone());
+    pass.progress.awaited = Some(message);
     Ok(false)
 }
 

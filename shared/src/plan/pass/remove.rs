@@ -104,6 +104,11 @@ async fn remove_live(
         if matches!((&step, &outcome), (Step::Delete { .. }, Outcome::DeleteAccepted | Outcome::Read(None))) {
             (*is_deleted, pass.progress.has_deleted) = (true, true);
         }
+        let is_orphaned_grant = record.rank() == Rank::Grant && !record.lifecycle.is_exception;
+        if is_orphaned_grant && matches!((&step, &outcome), (Step::Disown { .. }, Outcome::Done)) {
+            let gives = holders.as_ref().and_then(Holders::phrase).map(|given| format!(" gives {given}"));
+            pass.progress.left_behind.push(format!("{}{}", record.identity.readable(), gives.unwrap_or_default()));
+        }
         match (step, outcome) {
             (_, Outcome::Read(None)) | (Step::Disown { .. }, Outcome::Done) => return Ok(Ok(())),
             (Step::Revoke { .. }, Outcome::Done) => {}

@@ -130,14 +130,7 @@ fn adopted(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceClas
 fn note_access(status: &mut BindingStatus, observed: &Observed, End { progress, remaining_access, .. }: End<'_>) {
     let intent = &progress.intent;
     if let Some(first) = remaining_access.first() {
-        set(
-            status,
-            ACCESS_REMAINS,
-            Some(true),
-            first.reason.as_str(),
-            condition::message(remaining_access),
-            observed.now,
-        );
+        set(status, ACCESS_REMAINS, Some(true), first.reason, condition::message(remaining_access), observed.now);
     } else if observed.allows_writes(intent) || matches!(intent, Intent::Terminate(_) | Intent::Renew(_)) {
         status.conditions.retain(|condition| condition.type_ != ACCESS_REMAINS);
     }

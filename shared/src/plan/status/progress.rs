@@ -25,6 +25,10 @@ pub struct Progress {
     pub(crate) has_deleted: bool,
     /// The class that the objects of a deleted one wait for.
     pub(crate) successor: Option<Successor>,
+    /// The grants that were released under `Orphan`, in words.
+    pub(crate) left_behind: Vec<String>,
+    /// What the first grants wait for, in words.
+    pub(crate) awaited: Option<String>,
     now: Timestamp,
     is_aborted: bool,
     decisions: BTreeMap<ObjectIdentity, Decision>,
@@ -51,6 +55,8 @@ impl Progress {
             turn: None,
             has_deleted: false,
             successor: situation.awaited_successor().cloned(),
+            left_behind: Vec::new(),
+            awaited: None,
             now: situation.observed.now,
             is_aborted: false,
             decisions: BTreeMap::new(),
@@ -75,6 +81,19 @@ impl Progress {
     /// Whether a large removal waits for the turn of the namespace.
     pub fn waits_for_turn(&self) -> bool {
         self.turn.is_some()
+    }
+
+    /// A sentence that names the grants which the pass has left behind under `Orphan`, with their subjects.
+    pub fn grants_left_behind(&self) -> Option<String> {
+        let grants = self.left_behind.join("; ");
+        (!grants.is_empty()).then(|| format!("no longer managed, and still in effect: {grants}"))
+    }
+
+    /// A sentence that says what the first grants wait for, if a failure makes them wait. It names only guardrails of the namespace.
+    pub fn wait_for_first_grants(&self) -> Option<&str> {
+        self.awaited
+            .as_deref()
+            .filter(|_| self.report.failures.iter().any(|failure| failure.reason != Reason::Applying))
     }
 
     /// The fates of the recorded objects that the class does not have, or that leave it.

@@ -33,7 +33,8 @@ impl Situation {
         let things: BTreeSet<String> = objects.chain(self.failed_items.clone()).collect();
         let affected =
             if things.is_empty() { String::new() } else { format!(" Affected: {}.", first_few(things, "; ")) };
-        Some((has, format!("{}{affected} A cluster admin sees more with: nsclass explain {name}", has.meaning())))
+        let wait = pass.wait_for_first_grants().map(|wait| format!(" Its {wait}.")).unwrap_or_default();
+        Some((has, format!("{}{affected}{wait} A cluster admin sees more with: nsclass explain {name}", has.meaning())))
     }
 
     /// Notes the items that cannot be applied, with the keys that the namespace lacks for them.

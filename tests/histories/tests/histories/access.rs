@@ -37,6 +37,7 @@ fn event() -> impl Strategy<Value = Event> {
         2 => set(TEAM, &["blue", "Data Science"]),
         4 => class.prop_map(Event::Edit),
         2 => Just(Event::Switch),
+        1 => Just(Event::Mistype),
         1 => Just(Event::LoseBinding),
         1 => Just(Event::StartAgain),
     ]
@@ -72,7 +73,7 @@ fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<L
         Event::Set(key, _) => after.bad_keys().contains(&key) || [APP, TEAM].contains(&key),
         Event::Edit(class) => after.bad_keys().len() > before.bad_keys().len() || class.is_broken,
         Event::Switch => !after.bad_keys().is_empty(),
-        Event::LoseBinding => true,
+        Event::LoseBinding | Event::Mistype => true,
         Event::StartAgain => false,
     };
     // Otherwise the event can also end an earlier mistake.
@@ -92,6 +93,11 @@ fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<L
     let reads_bad_value = |access: &Access| after.reads_bad_value(&access.object);
     vec![
         ("a mistake removes no guardrail", is_mistake, before.guardrails().is_subset(&after.guardrails())),
+        (
+            "while a switch waits, the old class gives no new access",
+            after.is_leaving() && !matches!(event, Event::LoseBinding | Event::StartAgain),
+            after.access().is_subset(&before.access()),
+        ),
         ("a mistake gives no role", is_mistake, has.is_subset(&had)),
         ("a mistake takes a role only by rule 1", is_mistake && !had.is_empty(), lost == offboarded),
         (

@@ -318,9 +318,7 @@ fn c121_a_value_that_an_edit_or_a_switch_renames_gives_no_other_role_and_locks_n
         }
         world.play(Event::Declare(renamed), None);
         world.play(annotate("admins", "b,c"), None);
-        // The switch waits, and the old revision allows the value.
-        let subjects = if is_switch { "b,c" } else { "b" };
-        assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some(subjects)));
+        assert_eq!((world.role(), world.subjects(Item::Grant).as_deref()), (Some("view"), Some("b")));
         assert!(world.says("AccessRemains", "RoleBinding team"));
     }
 }

@@ -1,8 +1,11 @@
 //! No access before guardrails (class.md C50, C79).
 
 use anyhow::{Result, ensure};
-use kube::api::{DeleteParams, PostParams};
+use k8s_openapi::api::core::v1::Event;
+use kube::Api;
+use kube::api::{DeleteParams, ListParams, PostParams};
 use nsclass_shared::names::HOME_LABEL;
+use nsclass_testkit::eventually;
 use serde_json::json;
 
 use super::{ensure_grants, grant};
@@ -19,6 +22,18 @@ async fn c50_c79_the_first_grants_wait_for_the_quota_and_existing_ones_stay() ->
     for (namespace, reason) in [("plain", "InvalidManifest"), ("claimed", "RenderFailed")] {
         says(&world.not_ready(namespace, reason).await?, &["wait until the namespace has ResourceQuota few"])?;
         ensure_grants(&world, namespace, &[]).await?;
+        let about =
+            ListParams::default().fields(&format!("involvedObject.name={},reason={reason}", world.name(namespace)));
+        eventually("the events of admins and of tenants say what the roles wait for", async || {
+            let events = Api::<Event>::all(world.client()).list(&about).await?.items;
+            ensure!(events.len() == 2, "{events:?}");
+            for message in events.into_iter().filter_map(|event| event.message) {
+                says(&message, &["role bindings wait until the namespace has ResourceQuota few"])?;
+                ensure!(message.contains("nsclass.io/except") == (namespace == "plain"), "{message}");
+            }
+            Ok(())
+        })
+        .await?;
     }
     world.label("plain", "pods", Some("3")).await?;
     world.ready("plain", "std").await?;

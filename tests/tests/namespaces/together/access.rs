@@ -259,11 +259,55 @@ async fn c50_a_switch_waits_for_valid_inputs_and_a_group_leaves_meanwhile() -> R
     world.class("next", next).await?;
     world.join("pay", "next").await?;
     says(&world.not_ready("pay", "RenderFailed").await?, &["waits for valid inputs", key])?;
-    annotate(&world, "pay", TEAMS, "stays").await?;
+    annotate(&world, "pay", TEAMS, "stays,auditors").await?;
     let grant = Object(&world, "pay", GRANT, "crew");
     grant.has("/subjects", groups(&["stays"])).await?;
-    remains(&world, &["RoleBinding crew may still give access", "waits for valid inputs"]).await?;
+    remains(&world, &[r#"RoleBinding crew still gives ClusterRole view to Group "stays"."#, "waits for valid inputs"])
+        .await?;
     annotate(&world, "pay", key, "small").await?;
     grant.goes().await?;
+    remains(&world, &[]).await
+}
+
+#[tokio::test]
+async fn c50_a_deleted_role_binding_is_not_created_again_while_a_switch_waits() -> Result<()> {
+    let world = open("c50-left").await?;
+    world.join("pay", "typo").await?;
+    remains(&world, &["RoleBinding crew still gives", "kubectl delete rolebinding"]).await?;
+    let grant = Object(&world, "pay", GRANT, "crew");
+    grant.delete().await?;
+    remains(&world, &[]).await?;
+    ensure!(grant.get().await.is_err(), "it was created again");
+    world.join("pay", "std").await?;
+    grant.has("/subjects", groups(&["former", "stays"])).await.map(drop)
+}
+
+#[tokio::test]
+async fn c50_c51_c81_a_role_binding_that_is_left_behind_is_announced_listed_and_reported_when_a_class_names_it()
+-> Result<()> {
+    let world = open("c51-left").await?;
+    let (name, mut orphaning) = (world.name("pay"), items(&[crew("view")]));
+    orphaning["onDelete"] = json!("Orphan");
+    follows(&world, "pay", &world.class("std", orphaning).await?).await?;
+    let empty = world.class("empty", items(&[])).await?;
+    world.join("pay", "empty").await?;
+    follows(&world, "pay", &empty).await?;
+    let about = ListParams::default().fields(&format!("involvedObject.name={name},reason=GrantsLeftBehind"));
+    eventually("an event names the subjects", async || {
+        let event = Api::<Event>::all(world.client()).list(&about).await?.items.pop().context("no event")?;
+        says(
+            &event.message.unwrap_or_default(),
+            &[r#"RoleBinding crew gives ClusterRole view to Group "former", Group "stays""#],
+        )
+    })
+    .await?;
+    let (code, said) = nsclass(world.cp, &Identity::Admin, &["explain", &name]).await?;
+    says(&said, &["Group former: ClusterRole view (RoleBinding crew, not managed by the class)"])?;
+    ensure!(code == 0, "{said}");
+
+    annotate(&world, "pay", TEAMS, "stays").await?;
+    world.join("pay", "std").await?;
+    remains(&world, &[r#"RoleBinding crew still gives ClusterRole view to Group "former"."#, "already exists"]).await?;
+    annotate(&world, "pay", TEAMS, "former,stays").await?;
     remains(&world, &[]).await
 }

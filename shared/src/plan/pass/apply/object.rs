@@ -15,7 +15,7 @@ use crate::plan::live::role_binding::is_role_binding;
 use crate::plan::live::{drift, fields};
 use crate::plan::pass::{Pass, Stop, binding};
 use crate::plan::record::object::State;
-use crate::plan::{Cluster, Desired, Inspected, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
+use crate::plan::{Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
 use crate::reason::Reason;
 
 /// If another client keeps creating and deleting the object, the next pass continues.
@@ -111,6 +111,7 @@ pub(super) async fn apply(
         !desired.is_elsewhere() && released(observed.status()).any(|entry| names_object(entry, identity));
     let recorded = pass.records.object(identity).map_or(State::New, |record| record.state.clone());
     let first = match (&recorded, suspect) {
+        _ if pass.situation.only_reduces(identity) => Attempt::Read,
         (State::New, _) if !was_exception => Attempt::Create,
         (State::Applied { uid, hashes }, _) if hashes.manifest != desired.hash => Attempt::Update(uid.clone()),
         (State::Applied { .. }, None) => return Ok((Ok(Applied::Unchanged), Findings::default())),
@@ -180,6 +181,9 @@ impl<C: Cluster> Object<'_, '_, C> {
         if self.is_doubtful {
             return Ok(Applied::NotRepaired);
         }
+        if self.pass.situation.is_leaving_class && self.desired.rank() == Rank::Grant {
+            return Err(Break::Fail(self.while_switch_waits("it is not created again")));
+        }
         self.findings.updated_uid = None;
         // With the UID of its predecessor in the binding, a crash would leave an object that looks like that of others.
         if self.pass.records.object_mut(&self.desired.identity).is_some_and(|record| record.state.forget_uid()) {
@@ -231,6 +235,7 @@ impl<C: Cluster> Object<'_, '_, C> {
             }
             Ownership::Foreign if self.adopts => self.force = true,
             Ownership::Foreign => {
+                self.note_subjects_of_others(&live);
                 return Err(fail(Reason::NotOwned, format!("it already exists ({})", live.held_by())));
             }
             Ownership::AnotherNamespaces => {
@@ -313,6 +318,7 @@ impl<C: Cluster> Object<'_, '_, C> {
         let live = self.read().await?;
         ensure_not_being_deleted(&live)?;
         if !self.may_take(&live) {
+            self.note_subjects_of_others(&live);
             return Err(if self.recorded.uid().is_some() {
                 fail(
                     Reason::NotOwned,
@@ -436,10 +442,18 @@ impl<C: Cluster> Object<'_, '_, C> {
             (Reason::ApplyFailed, "policy.permit no longer allows it")
         } else if matches!(self.fallback(), Some(Fallback::SubjectsOnly { .. })) {
             (Reason::RenderFailed, "it keeps its role, and gains no subject")
+        } else if self.pass.situation.only_reduces(&self.desired.identity) {
+            return Some(self.while_switch_waits("it gives no new access"));
         } else {
             return None;
         };
         Some(Refusal { reason, message: message.into() })
+    }
+
+    /// It has the reason for which the switch waits, so that the binding has one remedy.
+    fn while_switch_waits(&self, what: &str) -> Refusal {
+        let reason = if let Intent::Hold(_, reason, _) = self.pass.intent() { *reason } else { Reason::OptingOut };
+        Refusal { reason, message: format!("{what} while the switch of class waits") }
     }
 
     fn fallback(&self) -> Option<&Fallback<Desired>> {

@@ -11,6 +11,7 @@ use nsclass_shared::identity::ObjectIdentity;
 use serde_json::{Value, json};
 
 const NAMESPACE: &str = "n1";
+const MISSING: &str = "tow";
 /// Keys of tenants. One is in the selector of the policies, and the other in a label of theirs.
 pub const APP: &str = "app";
 pub const TEAM: &str = "team";
@@ -111,11 +112,13 @@ impl Class {
 
 #[derive(Clone, Copy, Debug)]
 pub enum Event {
-    /// An annotation. Unless it is a tenant's, it is under `var.nsclass.io/`.
+    /// An annotation. Unless it is a tenant's or has a prefix, it is under `var.nsclass.io/`.
     Set(&'static str, Option<&'static str>),
     Edit(Class),
     /// The namespace asks for the other class.
     Switch,
+    /// It asks for a class that does not exist.
+    Mistype,
     LoseBinding,
     /// The namespace has nothing yet, but its keys.
     StartAgain,
@@ -140,7 +143,7 @@ pub struct World {
 }
 
 fn annotation(key: &str) -> String {
-    if [APP, TEAM].contains(&key) { key.to_owned() } else { format!("var.nsclass.io/{key}") }
+    if [APP, TEAM].contains(&key) || key.contains('/') { key.to_owned() } else { format!("var.nsclass.io/{key}") }
 }
 
 impl World {
@@ -174,8 +177,12 @@ impl World {
                     self.operator.classes.write(name, class.spec(name), self.operator.now);
                 }
             }
-            Event::Switch => {
-                let other = if self.requested() == "one" { "two" } else { "one" };
+            Event::Switch | Event::Mistype => {
+                let other = match event {
+                    Event::Mistype => MISSING,
+                    _ if self.requested() == "one" => "two",
+                    _ => "one",
+                };
                 self.server().patch(&namespace, &json!({ "metadata": { "labels": { CLASS: other } } }));
             }
             Event::LoseBinding | Event::StartAgain => {
@@ -283,6 +290,11 @@ impl World {
         self.operator.servers[NAMESPACE].binding.as_ref().map_or("", |binding| &binding.spec.class_name)
     }
 
+    /// Whether it has the objects of one class, and asks for another.
+    pub fn is_leaving(&self) -> bool {
+        !["", self.requested()].contains(&self.bound())
+    }
+
     pub fn key(&self, key: &str) -> Option<&str> {
         self.metadata()["annotations"][annotation(key)].as_str()
     }
@@ -354,6 +366,7 @@ impl World {
             && self.key("peers") != Some(UNREADABLE)
             && !self.class.is_broken
             && !self.class.has_refused_quota
+            && self.requested() != MISSING
     }
 
     pub fn has_tenants_typo(&self) -> bool {
@@ -373,6 +386,12 @@ impl World {
     pub fn is_ready(&self) -> bool {
         let status = self.operator.servers[NAMESPACE].status().unwrap();
         get_condition(&status.conditions, "Ready").is_some_and(|ready| ready.status == "True")
+    }
+
+    /// The reason of `Ready`, unless it is ready.
+    pub fn why_not_ready(&self) -> Option<&str> {
+        let ready = get_condition(&self.operator.servers[NAMESPACE].status()?.conditions, "Ready")?;
+        (ready.status != "True").then_some(&ready.reason)
     }
 
     pub fn has_alert(&self) -> bool {

@@ -6,10 +6,10 @@ use super::{Attempt, Break, Object};
 use crate::class::render::Fallback;
 use crate::plan::access::condition::Holders;
 use crate::plan::access::table::{Access, Case, FailedUpdate, Role};
-use crate::plan::live::role_binding::{has_other_role, names, role_of, subjects};
+use crate::plan::live::role_binding::{has_other_role, is_role_binding, names, role_of, subjects};
 use crate::plan::pass::apply::missing_role;
 use crate::plan::pass::{Stop, binding};
-use crate::plan::{Cluster, LiveObject, Outcome, Refusal, Step, Trial};
+use crate::plan::{Cluster, Desired, LiveObject, Outcome, Refusal, Step, Trial};
 use crate::reason::Reason;
 
 impl<C: Cluster> Object<'_, '_, C> {
@@ -23,6 +23,11 @@ impl<C: Cluster> Object<'_, '_, C> {
             }
             outcome => {
                 self.findings.holders = (outcome == Outcome::Read(None)).then(Holders::default);
+                // If the switch is taken back, the next pass must not believe that it exists.
+                self.findings.was_reduced |= outcome == Outcome::Read(None) && self.pass.situation.is_leaving_class;
+                if let Outcome::Read(Some(live)) = &outcome {
+                    self.note_subjects_of_others(live);
+                }
                 return Ok(Break::Fail(refusal));
             }
         };
@@ -35,7 +40,7 @@ impl<C: Cluster> Object<'_, '_, C> {
         }
         let (is_limited, keeps_all) = match self.fallback() {
             Some(Fallback::SubjectsOnly { keeps_all, .. }) => (true, *keeps_all),
-            _ => (false, false),
+            _ => (self.pass.situation.is_leaving_class, false),
         };
         let (named, mut unnamed): (Vec<_>, Vec<_>) =
             subjects(&live.whole).iter().partition(|subject| keeps_all || names(manifest, subject));
@@ -57,10 +62,25 @@ impl<C: Cluster> Object<'_, '_, C> {
                 access => break access == Access::Report,
             }
         };
+        if update.patch_has_failed && self.pass.situation.is_leaving_class {
+            // The reason of the switch is not tried again by itself.
+            self.pass.progress.retry_later();
+        }
         unnamed.extend(named.iter().filter(|_| role != Role::Same || is_limited));
         let holders = unnamed.into_iter().filter(|_| is_reported || is_limited);
         self.findings.holders = Some(Holders::new(&live.whole, holders));
         Ok(Break::Fail(refusal))
+    }
+
+    /// Notes the subjects that a role binding of others has beyond the manifest. Those of one outside the namespace are not shown to
+    /// whoever may read its binding.
+    pub(super) fn note_subjects_of_others(&mut self, live: &LiveObject) {
+        let Desired { identity, manifest, .. } = self.desired;
+        if is_role_binding(identity) && identity.namespace.as_ref() == Some(&self.pass.situation.observed.name) {
+            let is_given = |subject: &&Value| names(manifest, subject) && !has_other_role(&live.whole, manifest);
+            let others = subjects(&live.whole).iter().filter(|subject| !is_given(subject));
+            self.findings.holders = Some(Holders::new(&live.whole, others));
+        }
     }
 
     /// Why the new role binding cannot work, unless tenants control that.
