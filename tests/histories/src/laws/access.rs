@@ -96,7 +96,12 @@ impl Reconcile<'_> {
         // These reasons delay an edit of the class, but no change of a key.
         let delays_edit = waits || has_no_class || is_reported || is_mistyped;
         let is_key_removed = holder.lacks_key(after) && !holder.lacks_key(self.before);
+        // While a switch waits, the old class creates no grant. So a subject that it still names cannot get another role (C50).
+        let is_switching = !["", &*after.bound].contains(&after.class()) && !self.has_usable_class();
+        let keeps_role =
+            is_switching && holder.has_any_role_in(&self.named(after)) && after.says("AccessRemains", "True");
         self.is_stopped()
+            || keeps_role
             || is_orphaned
             || self.keeps_unknown_role(grant)
             || (delays_edit && !(is_key_removed && self.has_revision(self.before)))
