@@ -534,3 +534,14 @@ fn c50_c77_a_former_exception_keeps_its_role_until_that_of_its_class_exists() {
     play(&mut world, [Event::Write("one", Spec { value: 1, ..spec(&[Crew]) })]);
     assert_eq!(world.view("n1").managed[&Crew], "one-1-view:a,ops");
 }
+
+#[test]
+fn c50_a_class_that_is_being_left_gives_no_other_role_and_locks_nobody_out() {
+    let mut world = world(spec(&[Policy, Grant]));
+    let label = |key, value| Event::Label(vec!["n1"], key, Some(value));
+    play(&mut world, [label(ROLE, "view"), Event::Delete("two"), label(CLASS, "two"), label(ROLE, "edit")]);
+    assert_eq!(world.view("n1").role(), Some("view"));
+    assert!(world.view("n1").says("AccessRemains", "True"));
+    play(&mut world, [label(CLASS, "one")]);
+    assert_eq!(world.view("n1").role(), Some("edit"));
+}
