@@ -27,7 +27,7 @@ const MANAGER: &str = "nsclass-release";
 #[command(after_help = "\
 What it does, in this order:
   1. It marks the instance as released, on its Lease in the operator's namespace. The controller
-     then stops writing and gives up the lease, and does not lead again until the mark is removed.
+     then stops writing and gives up the lease. It does not lead and is not ready until the mark is removed.
      The Lease is deleted with the operator's configuration, so a new installation has no mark.
   2. It waits until no controller leads and nothing writes back: the leases were given up, or have expired.
   3. It removes the finalizer nsclass.io/finalizer from namespaces and classes, so that they can be
@@ -116,8 +116,11 @@ impl Task<'_> {
         let hooks = self.delete_hooks().await.context("cannot delete webhook configurations")?;
         self.done(out, &format!("deleted {}", counted(hooks, "webhook configuration")))?;
         if let Some(service) = &self.command.delete_certificates_of {
-            let secrets = self.delete_certificates(service).await.context("cannot delete certificates")?;
+            let (secrets, kept) = self.delete_certificates(service).await.context("cannot delete certificates")?;
             self.done(out, &format!("deleted {} with certificates", counted(secrets, "Secret")))?;
+            if let Some(name) = kept {
+                self.say(out, &format!("Secret {name} stays, because it may also hold the key of another CA"))?;
+            }
         }
         if bindings.outside > 0 {
             let objects = counted(bindings.outside, "object");

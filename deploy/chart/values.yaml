@@ -317,6 +317,7 @@ podDisruptionBudget:
 # Jobs that remove finalizers and other traces before an uninstall, and allow the controller to lead again before an
 # install or upgrade. Their pods have the placement and the security contexts of the controller.
 hooks:
+  # Disable this for Argo CD, which runs the job for an uninstall also when it deletes only the Application.
   enabled: true
   # How long to wait for the leader to stop.
   timeoutSeconds: 120

@@ -136,7 +136,8 @@ impl Operator {
         let operator = Self { program, admin, config_file, _dir: dir };
         let ready = eventually("the controller is ready", async || {
             let (status, body) = operator.get("/readyz").await?;
-            anyhow::ensure!(status == 200, "{body}");
+            // The controller of a released instance never gets ready.
+            anyhow::ensure!(status == 200 || body.contains("the instance is released"), "{body}");
             Ok(())
         });
         ready.await.with_context(|| operator.log_tail())?;

@@ -94,16 +94,22 @@ impl Task<'_> {
         Ok(found.len())
     }
 
-    /// Deletes the `Secret`s with the CA and the serving certificate. Returns how many there were.
-    pub(super) async fn delete_certificates(&self, service: &str) -> Result<usize> {
+    /// Deletes the `Secret`s with the CA and the serving certificate. Returns how many there were, and the name of the first if it stays.
+    /// It does if it may also hold the key of another CA, such as that of cert-manager.
+    pub(super) async fn delete_certificates(&self, service: &str) -> Result<(usize, Option<String>)> {
         let api: Api<Secret> = Api::namespaced(self.client.clone(), &self.command.installation.operator_namespace);
         let config = CertificatesConfig { service: service.to_owned(), ..CertificatesConfig::default() };
         let params = DeleteParams { dry_run: self.command.dry_run, ..DeleteParams::default() };
+        let is_ours = |file: &String| file.starts_with("current.") || file.starts_with("next.");
+        let is_shared = match api.get_opt(&config.authority_secret()).await {
+            Err(kube::Error::Api(status)) if status.code == 403 => true,
+            found => found?.and_then(|secret| secret.data).is_some_and(|files| !files.keys().all(is_ours)),
+        };
         let mut deleted = 0;
-        for name in [config.authority_secret(), config.serving_secret()] {
+        for name in (!is_shared).then(|| config.authority_secret()).into_iter().chain([config.serving_secret()]) {
             deleted += usize::from(ignore_not_found(api.delete(&name, &params).await)?.is_some());
         }
-        Ok(deleted)
+        Ok((deleted, is_shared.then(|| config.authority_secret())))
     }
 
     async fn remove_finalizer(

@@ -96,6 +96,10 @@ impl Reconciler {
         }
         let purpose = format!("read ValidatingWebhookConfiguration {}", template.name());
         let live = self.keeper.read(template.name()).await.map_err(CertsError::request(purpose))?;
+        if live.is_none() {
+            // Also if the next step fails, because no class is checked now.
+            self.process.metrics.set_in_step(false);
+        }
         let next = self.advance(now, config, &template, live.as_ref()).await?;
         self.replicas.report_to(live.is_some(), &self.process.report);
         let narrows_at = self.following.narrows_at(secrets::policy(&config.certificates).settle);

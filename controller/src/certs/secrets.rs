@@ -19,6 +19,10 @@ use crate::api::requests::is_definitely_absent;
 const CURRENT: [&str; 2] = ["current.crt", "current.key"];
 const NEXT: [&str; 2] = ["next.crt", "next.key"];
 
+/// What cert-manager keeps about the certificate in a `Secret`: its issuer's certificate, and annotations with this prefix.
+const ISSUER_FILE: &str = "ca.crt";
+const CERT_MANAGER: &str = "cert-manager.io/";
+
 /// Both `Secret`s as they were read.
 pub struct Secrets {
     api: Api<Secret>,
@@ -43,7 +47,7 @@ impl Secrets {
         let serving = get(&api, &serving_name).await?;
         let authority = get(&api, &authority_name).await?;
         let (mut current, mut next) = (None, None);
-        if let Some(secret) = &authority {
+        if let Some(secret) = authority.as_ref().filter(|secret| !is_of_other_source(secret)) {
             current = Some(read(secret, &authority_name, CURRENT)?);
             let is_there = NEXT.iter().any(|key| secret.data.as_ref().is_some_and(|data| data.contains_key(*key)));
             next = is_there.then(|| read(secret, &authority_name, NEXT)).transpose()?;
@@ -71,12 +75,13 @@ impl Secrets {
         self.authorities().map(Authority::pem).collect()
     }
 
-    /// Creates the `Secret` of the authority. Fails if it exists.
+    /// Creates the `Secret` of the authority, or adds the authority to that of another source. Fails if that has changed since it was
+    /// read.
     ///
     /// # Errors
     /// The request failed.
     pub async fn create_authority(&self, made: PemPair) -> Result<(), CertsError> {
-        let mut secret = new(&self.authority_name, "Opaque");
+        let mut secret = self.authority.clone().unwrap_or_else(|| new(&self.authority_name, "Opaque"));
         put(&mut secret, CURRENT, made);
         self.write(&self.authority_name, secret).await
     }
@@ -112,6 +117,9 @@ impl Secrets {
     pub async fn serve(&self, made: PemPair) -> Result<(), CertsError> {
         let mut secret = self.serving.clone().unwrap_or_else(|| new(&self.serving_name, "kubernetes.io/tls"));
         put(&mut secret, [CHAIN_FILE, KEY_FILE], made);
+        // If the source changes back, cert-manager must not take our certificate for its own.
+        secret.data.get_or_insert_default().remove(ISSUER_FILE);
+        secret.metadata.annotations.iter_mut().for_each(|all| all.retain(|key, _| !key.starts_with(CERT_MANAGER)));
         self.write(&self.serving_name, secret).await
     }
 
@@ -144,6 +152,13 @@ async fn get(api: &Api<Secret>, name: &str) -> Result<Option<Secret>, CertsError
         Err(kube::Error::Api(status)) if is_definitely_absent(&status, name) => Ok(None),
         Err(error) => Err(CertsError::request(format!("read Secret {name}"))(error)),
     }
+}
+
+/// Whether the `Secret` has only the files of others. With `CertManager`, the chart has a CA in a `Secret` of the same name, and that
+/// outlasts the installation. Its files are never changed.
+fn is_of_other_source(secret: &Secret) -> bool {
+    let is_ours = |key: &String| CURRENT.iter().chain(&NEXT).any(|ours| ours == key);
+    secret.data.as_ref().is_some_and(|data| !data.is_empty() && !data.keys().any(is_ours))
 }
 
 fn read(secret: &Secret, name: &str, keys: [&'static str; 2]) -> Result<Authority, CertsError> {

@@ -37,6 +37,8 @@ impl Standing {
         match (self.trouble.load().as_ref(), &**self.state.load()) {
             (Some(trouble), _) => Err(trouble.clone()),
             (None, State::Unknown) => Err("the lease has not been read yet".to_owned()),
+            // Otherwise tools would call the installation healthy while it does nothing.
+            (None, State::Released) => Err(self.note()),
             _ => Ok(()),
         }
     }

@@ -100,11 +100,11 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: The webhook configuration has an outdated CA bundle.
+      summary: The webhook configuration is missing, or has an outdated CA bundle.
       description: >-
         The webhook configuration has not had the current CA bundle for ten minutes, according to the leader {{ or $labels.pod
-        $labels.instance }}. The API server can refuse the certificate of the webhook. Then classes cannot be created or
-        changed.
+        $labels.instance }}. If it is missing, the rights of the authors of classes are not checked. If it has another bundle, the
+        API server can refuse the certificate of the webhook. Then classes cannot be created or changed.
       runbook: >-
         The leader's log and /readyz?verbose name the object. Usually another tool keeps changing the
         ValidatingWebhookConfiguration nsclass-INSTANCE, such as a GitOps tool, or cert-manager's injector although

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/component: {{ $component }}
 spec:
   maxUnavailable: 1
+  # The controllers of a released instance are never ready, and must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "nsclass.selector" (list $ $component) | nindent 6 }}
 {{ end -}}

@@ -1,5 +1,8 @@
 # Shares the certificate in the Secret issuer of the namespace platform, without its private key.
 #
+# If cert-manager renews that CA, set privateKey.rotationPolicy: Never in its Certificate. Since cert-manager 1.18, a renewal makes a new key by
+# default, and the copies then no longer verify the certificates that were issued before.
+#
 #   kubectl label namespace payments nsclass.io/name=issuer-certificate --field-manager=nsclass
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass

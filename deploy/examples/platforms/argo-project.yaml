@@ -1,4 +1,11 @@
-# A quota, access for the team's groups, and a project in the namespace of Argo CD that deploys only to this namespace.
+# A quota, access for the team's groups, and a project in the namespace of Argo CD that deploys only to this namespace, as an account of the team.
+#
+# The account has an effect only with impersonation. That is one switch for all of Argo CD, and a project without an account can then no longer sync.
+#
+# 1. Give every existing project an entry in destinationServiceAccounts, also the project default.
+# 2. Set application.sync.impersonation.enabled: "true" in the ConfigMap argocd-cm.
+#
+# Until then, Argo CD deploys as cluster admin. The limits of the project alone do not confine a team.
 #
 #   policy.permit: ["argoproj.io/*/AppProject in argocd"]
 #   kubectl annotate namespace payments var.nsclass.io/groups=payments var.nsclass.io/repos=shop,ledger --field-manager=nsclass
@@ -26,6 +33,15 @@ spec:
       roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
       subjects:
         - { nsclass.io/for-each: .Inputs.groups, apiGroup: rbac.authorization.k8s.io, kind: Group, name: '{{ .Item }}' }
+    - apiVersion: v1
+      kind: ServiceAccount
+      metadata: { name: argo-cd }
+      automountServiceAccountToken: false
+    - apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      metadata: { name: argo-cd }
+      roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: argo-tenant }
+      subjects: [{ kind: ServiceAccount, name: argo-cd, namespace: '{{ .Namespace.Name }}' }]
     - apiVersion: argoproj.io/v1alpha1
       kind: AppProject
       metadata:
@@ -35,7 +51,9 @@ spec:
         annotations: { nsclass.io/allow-empty: 'spec.sourceRepos, spec.roles[0].groups' }
       spec:
         destinations: [{ name: in-cluster, namespace: '{{ .Namespace.Name }}' }]
-        # Argo CD applies as cluster admin, which passes the lock. Add other kinds that restrict or give access in your cluster.
+        destinationServiceAccounts:
+          - { server: "*", namespace: '{{ .Namespace.Name }}', defaultServiceAccount: argo-cd }
+        # A second barrier, and an earlier error for the team. Add other kinds that restrict or give access in your cluster.
         namespaceResourceBlacklist:
           - { group: "", kind: ResourceQuota }
           - { group: "", kind: LimitRange }
@@ -48,3 +66,21 @@ spec:
           - name: developer
             groups: ['sso:{{ .Inputs.groups | each }}']
             policies: ['p, proj:team-{{ .Namespace.Name }}:developer, applications, *, team-{{ .Namespace.Name }}/*, allow']
+---
+# What the team's repositories can contain. Do not use the roles edit or admin, which can change network policies and, with admin, role
+# bindings. Add no guardrails, roles or role bindings either.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: argo-tenant
+rules:
+  - apiGroups: [""]
+    resources: [configmaps, persistentvolumeclaims, secrets, serviceaccounts, services]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [apps, autoscaling, batch, networking.k8s.io, policy]
+    resources: [deployments, statefulsets, horizontalpodautoscalers, cronjobs, jobs, ingresses, poddisruptionbudgets]
+    verbs: [get, list, watch, create, update, patch, delete]
+  # For the pages of an application in Argo CD.
+  - apiGroups: ["", apps]
+    resources: [events, pods, pods/log, replicasets]
+    verbs: [get, list, watch]

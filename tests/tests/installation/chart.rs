@@ -13,6 +13,7 @@ mod rbac_check;
 mod refused;
 mod rendered;
 mod rights;
+mod sources;
 mod stage;
 mod start;
 mod tokens;

@@ -23,7 +23,8 @@ spec:
   commonName: {{ $name }}
   secretName: {{ $name }}-ca
   duration: {{ .Values.certificates.authoritySeconds | int64 }}s
-  privateKey: { algorithm: ECDSA, size: 256 }
+  # With a new key, the renewed CA would not verify the serving certificate that is in use.
+  privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Never }
   issuerRef: { kind: Issuer, name: {{ $name }}-self-signed }
 ---
 apiVersion: cert-manager.io/v1

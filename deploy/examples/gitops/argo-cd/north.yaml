@@ -1,4 +1,5 @@
 # Neither of these waits for the other. Namespaces are not pruned, so a wrong commit deletes no workload.
+# If Argo CD uses impersonation, the project default needs an account in destinationServiceAccounts.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata: { name: classes, namespace: argocd }

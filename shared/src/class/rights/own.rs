@@ -244,6 +244,8 @@ impl Grant {
                 // To make the configuration the owner of the Lease.
                 rule("", &["configmaps"], &["list"]),
                 named("", "secrets", &["delete"], &secrets),
+                // To see whether the Secret of the CA also holds the key of cert-manager's.
+                named("", "secrets", &["get"], &secrets[..1]),
             ],
             Self::ReleaseUndo => vec![mark],
         }

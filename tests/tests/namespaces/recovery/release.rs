@@ -72,8 +72,8 @@ async fn c46_release_stops_the_controller_and_removes_its_finalizers() -> Result
     .await?;
     let writes = cp.audit().since(mark).await?.writes().by_agent("nsclass-controller");
     ensure!(writes.is_empty(), "unexpected requests:\n{writes}");
-    let (_, ready) = again.get("/readyz?verbose").await?;
-    ensure!(ready.contains("released"), "{ready}");
+    let (status, ready) = again.get("/readyz").await?;
+    ensure!(status == 503 && ready.contains("the instance is released; nsclass release --undo"), "{status}: {ready}");
 
     // The namespace and the class can be deleted although no controller leads.
     world.delete_namespace("tax").await?;

@@ -3,8 +3,9 @@
 use std::fs;
 
 use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::authorization::v1::SubjectAccessReview;
 use kube::Api;
-use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind, PostParams};
 use nsclass_testkit::install::STAND_INS;
 use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually};
 use serde_json::{Value, json};
@@ -56,6 +57,34 @@ async fn c26_c27_c28_the_examples_give_a_namespace_its_objects_in_other_products
     )
     .await?;
     has(certificate, "dnsNames", json!([format!("{name}.apps.example.com")])).await?;
+    has(
+        project,
+        "destinationServiceAccounts",
+        json!([{ "server": "*", "namespace": name, "defaultServiceAccount": "argo-cd" }]),
+    )
+    .await?;
+    for (group, resource, is_allowed) in [
+        ("apps", "deployments", true),
+        ("", "services", true),
+        ("", "resourcequotas", false),
+        ("", "limitranges", false),
+        ("networking.k8s.io", "networkpolicies", false),
+        ("rbac.authorization.k8s.io", "rolebindings", false),
+        ("rbac.authorization.k8s.io", "roles", false),
+        ("", "namespaces", false),
+    ] {
+        for verb in ["create", "patch", "delete"] {
+            let asked = json!({ "namespace": name, "group": group, "resource": resource, "verb": verb });
+            let spec = json!({ "user": format!("system:serviceaccount:{name}:argo-cd"), "resourceAttributes": asked });
+            let review: SubjectAccessReview = serde_json::from_value(json!({ "spec": spec }))?;
+            eventually(format!("whether the account of Argo CD may {verb} {resource} is {is_allowed}"), async || {
+                let answer = Api::all(world.client()).create(&PostParams::default(), &review).await?;
+                ensure!(answer.status.is_some_and(|status| status.allowed == is_allowed));
+                Ok(())
+            })
+            .await?;
+        }
+    }
     for (key, value) in [("repos", ""), ("hosts", "a,b"), ("other-names", "example.org")] {
         annotate(&world, "pay", &format!("var.nsclass.io/{key}"), value).await?;
     }
