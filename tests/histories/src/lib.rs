@@ -35,6 +35,7 @@ use std::task::{Context, Poll, Waker};
 use proptest::strategy::Strategy;
 use proptest::test_runner::{Config, RngSeed, TestError, TestRunner};
 
+pub use laws::list::{Law, Suite, Verdict};
 pub use world::World;
 
 /// Runs a future until it ends or waits. If it waits, it is dropped, as when its process dies.
@@ -53,13 +54,13 @@ fn seed() -> u64 {
 }
 
 /// Whether this run must meet the premise of each law. One with another seed or number of histories can miss a rare one by chance.
-pub fn is_default_run() -> bool {
+fn is_default_run() -> bool {
     seed() == DEFAULT_SEED && env::var_os("HISTORIES").is_none()
 }
 
 /// Prints how often the premise of each law has held in this test. The default run fails if one never has.
-pub fn check_premises() {
-    let counts = laws::list::counts();
+pub fn check_premises(suite: Suite) {
+    let counts = laws::list::counts(suite);
     for (count, law) in &counts {
         println!("{count:>7}  {law}");
     }

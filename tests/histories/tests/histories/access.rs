@@ -3,10 +3,9 @@
 mod table;
 mod world;
 
-use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use nsclass_histories::{is_default_run, play_random};
+use nsclass_histories::{Law, Suite, Verdict, check_premises, play_random};
 use proptest::prelude::*;
 use proptest::sample::select;
 use world::{APP, Access, Class, Event, TEAM, UNREADABLE, World};
@@ -27,14 +26,14 @@ fn event() -> impl Strategy<Value = Event> {
     prop_oneof![
         4 => set("admins", &["a", "b", "a,b", "b,c", "", UNREADABLE]),
         1 => set("lead", &["x", "y"]),
-        3 => set("role", &["view", "edit", "edit", "Edit", ""]),
+        5 => set("role", &["view", "edit", "edit", "Edit", ""]),
         3 => set("env", &["dev", "prod", "qa", "Dev"]),
         2 => set("cpu", &["2", "4", "lots"]),
         3 => set("peers", &["p", "q", "p,q", "", UNREADABLE]),
         2 => set("partner", &["old", "new"]),
         1 => set("apps", &["db", "api,db", ""]),
         2 => set(APP, &["shop", "cart"]),
-        2 => set(TEAM, &["blue", "Data Science"]),
+        3 => set(TEAM, &["blue", "Data Science"]),
         4 => class.prop_map(Event::Edit),
         2 => Just(Event::Switch),
         1 => Just(Event::Mistype),
@@ -43,32 +42,29 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-/// A law with its premise and its conclusion.
-type Law = (&'static str, bool, bool);
-
 /// Law 1: what the class does not give is gone, or reported.
-fn gone_or_reported(after: &World) -> Vec<Law> {
+fn gone_or_reported(after: &World) -> Vec<Verdict> {
     let excess: Vec<Access> = after.access().into_iter().filter(|access| !after.is_given(access)).collect();
     let subjects = || after.access().into_iter().filter(|access| access.role.is_some());
     let has_only_tenants_typos = after.has_valid_guarded_keys() && after.has_recorded_app();
     vec![
-        ("access is given or reported", !excess.is_empty(), excess.iter().all(|it| after.reports(&it.object))),
+        (Law::GivenOrReported, !excess.is_empty(), excess.iter().all(|it| after.reports(&it.object))),
         (
-            "a removed subject is gone",
+            Law::RemovedSubjectIsGone,
             after.key("admins") != Some(UNREADABLE) && after.follows_keys() && subjects().next().is_some(),
             subjects().all(|access| after.names(&access.holder)),
         ),
         (
-            "the keys of tenants keep no access",
+            Law::TenantsKeepNoAccess,
             has_only_tenants_typos && after.follows_keys() && after.has_tenants_typo(),
             excess.is_empty() && !after.has_alert(),
         ),
-        ("without a failure there is no alert", after.is_ready(), !after.has_alert() && excess.is_empty()),
+        (Law::NoFalseAlert, after.is_ready(), !after.has_alert() && excess.is_empty()),
     ]
 }
 
 /// Law 2: a mistake removes no guardrail, gives no role, and takes a role only as rule 1 says.
-fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<Law> {
+fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<Verdict> {
     let is_mistake = match event {
         Event::Set(key, _) => after.bad_keys().contains(&key) || [APP, TEAM].contains(&key),
         Event::Edit(class) => after.bad_keys().len() > before.bad_keys().len() || class.is_broken,
@@ -92,22 +88,22 @@ fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<L
     };
     let reads_bad_value = |access: &Access| after.reads_bad_value(&access.object);
     vec![
-        ("a mistake removes no guardrail", is_mistake, before.guardrails().is_subset(&after.guardrails())),
+        (Law::MistakeKeepsGuardrails, is_mistake, before.guardrails().is_subset(&after.guardrails())),
         (
-            "while a switch waits, the old class gives no new access",
+            Law::LeftClassGivesNothing,
             after.is_leaving() && !matches!(event, Event::LoseBinding | Event::StartAgain),
             after.access().is_subset(&before.access()),
         ),
-        ("a mistake gives no role", is_mistake, has.is_subset(&had)),
-        ("a mistake takes a role only by rule 1", is_mistake && !had.is_empty(), lost == offboarded),
+        (Law::MistakeGivesNoRole, is_mistake, has.is_subset(&had)),
+        (Law::MistakeTakesOnlyItsRole, is_mistake && !had.is_empty(), lost == offboarded),
         (
-            "a valid change of the role locks nobody out",
+            Law::RoleChangeLocksNobodyOut,
             matches!(event, Event::Set("role", Some(_))) && after.bad_keys().is_empty() && after.has_tenants_typo(),
             had.iter().all(|old| has.iter().any(|new| (&new.object, &new.holder) == (&old.object, &old.holder)))
                 || !before.bad_keys().is_empty(),
         ),
         (
-            "a role binding that reads a bad value gains no subject",
+            Law::BadValueGainsNoSubject,
             has.iter().any(reads_bad_value),
             has.difference(&had).all(|access| !reads_bad_value(access)),
         ),
@@ -118,7 +114,6 @@ fn a_mistake_takes_nothing(before: &World, event: Event, after: &World) -> Vec<L
 fn c50_c121_the_rules_of_access_hold_in_every_history() {
     let events = prop::collection::vec((event(), prop::option::weighted(0.2, 0..12_usize)), 0..10);
     let starts = [false, true].map(World::new);
-    let tried = RefCell::new(BTreeMap::new());
     play_random(nsclass_needs::size(60, 200), &(prop::bool::weighted(0.2), events), |(is_claimed, events)| {
         let mut world = starts[usize::from(is_claimed)].clone();
         for (event, cut) in events {
@@ -126,14 +121,12 @@ fn c50_c121_the_rules_of_access_hold_in_every_history() {
             let first_grants = world.play(event, cut);
             // Law 3.
             let is_guarded =
-                ("the first grant comes after the guardrails", first_grants.is_some(), first_grants == Some(true));
+                (Law::GuardrailsComeFirst, first_grants.is_some(), first_grants == Some(true));
             let laws = [gone_or_reported(&world), a_mistake_takes_nothing(&before, event, &world), vec![is_guarded]];
             for (law, premise, conclusion) in laws.concat() {
-                *tried.borrow_mut().entry(law).or_insert(false) |= premise;
-                assert!(!premise || conclusion, "{event:?} breaks a law: {law}\nbefore: {before}\nafter: {world}");
+                law.assert(format_args!("before: {before}\nafter: {world}\n{event:?}"), premise, conclusion);
             }
         }
     });
-    let has_tried_all = tried.borrow().values().all(|was_tried| *was_tried);
-    assert!(!is_default_run() || has_tried_all, "no history meets some premises: {tried:#?}");
+    check_premises(Suite::Access);
 }

@@ -1,12 +1,9 @@
 //! Histories of one namespace with typos in its keys, and edits of the declarations of its class (C120 to C122).
 
-use std::cell::RefCell;
-use std::collections::BTreeSet;
-
 use nsclass_histories::model::{CLASS, Item};
 use nsclass_histories::operator::Operator;
 use nsclass_histories::server::Server;
-use nsclass_histories::{is_default_run, play_random};
+use nsclass_histories::{Law, Suite, Verdict, check_premises, play_random};
 use nsclass_needs::size;
 use nsclass_shared::api::{Host, get_condition};
 use proptest::prelude::*;
@@ -180,8 +177,7 @@ impl World {
     }
 }
 
-/// Each law with its premise and its conclusion.
-fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
+fn laws(before: &World, after: &World) -> [Verdict; 10] {
     let bad: Vec<_> = ["admins", "cpu", "size"].into_iter().filter(|name| after.valid(name).is_none()).collect();
     let (size, cpu) = (after.valid("size"), after.valid("cpu"));
     let (pods, role) = if size == Some(after.declared[0].large) { (9, "view") } else { (1, "admin") };
@@ -200,41 +196,41 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
     let is_reported = size.is_none() && after.says("AccessRemains", "RoleBinding team");
     [
         (
-            "valid keys give what the class says",
+            Law::ValidKeysGiveAll,
             bad.is_empty(),
             after.says("Ready", "True") && after.role() == Some(role) && follows_list,
         ),
         (
-            "the binding names the first bad keys (C37)",
+            Law::BadKeysAreNamed,
             !bad.is_empty(),
             after.says("Ready", "False")
                 && bad.iter().take(2).all(|name| after.says("Ready", &format!("var.nsclass.io/{name}"))),
         ),
-        ("an item with valid inputs is applied", size.and(cpu).is_some(), has_quota),
+        (Law::ValidItemIsApplied, size.and(cpu).is_some(), has_quota),
         (
-            "a bad value changes no guardrail",
+            Law::BadValueKeepsGuardrails,
             size.and(cpu).is_none(),
             before.object(Item::Quota) == after.object(Item::Quota),
         ),
         (
-            "the first grants wait",
+            Law::FirstGrantsWait,
             !had_access && !bad.is_empty(),
             after.object(Item::Crew).is_none() && after.role().is_none(),
         ),
-        ("a list is followed beside a bad value", had_access && !bad.is_empty(), after.subjects(Item::Crew) == admins),
-        ("a bad value gives no role", size.is_none(), after.role().is_none() || after.role() == before.role()),
+        (Law::ListIsFollowed, had_access && !bad.is_empty(), after.subjects(Item::Crew) == admins),
+        (Law::BadValueGivesNoRole, size.is_none(), after.role().is_none() || after.role() == before.role()),
         (
-            "a grant goes when its key becomes bad",
+            Law::GrantGoesWithBadKey,
             size.is_none() && has_other_size && before.valid("size").is_some() && before.role().is_some(),
             after.role().is_none() || (list == YAML_LIST && (is_reported || has.is_empty())),
         ),
         (
-            "a grant outlasts its declaration",
+            Law::GrantOutlastsDeclaration,
             size.is_none() && !has_other_size && before.role().is_some(),
             after.role().is_some(),
         ),
         (
-            "a kept grant follows its list, or that is reported",
+            Law::KeptGrantFollowsList,
             !bad.is_empty() && after.role().is_some(),
             follows_list
                 || (is_reduced && is_reported)
@@ -248,20 +244,17 @@ fn laws(before: &World, after: &World) -> [(&'static str, bool, bool); 10] {
 fn c121_a_bad_value_gives_no_access_and_removes_no_guardrail_in_every_history() {
     let events = prop::collection::vec((event(), prop::option::weighted(0.2, 0..8_usize)), 0..14);
     let start = World::new();
-    let unused = RefCell::new(BTreeSet::from(laws(&start, &start).map(|(law, ..)| law)));
     play_random(size(60, 200), &events, |events| {
         let mut world = start.clone();
         for (event, cut) in events {
             let before = world.clone();
             world.play(event, cut);
-            for (law, _, holds) in laws(&before, &world).into_iter().filter(|(_, premise, _)| *premise) {
-                unused.borrow_mut().remove(law);
-                assert!(holds, "{event:?} breaks a law: {law}");
+            for (law, premise, conclusion) in laws(&before, &world) {
+                law.assert(format_args!("{event:?}"), premise, conclusion);
             }
         }
     });
-    let unused = unused.take();
-    assert!(!is_default_run() || unused.is_empty(), "no history meets the premises of these laws: {unused:#?}");
+    check_premises(Suite::Inputs);
 }
 
 #[test]

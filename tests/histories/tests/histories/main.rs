@@ -12,7 +12,7 @@ mod undo;
 
 use nsclass_histories::events::{Event, Timing, history};
 use nsclass_histories::model::{CLASSES, Item, NAMESPACES, Spec};
-use nsclass_histories::{World, check_premises, play_random};
+use nsclass_histories::{Suite, World, check_premises, play_random};
 use nsclass_needs::size;
 
 /// Histories spend a fifth of their time in the allocator of glibc.
@@ -28,7 +28,7 @@ fn c36_c47_c51_c53_c61_c70_c72_c113_c114_the_promises_hold_in_every_history() {
         create_namespaces_at_bad_times(&mut world);
     });
     rename_and_suspend();
-    check_premises();
+    check_premises(Suite::AllFeatures);
 }
 
 /// A short run can miss these two premises.

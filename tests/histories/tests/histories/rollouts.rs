@@ -1,13 +1,12 @@
 //! Histories of one class with canaries, health, pauses, undo and promotion (C70 to C78, C125).
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::SignedDuration;
 use kube::ResourceExt;
 use nsclass_histories::model::{CLASS, Item, NAMESPACES, OUTSIDE, SUSPEND};
 use nsclass_histories::operator::Operator;
-use nsclass_histories::{is_default_run, play_random};
+use nsclass_histories::{Law, Suite, Verdict, check_premises, play_random};
 use nsclass_needs::size;
 use nsclass_shared::api::{FullClassStatus, Host, Promotion, Revision, get_condition};
 use nsclass_shared::names::UNDO_ANNOTATION;
@@ -350,10 +349,8 @@ impl World {
     }
 }
 
-type Law = (&'static str, bool, bool);
-
-/// Each law about one event, with its premise and its conclusion.
-fn laws(before: &World, event: Event, after: &World) -> [Law; 7] {
+/// The laws about one event.
+fn laws(before: &World, event: Event, after: &World) -> [Verdict; 7] {
     let is_same_rollout = before.step().is_some() && before.status().revision == after.status().revision;
     let fails =
         |name: &&&str| !after.is_on_hold(name) && (after.new_failures.contains(*name) || after.is_unhealthy(name));
@@ -363,34 +360,34 @@ fn laws(before: &World, event: Event, after: &World) -> [Law; 7] {
     let left = ALL.iter().filter(|name| after.has_left(name)).count();
     [
         (
-            "a paused or halted rollout reaches no further namespace, whatever the scope does",
+            Law::ScopeEndsNoStop,
             matches!(event, Scope(..)) && !before.spared.is_empty() && (before.is_paused || before.has_lasting_halt()),
             after.is_stopped()
                 && after.step() == before.step()
                 && before.spared.iter().all(|name| before.version(name) == after.version(name)),
         ),
         (
-            "while all namespaces have left, or the last canary in its step, only a promotion ends the step",
+            Law::StrandedStepWaits,
             is_same_rollout && before.is_stranded() && after.is_stranded() && !after.is_promoted,
             after.step() == before.step(),
         ),
         (
-            "the class counts the namespaces that have left the scope",
+            Law::LeaversAreCounted,
             left > 0,
             after.status().out_of_scope == u32::try_from(left).ok(),
         ),
         (
-            "while too many canaries fail during their step, no other namespace gets the revision without a promotion",
+            Law::FailingCanariesHold,
             is_same_rollout && before.step() == Some(0) && too_many_fail && !after.was_promoted,
             !spreads && after.step() == Some(0),
         ),
         (
-            "a promotion overrides no pause and no suspension",
+            Law::PromotionKeepsPause,
             is_same_rollout && is_stopped && after.is_promoted,
             !spreads,
         ),
         (
-            "a promotion ends one step, or all",
+            Law::PromotionEndsStep,
             is_same_rollout && !is_stopped && matches!(event, Promote { .. }),
             after.step()
                 == before
@@ -399,7 +396,7 @@ fn laws(before: &World, event: Event, after: &World) -> [Law; 7] {
                     .filter(|step| *step <= 2 && matches!(event, Promote { full: false })),
         ),
         (
-            "a promotion ends with its rollout",
+            Law::PromotionEndsWithRollout,
             before.is_promoted && !is_same_rollout,
             after.status().promotion.is_none(),
         ),
@@ -407,71 +404,57 @@ fn laws(before: &World, event: Event, after: &World) -> [Law; 7] {
 }
 
 /// The laws of `nsclass rollout undo`.
-fn undo_laws(before: &World, event: Event, after: &World) -> [Law; 2] {
+fn undo_laws(before: &World, event: Event, after: &World) -> [Verdict; 2] {
     let reached: Vec<_> = after.undone_in.iter().filter(|name| !after.is_on_hold(name)).collect();
     [
         (
-            "once an undo has finished, no object of the undone edit waits for its turn",
+            Law::UndoneObjectsDoNotWait,
             after.step().is_none() && after.versions[0] < GUARDED && !reached.is_empty(),
             reached
                 .iter()
                 .all(|name| !after.operator.servers[**name].objects.contains_key(&Item::Policy.identity(name))),
         ),
         (
-            "an undo without --to-revision gives no namespace an unfinished revision",
+            Law::UndoSkipsUnfinished,
             matches!(event, Undo) && before.unfinished.iter().any(|version| *version != before.versions[0]),
             after.versions == before.versions || !before.unfinished.contains(&after.versions[0]),
         ),
     ]
 }
 
-fn the_rollout_ends(world: &mut World) -> Law {
+fn the_rollout_ends(world: &mut World) -> Verdict {
     world.play([Pause(false), SuspendClass(false)]);
     let is_in_progress = world.step().is_some();
     world.play([Wait(PAUSE); 4]);
     let are_healthy =
         CANARIES.iter().all(|name| !(world.is_unhealthy(name) || (world.waits_for_health && world.is_on_hold(name))));
     (
-        "with healthy canaries and no new failure, a rollout ends whatever failed before",
+        Law::RolloutEnds,
         is_in_progress && are_healthy && !world.is_stranded() && world.new_failures.is_empty(),
         world.step().is_none()
             && NAMESPACES.iter().all(|name| world.is_on_hold(name) || world.version(name) == world.versions[0]),
     )
 }
 
-/// Whether the premise of each law has held.
-#[derive(Default)]
-struct Tried(RefCell<BTreeMap<&'static str, bool>>);
-
-impl Tried {
-    fn check(&self, (law, premise, conclusion): Law, world: &World) {
-        *self.0.borrow_mut().entry(law).or_insert(false) |= premise;
-        assert!(!premise || conclusion, "broken law: {law}; the class says: {}", world.message());
-    }
-
-    fn check_premises(self) {
-        let tried = self.0.into_inner();
-        let are_all_tried = tried.values().all(|was_tried| *was_tried);
-        assert!(are_all_tried || !is_default_run(), "no history meets some premises: {tried:#?}");
-    }
+fn check((law, premise, conclusion): Verdict, world: &World) {
+    law.assert(format_args!("the class, which says {:?},", world.message()), premise, conclusion);
 }
 
 #[test]
 fn c72_c78_c125_a_rollout_halts_and_ends_as_promised_in_every_history() {
     let histories = (any::<bool>(), select(&[0, 0, 1][..]), prop::collection::vec(event(), 0..24));
-    let tried = Tried::default();
     play_random(size(60, 200), &histories, |(waits_for_health, max_failing, events)| {
         let mut world = World::new(waits_for_health, max_failing);
         for event in events {
             let before = world.clone();
             world.play([event]);
             for law in laws(&before, event, &world) {
-                tried.check(law, &world);
+                check(law, &world);
             }
         }
-        tried.check(the_rollout_ends(&mut world), &world);
+        check(the_rollout_ends(&mut world), &world);
     });
-    tried.check_premises();
+    check_premises(Suite::Rollouts);
 }
 
 #[test]
@@ -482,18 +465,17 @@ fn c47_c74_an_undo_brings_back_a_finished_revision_without_the_pace_in_every_his
         3 => Just(Undo),
         8 => event(),
     ];
-    let tried = Tried::default();
     play_random(size(60, 200), &(any::<bool>(), prop::collection::vec(event, 0..24)), |(waits_for_health, events)| {
         let mut world = World::new(waits_for_health, 0);
         for event in events {
             let before = world.clone();
             world.play([event]);
             for law in undo_laws(&before, event, &world) {
-                tried.check(law, &world);
+                check(law, &world);
             }
         }
     });
-    tried.check_premises();
+    check_premises(Suite::Undo);
 }
 
 #[test]
