@@ -74,6 +74,8 @@ metadata:
     app.kubernetes.io/component: controller
 spec:
   maxUnavailable: 1
+  # The controllers of a released instance are never ready, and must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: nsclass
@@ -96,6 +98,8 @@ metadata:
     app.kubernetes.io/component: webhook
 spec:
   maxUnavailable: 1
+  # The controllers of a released instance are never ready, and must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: nsclass

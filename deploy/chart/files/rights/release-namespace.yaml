@@ -4,3 +4,4 @@
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-writeback-{{ .Values.instance }}'], verbs: [get] }
 - { apiGroups: [''], resources: [configmaps], verbs: [list] }
 - { apiGroups: [''], resources: [secrets], resourceNames: ['{{ include "nsclass.webhookName" . }}-ca', '{{ include "nsclass.webhookName" . }}-tls'], verbs: [delete] }
+- { apiGroups: [''], resources: [secrets], resourceNames: ['{{ include "nsclass.webhookName" . }}-ca'], verbs: [get] }
