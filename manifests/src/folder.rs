@@ -12,7 +12,7 @@ use crate::path::FolderPath;
 use crate::record::{DocumentRecord, FileRecord};
 use crate::render::{Rendered, Supplied, render};
 use crate::scan::Tree;
-use crate::verdict::Verdict;
+use crate::verdict::{Finding, Verdict};
 use crate::yaml::{self, Document, Reader, ValueError};
 
 /// The settings of a target that affect its folder.
@@ -101,6 +101,8 @@ pub struct Folder {
     pub(crate) is_provisional: bool,
     /// The overlay whose objects the documents are, if kustomize rendered them (F70).
     pub(crate) overlay: Option<Arc<Overlay>>,
+    /// For a plain folder, the other applications of the repository that use it, or why they are unknown (F34).
+    pub(crate) users: Option<Arc<Result<Overlay, Finding>>>,
 }
 
 impl Folder {

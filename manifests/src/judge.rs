@@ -38,6 +38,7 @@ pub fn judge(tree: Tree, kinds: &dyn Kinds, options: &Options) -> Folder {
     substitutions::judge(&mut case, &documents);
     let ranges = ranges(&documents);
     let renders = renders::judge(&mut case, &documents, &ranges);
+    overlay::name_the_setting(&mut case);
     let verdict = Verdict::new(case.findings);
     let mut in_render = vec![None; documents.len()];
     for (render, rendered) in renders.iter().enumerate() {
@@ -57,6 +58,7 @@ pub fn judge(tree: Tree, kinds: &dyn Kinds, options: &Options) -> Folder {
         verdict: Arc::new(verdict),
         is_provisional,
         overlay: None,
+        users: None,
     }
 }
 

@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+pub(crate) use inspect::REFUSED;
 pub use program::Kustomize;
 pub(crate) use render::{Objects, Rendered, identity};
 pub(crate) use repository::Application;
@@ -62,15 +63,8 @@ impl Overlay {
         kustomize: Arc<Kustomize>,
     ) -> Result<Self, Finding> {
         let own = repository.application(directory)?;
-        let editable = own.editable().cloned().collect();
-        let neighbours: Vec<_> =
-            repository.users(&editable, directory).iter().map(|user| repository.application(user)).collect();
-        let others = neighbours.iter().flatten().flat_map(|neighbour| &neighbour.files);
-        let paths: BTreeSet<&FolderPath> = own.files.iter().chain(others).collect();
-        let files = repository::read(source, limits, paths.into_iter())?;
-        let (own, neighbours) = (Arc::new(own), Arc::new(neighbours));
-        let unused = Arc::new(repository.below(directory).filter(|(path, _)| !files.contains_key(path)).collect());
-        let overlay = Self { files, own, neighbours, unused, objects: Arc::default(), kustomize };
+        let users = repository.users(&own.editable().cloned().collect(), directory);
+        let overlay = Self::load(source, limits, repository, own, &users, kustomize)?;
         let objects = overlay.render(&overlay.own).map_err(|error| {
             let remedy = match overlay.own.hidden.first() {
                 Some(Finding { path, what, .. }) => format!(
@@ -82,6 +76,41 @@ impl Overlay {
             Finding::new(directory, Reason::RenderFailed, what, remedy)
         })?;
         Ok(Self { objects: Arc::new(objects), ..overlay })
+    }
+
+    /// The applications outside of a plain folder that use its files, as the neighbours of an overlay without objects.
+    pub(crate) fn around(
+        source: &dyn Source,
+        limits: &Limits,
+        repository: &Repository,
+        directory: &FolderPath,
+        kustomize: Arc<Kustomize>,
+    ) -> Result<Self, Finding> {
+        let mut users = repository.users(&repository.below(directory).map(|(path, _)| path).collect(), directory);
+        users.retain(|user| !user.is_within(directory));
+        Self::load(source, limits, repository, Application::new(directory), &users, kustomize)
+    }
+
+    /// Reads the files, and renders nothing.
+    fn load(
+        source: &dyn Source,
+        limits: &Limits,
+        repository: &Repository,
+        own: Application,
+        users: &BTreeSet<FolderPath>,
+        kustomize: Arc<Kustomize>,
+    ) -> Result<Self, Finding> {
+        let neighbours: Vec<_> = users.iter().map(|user| repository.application(user)).collect();
+        let others = neighbours.iter().flatten().flat_map(|neighbour| &neighbour.files);
+        let paths: BTreeSet<&FolderPath> = own.files.iter().chain(others).collect();
+        let files = repository::read(source, limits, paths.into_iter())?;
+        let unused = Arc::new(repository.below(&own.directory).filter(|(path, _)| !files.contains_key(path)).collect());
+        let (own, objects) = (Arc::new(own), Arc::default());
+        let overlay = Self { files, own, neighbours: Arc::default(), unused, objects, kustomize };
+        let with_local = |application| Application { local: overlay.local_objects(&application), ..application };
+        let own = Arc::new(with_local(Application::clone(&overlay.own)));
+        let neighbours = Arc::new(neighbours.into_iter().map(|neighbour| neighbour.map(with_local)).collect());
+        Ok(Self { own, neighbours, ..overlay })
     }
 
     /// Its directory in the repository. Only files below it are edited.

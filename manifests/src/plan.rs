@@ -9,6 +9,7 @@ mod put;
 mod refusal;
 mod same;
 mod sealed;
+mod users;
 mod variables;
 mod wanted;
 
@@ -204,8 +205,11 @@ fn finish(inputs: &Inputs<'_>, mut draft: Draft, mut refused: Vec<(usize, Refusa
     if draft.files.is_empty() {
         return Ok(plan);
     }
-    let after = inputs.folder.with(&draft.files, inputs.kinds, inputs.options);
+    let mut after = inputs.folder.with(&draft.files, inputs.kinds, inputs.options);
     check::check(inputs.folder, &after, &draft)?;
+    if let Some(users) = &inputs.folder.users {
+        after.users = Some(Arc::new(users::check(users, &draft)?));
+    }
     for (path, bytes) in draft.files {
         plan.files.insert(path.clone(), FileChange { before: before(&path), after: bytes });
     }

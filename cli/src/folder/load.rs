@@ -44,7 +44,7 @@ pub(crate) fn load(target: &Target) -> Result<Loaded> {
     Ok(Loaded { folder, kinds, options })
 }
 
-/// Evaluates the folder as an overlay if it is not valid by itself.
+/// Evaluates the folder as an overlay if it is not valid by itself. Otherwise, finds the kustomizations that use it.
 fn overlay(target: &Target, folder: Folder, kinds: &mut KindTable, options: &mut Options) -> Result<Folder> {
     let directory = fs::canonicalize(&target.directory)?;
     let root = match &options.location {

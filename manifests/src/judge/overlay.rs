@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
-use super::judge;
+use super::{Case, judge};
 use crate::folder::{Folder, Options};
 use crate::kinds::{KindTable, Kinds};
+use crate::kustomization::EntryError;
 use crate::limits::Limits;
-use crate::overlay::{Kustomize, Overlay, Repository};
+use crate::overlay::{Kustomize, Overlay, REFUSED, Repository};
 use crate::path::FolderPath;
 use crate::source::Source;
 use crate::verdict::{Finding, Reason, Verdict};
 
-/// Evaluates a folder again as an overlay, if it is not valid by itself. `source` is the whole repository, and
-/// `directory` the folder in it. Adds the kinds of CRDs that the overlay renders.
+/// Evaluates a folder again as an overlay, if it is not valid by itself. Otherwise, finds the applications that its edits must not break.
+/// `source` is the whole repository, and `directory` the folder in it. Adds the kinds of CRDs that the overlay renders.
 pub fn or_overlay(
     folder: Folder,
     source: &dyn Source,
@@ -22,14 +23,16 @@ pub fn or_overlay(
     kinds: &mut KindTable,
     options: &Options,
 ) -> Folder {
+    let repository = Repository::scan(source, limits)
+        .map_err(|error| Finding::new(&FolderPath::root(), Reason::Unreadable, error.to_string(), ""));
     if folder.verdict().is_valid() {
-        return folder;
+        let users = repository.and_then(|it| Overlay::around(source, limits, &it, directory, kustomize));
+        return Folder { users: Some(Arc::new(users)), ..folder };
     }
-    let overlay = match Repository::scan(source, limits) {
+    let overlay = match repository {
         // Without a kustomization, the findings about the folder itself say what is wrong.
         Ok(repository) if !repository.has(directory) => return folder,
-        Ok(repository) => Overlay::read(source, limits, &repository, directory, kustomize),
-        Err(error) => Err(Finding::new(&FolderPath::root(), Reason::Unreadable, error.to_string(), "")),
+        found => found.and_then(|repository| Overlay::read(source, limits, &repository, directory, kustomize)),
     };
     match overlay {
         Ok(overlay) => {
@@ -39,6 +42,23 @@ pub fn or_overlay(
             judge_overlay(overlay, kinds, options)
         }
         Err(finding) => Folder { verdict: Arc::new(Verdict::new(vec![finding])), ..folder },
+    }
+}
+
+/// Advises `overlays: Allowed` first, for the refusals that it lifts.
+pub(super) fn name_the_setting(case: &mut Case<'_>) {
+    if !case.graph.by_directory.contains_key(&FolderPath::root()) {
+        return;
+    }
+    let is_lifted = |Finding { reason, what, .. }: &Finding| match reason {
+        Reason::UnsupportedKustomization => !REFUSED.iter().any(|key| what.starts_with(key)),
+        Reason::InvalidEntry => {
+            [EntryError::Remote, EntryError::LeavesFolder].iter().any(|error| what.ends_with(&error.to_string()))
+        }
+        _ => matches!(reason, Reason::AmbiguousNamespace | Reason::ConflictingNamespace | Reason::ReachedTwice),
+    };
+    for finding in case.findings.iter_mut().filter(|finding| is_lifted(finding)) {
+        finding.remedy = format!("set overlays to Allowed (--overlays), or else {}", finding.remedy);
     }
 }
 

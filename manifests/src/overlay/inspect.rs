@@ -12,7 +12,7 @@ const ENTRIES: [&str; 3] = ["resources", "bases", "components"];
 /// Keys that create objects with other programs. These objects are not managed, but all others are.
 const GENERATORS: [&str; 4] = ["generators", "helmChartInflationGenerator", "helmCharts", "helmGlobals"];
 /// Keys that can change every object with other programs, or that would add annotations to them.
-const REFUSED: [&str; 3] = ["buildMetadata", "transformers", "validators"];
+pub(crate) const REFUSED: [&str; 3] = ["buildMetadata", "transformers", "validators"];
 /// Keys whose values are data, never paths.
 const DATA: [&str; 8] =
     ["annotations", "commonAnnotations", "commonLabels", "labels", "literals", "metadata", "options", "patch"];
@@ -81,6 +81,10 @@ fn entries(directory: &FolderPath, key: &str, keys: &mut Map<String, Value>, ins
     list.retain(|entry| {
         let Some(entry) = entry.as_str() else { return true };
         match resolve(directory, entry) {
+            Err(EntryError::Remote) if key == "components" => {
+                let fault = format!("the component {entry:?} is remote, and can change every object; copy it into the repository");
+                inspected.fault.get_or_insert(fault);
+            }
             Err(EntryError::Remote) => {
                 inspected.hidden.push(format!("the entry {entry:?} of {key}"));
                 return false;
@@ -160,6 +164,7 @@ mod tests {
         for text in [
             "transformers: [a.yaml]",
             "Transformers: [a.yaml]",
+            "components: [github.com/a/b]",
             "buildMetadata: [originAnnotations, managedByLabel]",
             "patches: [{path: 'HTTPS://example.com/a.yaml'}]",
             "configMapGenerator: [{name: a, files: ['b=http://example.com']}]",

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::Files;
 use super::inspect::{Inspected, inspect};
+use super::unrendered::Local;
 use crate::kustomization::FILE_NAMES;
 use crate::limits::Limits;
 use crate::path::FolderPath;
@@ -39,9 +40,16 @@ pub(crate) struct Application {
     pub(crate) files: BTreeSet<FolderPath>,
     /// What kustomize may not load.
     pub(crate) hidden: Vec<Finding>,
+    /// Its objects before any edit, if the patches for others are left out. The patch of a deleted object must not look remote.
+    pub(super) local: Option<Local>,
 }
 
 impl Application {
+    /// One without files.
+    pub(super) fn new(directory: &FolderPath) -> Self {
+        Self { directory: directory.clone(), files: BTreeSet::new(), hidden: Vec::new(), local: None }
+    }
+
     /// Its files that can be edited: those below its own directory.
     pub(crate) fn editable(&self) -> impl Iterator<Item = &FolderPath> {
         self.files.iter().filter(|file| file.is_within(&self.directory))
@@ -125,7 +133,7 @@ impl Repository {
     /// # Errors
     /// Why kustomize cannot render it, with the place.
     pub(super) fn application(&self, directory: &FolderPath) -> Result<Application, Finding> {
-        let mut application = Application { directory: directory.clone(), files: BTreeSet::new(), hidden: Vec::new() };
+        let mut application = Application::new(directory);
         let (mut pending, mut seen) = (vec![directory], BTreeSet::new());
         while let Some(directory) = pending.pop() {
             if !seen.insert(directory) {

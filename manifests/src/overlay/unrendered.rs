@@ -14,22 +14,28 @@ const LISTS: [&str; 2] = ["patches", "patchesStrategicMerge"];
 const RENAMING: [&str; 4] = ["/metadata/name", "allowNameChange", "allowKindChange", "replacements"];
 
 impl Overlay {
+    /// The objects of an application, if a patch for any other object must be for one that is not loaded.
+    pub(super) fn local_objects(&self, application: &Application) -> Option<Local> {
+        let mut texts = application.files.iter().filter_map(|file| self.text(file));
+        let is_known =
+            !application.hidden.is_empty() && !texts.any(|text| RENAMING.iter().any(|word| text.contains(word)));
+        is_known.then(|| Local::of(self, &self.kustomizations(application)))
+    }
+
+    fn kustomizations<'a>(&self, application: &'a Application) -> Vec<(&'a FolderPath, Value)> {
+        let files = application.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
+        files.filter_map(|file| Some((file, self.documents(file).into_iter().find(Value::is_object)?))).collect()
+    }
+
     /// The kustomizations of an application that have such patches, without them.
     pub(super) fn without_patches_of_unrendered(&self, application: &Application) -> Files {
-        let texts = || application.files.iter().filter_map(|file| self.text(file));
-        if application.hidden.is_empty() || texts().any(|text| RENAMING.iter().any(|word| text.contains(word))) {
-            return Files::new();
-        }
-        let files = application.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
-        let all: Vec<_> =
-            files.filter_map(|file| Some((file, self.documents(file).into_iter().find(Value::is_object)?))).collect();
-        let local = Local::of(self, &all);
+        let Some(local) = &application.local else { return Files::new() };
         let mut changed = Files::new();
-        for (file, old) in &all {
+        for (file, old) in &self.kustomizations(application) {
             let mut new = old.clone();
             for list in LISTS {
                 if let Some(entries) = new.get_mut(list).and_then(Value::as_array_mut) {
-                    entries.retain_mut(|entry| self.keep_local_patches(file, entry, &local));
+                    entries.retain_mut(|entry| self.keep_local_patches(file, entry, local));
                 }
             }
             changed.extend((new != *old).then(|| ((*file).clone(), new.to_string().into_bytes().into())));
@@ -58,7 +64,8 @@ impl Overlay {
 }
 
 /// The objects that the files of an application define.
-struct Local {
+#[derive(Debug, Clone)]
+pub(super) struct Local {
     /// Kind and name, as they are written.
     objects: BTreeSet<(String, String)>,
     has_affixes: bool,

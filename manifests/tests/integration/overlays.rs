@@ -1,6 +1,8 @@
 //! Tests writing live objects into overlays, with the real kustomize (folders.md F70-F78).
 
+mod builds;
 mod fields;
+mod images;
 mod objects;
 mod prod;
 
@@ -211,8 +213,12 @@ fn f71_remote_parts_are_left_out_and_the_rest_is_managed() {
     // The tag could also be that of an object that we do not see.
     let mut web = live(&folder, "deployments", "web");
     web["spec"]["template"]["spec"]["containers"][0]["image"] = json!("example.com/web:1.2");
-    let refusal = format!("{:?}", planned(&folder, true, &[Change::Put(web)]).unwrap_err());
-    assert!(refusal.contains("https://example.com/more.yaml"), "{refusal}");
+    let mut scaled = live(&folder, "deployments", "web");
+    scaled["spec"]["replicas"] = json!(5);
+    for changed in [web, scaled] {
+        let refusal = planned(&folder, true, &[Change::Put(changed)]).unwrap_err().to_string();
+        assert!(refusal.contains("https://example.com/more.yaml"), "{refusal}");
+    }
 }
 
 #[test]
@@ -302,12 +308,12 @@ fn f73_a_value_is_changed_where_the_overlay_sets_it() {
 #[test]
 fn f74_a_value_from_a_base_is_added_to_the_patch_of_the_overlay() {
     let lines = edited("deployments", "web", |web| {
-        web["spec"]["template"]["spec"]["containers"][1]["image"] = json!("example.com/proxy:2.0");
+        web["spec"]["template"]["spec"]["containers"][1]["image"] = json!("example.com/envoy:2.0");
         web["spec"]["paused"] = json!(true);
     });
     let [(path, lines)] = &lines[..] else { panic!("{lines:?}") };
     assert_eq!(path, "web.patch.yaml");
-    for line in ["  paused: true\n", "image: example.com/proxy:2.0\n", "name: proxy\n"] {
+    for line in ["  paused: true\n", "image: example.com/envoy:2.0\n", "name: proxy\n"] {
         assert!(lines.contains(line), "{lines}");
     }
     assert!(lines.lines().all(|line| line.starts_with('+')), "{lines}");

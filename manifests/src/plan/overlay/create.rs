@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::generator::without_hash;
 use super::parts::Parts;
 use super::wanted::{Missing, Need, is_encrypted, need};
-use super::{compare, write};
+use super::{compare, reach, write};
 use crate::field_path::FieldPath;
 use crate::folder::Folder;
 use crate::judge::judge_overlay;
@@ -101,6 +101,7 @@ pub(super) fn add(
         }
     }
     compare::verify(overlay, &after, &files, &expected).map_err(refuse)?;
+    reach::verify(overlay, &after, &files).map_err(refuse)?;
     Ok((folder, after))
 }
 

@@ -1,4 +1,4 @@
-//! Changes the entry of `images` that pins an image, also from a digest to a tag and back (folders.md F73).
+//! Changes the entry of `images` that pins an image (folders.md F73).
 
 use serde_json::Value;
 
@@ -6,8 +6,7 @@ use super::difference::Difference;
 use super::parts::Parts;
 use super::wanted::Wanted;
 use crate::field_path::{FieldPath, Step};
-use crate::overlay::Overlay;
-use crate::verdict::Finding;
+use crate::plan::Refusal;
 
 /// Changes the entries, and removes their fields from `open`.
 pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Difference)>) {
@@ -22,38 +21,57 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
     }
 }
 
-/// Why the entry that gives one of these fields cannot be changed.
-pub(super) fn obstacle(overlay: &Overlay, parts: &Parts<'_>, open: &[(&Wanted<'_>, &Difference)]) -> Option<String> {
-    let Finding { path, what, .. } = overlay.own.hidden.first()?;
-    open.iter().find_map(|(one, field)| changed_entry(parts, one, field))?;
-    Some(format!("its entry of images can also apply to what is left out ({path}: {what}); change that entry by hand"))
+/// Refuses to put a new tag into a patch. The next release is made where the tag is now, and the patch would hide it.
+pub(super) fn keeps_place(one: &Wanted<'_>, field: &Difference) -> Result<(), Refusal> {
+    let is_container = matches!(field.path.names()[..], [.., "containers" | "initContainers", "image"]);
+    if !is_container || images(one, field).is_none_or(|(old, new)| split(old)[0] != split(new)[0]) {
+        return Ok(());
+    }
+    Err(one.refuse(format!(
+        "{} cannot be written where its tag is set now, and a patch would hide every later release; change it there by hand, \
+         or give the overlay an entry of images with newTag",
+        field.path
+    )))
 }
 
-/// The only entry that gives the old image, changed to the new one.
+/// The old and the new image, if the field is one.
+fn images<'i>(one: &Wanted<'i>, field: &'i Difference) -> Option<(&'i str, &'i str)> {
+    let old = field.path.find(&one.rendered.value).filter(|_| field.path.names().last() == Some(&"image"));
+    old?.as_str().zip(field.value()?.as_str())
+}
+
+/// The only entry that pins the old image, changed to the new one. It neither gains nor loses `newTag` or `digest`, because the next
+/// release sets those that it has now.
 fn changed_entry(parts: &Parts<'_>, one: &Wanted<'_>, field: &Difference) -> Option<(usize, usize, Value)> {
-    let [name, tag, digest] = split(field.path.find(&one.rendered.value)?.as_str()?);
-    let [new_name, new_tag, new_digest] = split(field.value()?.as_str()?);
-    let mut pinning = parts.entries("images").into_iter().filter(|(_, _, entry)| {
-        let text = |key: &str| entry[key].as_str();
-        let pin = (text("newTag"), text("digest"));
-        text("newName").or(text("name")) == name && (pin == (tag, digest) || pin == (None, None))
-    });
-    let (at, index, entry) = pinning.next()?;
-    if pinning.next().is_some() || field.path.names().last() != Some(&"image") {
-        return None;
+    let (old, new) = images(one, field)?;
+    let mut pinning = parts.entries("images").into_iter().filter(|(_, _, entry)| pinned(entry).as_deref() == Some(old));
+    let (at, index, entry) = pinning.next().filter(|_| pinning.next().is_none())?;
+    let [name, tag, digest] = split(new);
+    let mut entry = entry.clone();
+    if name != split(old)[0] {
+        entry["newName"] = name?.into();
     }
-    let mut entry = entry.as_object()?.clone();
-    for (key, old, new) in [("newName", name, new_name), ("newTag", tag, new_tag), ("digest", digest, new_digest)] {
-        if old != new {
-            entry.remove(key);
-            entry.extend(new.map(|new| (key.to_owned(), new.into())));
-        }
+    if entry["digest"].is_string() {
+        entry["digest"] = digest?.into();
     }
-    Some((at, index, entry.into()))
+    if entry["newTag"].is_string() {
+        // kustomize also takes a digest as the end of a tag.
+        let digest = digest.filter(|_| !entry["digest"].is_string()).map(|digest| format!("@{digest}"));
+        entry["newTag"] = format!("{}{}", tag?, digest.unwrap_or_default()).into();
+    }
+    (pinned(&entry)? == new).then_some((at, index, entry))
+}
+
+/// The image that an entry gives, if it has a tag or a digest.
+pub(super) fn pinned(entry: &Value) -> Option<String> {
+    let part = |mark: char, key: &str| entry[key].as_str().map(|text| format!("{mark}{text}")).unwrap_or_default();
+    let pin = part(':', "newTag") + &part('@', "digest");
+    let name = entry["newName"].as_str().or(entry["name"].as_str())?;
+    (!pin.is_empty()).then(|| format!("{name}{pin}"))
 }
 
 /// The name, the tag and the digest. A colon before a slash belongs to the port of the registry.
-fn split(image: &str) -> [Option<&str>; 3] {
+pub(super) fn split(image: &str) -> [Option<&str>; 3] {
     let (rest, digest) = image.split_once('@').map_or((image, None), |(rest, digest)| (rest, Some(digest)));
     match rest.rsplit_once(':') {
         Some((name, tag)) if !tag.contains('/') => [Some(name), Some(tag), digest],

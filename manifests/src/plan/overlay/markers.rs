@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::Changes;
 use super::difference::Difference;
+use super::images::split;
 use super::parts::{Part, Parts};
 use super::wanted::Wanted;
 use crate::edit;
@@ -40,6 +41,12 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
     open.retain(|(one, field)| {
         let marked = marked.get(&one.identity).and_then(|marked| field.path.find(&marked.value));
         let Some(values) = marked.and_then(|marked| solve(marked, field.value()?)) else { return true };
+        // A colon or an `@` too many must not move a part of the tag into the name of an image.
+        let name = field.value().and_then(Value::as_str).and_then(|image| split(image)[0]);
+        let is_name = |number: &usize| candidates.get(*number).is_some_and(|it| key(&it.path) == Some("newName"));
+        if values.iter().any(|(number, new)| is_name(number) && new.as_str() != name) {
+            return true;
+        }
         for (number, new) in values {
             let Some(Candidate { part, path, prefix }) = candidates.get(number) else { continue };
             let new =
@@ -72,8 +79,8 @@ fn candidates(parts: &[Part], old: &[(&str, String)]) -> Vec<Candidate> {
         scalars(&document.value, &FieldPath::default(), &mut |path, value| {
             let Some(text) = text(value).filter(|_| is_editable(document, path)) else { return };
             let is_whole = !document.is_kustomization();
-            let split = text.split_once('=').filter(|_| key(path) == Some("literals") && !is_whole);
-            let (prefix, own) = split.map_or(("", &*text), |(key, value)| (&text[..=key.len()], value));
+            let literal = text.split_once('=').filter(|_| key(path) == Some("literals") && !is_whole);
+            let (prefix, own) = literal.map_or(("", &*text), |(key, value)| (&text[..=key.len()], value));
             let supplies = |(name, old): &(&str, String)| {
                 if is_whole {
                     old == own && (document.value.is_array() || key(path) == Some(name))
@@ -83,6 +90,12 @@ fn candidates(parts: &[Part], old: &[(&str, String)]) -> Vec<Candidate> {
             };
             if old.iter().any(supplies) {
                 found.push(Candidate { part, path: path.clone(), prefix: prefix.to_owned() });
+            } else if let [Some(name), tag @ Some(_), None] = split(&text)
+                && key(path) == Some("image")
+                && old.iter().any(|(key, old)| *key == "image" && split(old)[1] == tag)
+            {
+                // An entry of `images` can rename the image, and leave its tag to the document.
+                found.push(Candidate { part, path: path.clone(), prefix: format!("{name}:") });
             }
         });
     }

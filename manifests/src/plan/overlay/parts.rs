@@ -71,13 +71,18 @@ pub(super) struct Parts<'o> {
 }
 
 impl<'o> Parts<'o> {
-    /// Reads the files below the directory of the overlay.
-    pub(super) fn read(overlay: &'o Overlay) -> Self {
+    /// Reads the files below the directory of the overlay, as if nothing were left out of it.
+    pub(super) fn read_as_whole(overlay: &'o Overlay) -> Self {
         let mut all = Vec::new();
         for file in overlay.own.editable() {
             documents(file, None, overlay.text(file).unwrap_or_default(), &mut all);
         }
-        let mut parts = Self { overlay, sees_all: overlay.own.hidden.is_empty(), all, texts: BTreeMap::new() };
+        Self { overlay, sees_all: true, all, texts: BTreeMap::new() }
+    }
+
+    /// Reads the documents that may be edited.
+    pub(super) fn read(overlay: &'o Overlay) -> Self {
+        let mut parts = Self { sees_all: overlay.own.hidden.is_empty(), ..Self::read_as_whole(overlay) };
         if !parts.sees_all {
             let selecting = parts.listed().into_iter().filter(|(_, target)| target.is_some_and(selects_several));
             let selecting: BTreeSet<usize> = selecting.map(|(at, _)| at).collect();

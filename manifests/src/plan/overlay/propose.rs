@@ -1,5 +1,7 @@
 //! Tries the ways to express a change, from the most natural one to the most general one.
 
+use std::collections::BTreeSet;
+
 use super::compare::{self, Expected};
 use super::difference::Difference;
 use super::parts::Parts;
@@ -8,6 +10,7 @@ use super::wanted::Wanted;
 use super::{Changes, generator, images, in_place, markers, reach, remove, write};
 use crate::overlay::Overlay;
 use crate::plan::{Policy, Refusal};
+use crate::verdict::Finding;
 
 /// An edit that is under way.
 #[derive(Clone)]
@@ -39,6 +42,7 @@ impl Proposal<'_> {
     /// Writes the rest into patches.
     fn finish(mut self, policy: Policy, form: Form) -> Result<Changes, Refusal> {
         for (one, field) in self.open {
+            images::keeps_place(one, field)?;
             patch::set(policy, &mut self.parts, one, field, form)?;
         }
         for one in self.deleted {
@@ -49,20 +53,35 @@ impl Proposal<'_> {
     }
 }
 
-/// Returns the overlay with the first edit that gives the objects their wanted values. Several objects get only one
-/// attempt, because the form that one needs would be a poor one for the others.
+/// Returns the overlay with an edit that gives the objects their wanted values.
 pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> Result<Overlay, Refusal> {
     wanted.iter().try_for_each(generator::keeps_name)?;
+    let edited = first_edit(policy, Parts::read(overlay), wanted);
+    let Some(Finding { path, what, .. }) = overlay.own.hidden.first().filter(|_| edited.is_err()) else {
+        return edited;
+    };
+    // If it would work without the part that is left out, that part is the cause.
+    first_edit(policy, Parts::read_as_whole(overlay), wanted)?;
+    let what = format!("the value that gives it can also apply to what is left out ({path}: {what}); change it by hand");
+    Err(Refusal::Overlay { object: names(wanted), what })
+}
+
+fn names(wanted: &[Wanted<'_>]) -> String {
+    let sorted: BTreeSet<_> = wanted.iter().map(|one| &one.identity).collect();
+    sorted.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
+/// Several objects get only one attempt, because the form that one needs would be a poor one for the others.
+fn first_edit<'o>(policy: Policy, parts: Parts<'o>, wanted: &'o [Wanted<'o>]) -> Result<Overlay, Refusal> {
+    let overlay = parts.overlay;
     let untouched = Proposal {
-        parts: Parts::read(overlay),
+        parts,
         open: wanted.iter().flat_map(|one| one.differences.iter().map(move |field| (one, field))).collect(),
         deleted: wanted.iter().filter(|one| one.value.is_none()).collect(),
     };
     let supplied = untouched.clone().with_supplied();
     let nearest = supplied.clone().with_documents();
     let expected: Expected<'_> = wanted.iter().map(|one| (&one.identity, one.value.as_ref())).collect();
-    let object = expected.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    let obstacle = images::obstacle(overlay, &untouched.parts, &untouched.open);
     let mut failed: Vec<(Changes, Refusal)> = Vec::new();
     let mut attempt = |proposal: &Proposal<'_>, form| {
         let files = proposal.clone().finish(policy, form)?;
@@ -72,7 +91,7 @@ pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> 
         compare::rendered(overlay, &files)
             .and_then(|after| compare::verify(overlay, &after, &files, &expected).map(|()| after))
             .and_then(|after| reach::verify(overlay, &after, &files).map(|()| after))
-            .map_err(|what| Refusal::Overlay { object: object.clone(), what: obstacle.clone().unwrap_or(what) })
+            .map_err(|what| Refusal::Overlay { object: names(wanted), what })
             .inspect_err(|refusal| failed.push((files, refusal.clone())))
     };
     if wanted.len() > 1 {

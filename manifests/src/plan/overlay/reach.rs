@@ -1,18 +1,20 @@
-//! Checks that the entries of `images` still reach their containers after an edit (folders.md F73). A patch with the rendered image
-//! looks right today, but the entry no longer matches it, and the container misses every later release.
+//! Checks that the entries of `images` reach their containers after an edit (folders.md F73). A document or a patch with the rendered
+//! image looks right today, but the entry does not match it, and the container misses every later release.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
 use super::Changes;
+use super::images::{pinned, split};
 use crate::kustomization::FILE_NAMES;
-use crate::overlay::Overlay;
+use crate::overlay::{Objects, Overlay};
+use crate::path::FolderPath;
 
 /// Begins the tag that each entry gets for the check.
 const TAG: &str = "nsclass-entry-";
 
-/// Refuses the changed `files` if a container would lose its entry.
+/// Refuses the changed `files` if a container would lose its entry, or get the image of an entry without following it.
 pub(super) fn verify(before: &Overlay, after: &Overlay, files: &Changes) -> Result<(), String> {
     let lines = |overlay: &Overlay, file| -> Vec<String> {
         let lines = overlay.text(file).unwrap_or_default().lines();
@@ -21,29 +23,42 @@ pub(super) fn verify(before: &Overlay, after: &Overlay, files: &Changes) -> Resu
     if files.keys().all(|file| lines(before, file) == lines(after, file)) {
         return Ok(());
     }
-    let old = images_with_new_tags(before)?;
+    let (old, new) = (images_with_new_tags(before)?, images_with_new_tags(after)?);
     let entry = |image: &str| image.split_once(TAG).map(|(_, entry)| entry.to_owned());
-    let new = if old.values().any(|image| image.contains(TAG)) { images_with_new_tags(after)? } else { return Ok(()) };
     let has_escaped = |(place, image): &(&String, &String)| {
         entry(image).is_some() && new.get(*place).is_some_and(|now| entry(now) != entry(image))
     };
-    match old.iter().find(has_escaped) {
-        Some((place, _)) => {
-            Err(format!("an entry of images would no longer apply to {place}; change that entry by hand"))
-        }
-        None => Ok(()),
+    if let Some((place, _)) = old.iter().find(has_escaped) {
+        return Err(format!("an entry of images would no longer apply to {place}; change that entry by hand"));
     }
+    let had = images(&before.objects);
+    let kustomizations = with_entries(after);
+    for (place, image) in images(&after.objects) {
+        let name = split(&image)[0];
+        let is_new = had.get(&place).is_none_or(|old| split(old)[0] != name);
+        let gives = |entry: &&Value| entry["newName"].as_str() == name && pinned(entry).is_none_or(|it| it == image);
+        let giving = kustomizations.iter().filter_map(|(_, it)| it["images"].as_array()).flatten().find(gives);
+        if let Some(giving) = giving.filter(|_| is_new && new.get(&place).is_some_and(|it| entry(it).is_none())) {
+            let written = &giving["name"];
+            return Err(format!(
+                "{place} would not follow the entry of images that gives {image}; write it by hand, with the image {written}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// The kustomizations that have entries of `images`.
+fn with_entries(overlay: &Overlay) -> Vec<(&FolderPath, Value)> {
+    let files = overlay.own.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
+    let read = |file| Some((file, overlay.documents(file).into_iter().find(|it| it["images"][0].is_object())?));
+    files.filter_map(read).collect()
 }
 
 /// The images by place, after each entry has got a tag of its own. Empty if there is no entry.
 fn images_with_new_tags(overlay: &Overlay) -> Result<BTreeMap<String, String>, String> {
-    let kustomizations: BTreeSet<_> =
-        overlay.own.files.iter().filter(|file| FILE_NAMES.contains(&file.name())).collect();
     let mut tagged = Changes::new();
-    for (number, file) in kustomizations.into_iter().enumerate() {
-        let Some(mut value) = overlay.documents(file).into_iter().find(|it| it["images"][0].is_object()) else {
-            continue;
-        };
+    for (number, (file, mut value)) in with_entries(overlay).into_iter().enumerate() {
         let entries = value["images"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut);
         for (index, entry) in entries.enumerate() {
             entry.retain(|key, _| key == "name" || key == "newName");
@@ -51,14 +66,20 @@ fn images_with_new_tags(overlay: &Overlay) -> Result<BTreeMap<String, String>, S
         }
         tagged.insert(file.clone(), Some(value.to_string().into_bytes().into()));
     }
-    let mut images = BTreeMap::new();
-    if !tagged.is_empty() {
-        let failed = |error| format!("with other tags in images, {error}; make this change by hand");
-        for (identity, object) in overlay.with(&tagged).render(&overlay.own).map_err(failed)? {
-            collect(&object.value, &format!("{identity} "), &mut images);
-        }
+    if tagged.is_empty() {
+        return Ok(BTreeMap::new());
     }
-    Ok(images)
+    let failed = |error| format!("with other tags in images, {error}; make this change by hand");
+    Ok(images(&overlay.with(&tagged).render(&overlay.own).map_err(failed)?))
+}
+
+/// The images by place.
+fn images(objects: &Objects) -> BTreeMap<String, String> {
+    let mut images = BTreeMap::new();
+    for (identity, object) in objects {
+        collect(&object.value, &format!("{identity} "), &mut images);
+    }
+    images
 }
 
 /// Items of lists are known by their names, because an edit can move them.

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::prod::{HEAD, Prod, WEB, container, list};
+use super::prod::{HEAD, Prod, WEB, list};
 use super::{Change, Value, json, kustomize};
 
 #[test]
@@ -135,47 +135,6 @@ proptest! {
     }
 }
 
-/// The containers that a new tag in the entry for `shop` reaches.
-fn reached(prod: &Prod) -> Vec<String> {
-    let mut released = Prod(prod.0.clone());
-    for (_, bytes) in released.0.iter_mut().filter(|(path, _)| path.ends_with("kustomization.yaml")) {
-        let lines = str::from_utf8(bytes).unwrap().lines().filter(|line| !line.contains("newTag"));
-        let text = lines.collect::<Vec<_>>().join("\n") + "\n";
-        *bytes = text.replace("- name: shop\n", "- name: shop\n  newTag: next\n").into();
-    }
-    let is_reached = |object: &mut Value| container(object)["image"].as_str().unwrap().ends_with(":next");
-    let objects = released.build().unwrap().into_iter();
-    objects.filter_map(|mut object| is_reached(&mut object).then(|| object["metadata"]["name"].to_string())).collect()
-}
-
-proptest! {
-    #![proptest_config(ProptestConfig { cases: nsclass_testkit::size(6, 40), max_shrink_iters: 0, ..ProptestConfig::default() })]
-
-    #[test]
-    fn f73_after_any_edit_a_new_tag_reaches_the_same_containers(
-        entry in prop::sample::select(&["  newTag: v1\n", "  newName: example.com/shop\n", "  newName: example.com/shop\n  newTag: v1\n"][..]),
-        is_in_base in prop::bool::weighted(0.2),
-        names in prop::sample::select(vec![vec!["web"], vec!["web", "worker"]]),
-        steps in prop::collection::vec((0..2_usize, prop::sample::select(&["shop:v2", "example.com/shop:v2", "other:v3"][..])), 2),
-    ) {
-        let workload = |name: &&str| WEB.replace("{name: web}", &format!("{{name: {name}}}")).replace("example.com/web:1.0", "shop:v0");
-        let images = format!("images:\n- name: shop\n{entry}");
-        let base = format!("resources: [web.yaml]\n{}", if is_in_base { &images } else { "" });
-        let workloads = names.iter().map(workload).collect::<Vec<_>>().join("---\n");
-        let files = [("base/kustomization.yaml", &*base), ("base/web.yaml", &workloads)];
-        let mut prod = Prod::new(if is_in_base { "" } else { &images }, &files);
-        let before = reached(&prod);
-        prop_assert_eq!(before.len(), names.len());
-        for (index, image) in steps {
-            let mut live = prod.get(names[index % names.len()]).unwrap();
-            container(&mut live)["image"] = json!(image);
-            let written = prod.write(&[Change::Put(live)]);
-            prop_assert!(written.is_ok() || is_in_base || names.len() > 1, "{written:?}");
-            prop_assert_eq!(&reached(&prod), &before, "{}", prod.text());
-        }
-    }
-}
-
 #[test]
 fn f73_a_label_that_is_added_and_removed_again_leaves_nothing_behind() {
     let mut prod = Prod::new("- extra.yaml\n", &[("prod/extra.yaml", super::EXTRA)]);
@@ -183,16 +142,6 @@ fn f73_a_label_that_is_added_and_removed_again_leaves_nothing_behind() {
     prod.edit("extra", |extra| extra["metadata"]["labels"] = json!({"a": "b", "c": "d"}));
     prod.put(&extra);
     assert_eq!(prod.text(), before);
-}
-
-#[test]
-fn f73_an_image_changes_between_digest_and_tag_in_its_entry() {
-    let entry = "images:\n- name: example.com/web\n";
-    let mut prod = Prod::new(&format!("{entry}  digest: sha256:aa\n"), &[]);
-    for (image, line) in [("example.com/web:v2", "newTag: v2"), ("example.com/web@sha256:bb", "digest: sha256:bb")] {
-        prod.edit("web", |web| container(web)["image"] = json!(image));
-        assert_eq!(prod.file("kustomization.yaml"), format!("{HEAD}{entry}  {line}\n"));
-    }
 }
 
 #[test]

@@ -153,7 +153,7 @@ impl Worker {
         })
     }
 
-    /// Validates the folder as an overlay if it is not valid by itself (F70).
+    /// Validates the folder as an overlay if it is not valid by itself (F70). Otherwise, finds who uses it (F34).
     async fn judge_overlay(
         &self,
         judged: Judged,
@@ -161,9 +161,6 @@ impl Worker {
         path: FolderPath,
     ) -> Result<Judged, GitError> {
         let judged = Judged { repository: Some(repository.clone()), ..judged };
-        if judged.folder.verdict().is_valid() {
-            return Ok(judged);
-        }
         let (kustomize, limits) = (self.settings.kustomize.clone(), self.settings.limits);
         let judge = move |source: &GitSource| {
             let mut kinds = (*judged.kinds).clone();
