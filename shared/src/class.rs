@@ -20,6 +20,7 @@ pub(crate) mod list;
 mod metadata;
 mod namespace_metadata;
 mod object_name;
+mod optional;
 pub mod path;
 mod placement;
 pub mod policy;

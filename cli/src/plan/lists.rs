@@ -17,7 +17,7 @@ pub(super) fn emptied(
     rendered: impl Fn() -> [Option<Arc<Value>>; 2],
 ) -> BTreeSet<String> {
     let mut emptied = BTreeSet::new();
-    for repeat in old.repeats().iter().chain(new.repeats()) {
+    for repeat in old.marked_elements().chain(new.marked_elements()) {
         let mut path = repeat.path.clone();
         path.pop();
         let filled = |object: &Value| count(&Json::copied(object, MAX_LEVELS), path.steps(), 1);

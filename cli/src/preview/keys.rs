@@ -11,7 +11,7 @@ use nsclass_shared::class::keys::{ClassKeys, KeyCatalog, Slip};
 use nsclass_shared::class::schema::{Schemas, nearest};
 use nsclass_shared::class::template::Variable;
 use nsclass_shared::class::variables::Variables;
-use nsclass_shared::names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, PROTECTED_LABEL};
+use nsclass_shared::names::{CLASS_LABEL, GUARDED_PREFIX, HOME_LABEL, OBJECT_CLASS_LABEL, PROTECTED_LABEL};
 use nsclass_shared::plan::{Refusal, Step};
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::first_few;
@@ -67,7 +67,9 @@ pub(crate) fn mistyped_class_label(namespace: &WatchedNamespace) -> Option<Strin
         return Some(format!("{CLASS_LABEL} is an annotation here; did you mean a label?"));
     }
     let labels = namespace.labels().keys().map(String::as_str).filter(|key| !key.starts_with(GUARDED_PREFIX));
-    let written = nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key)))?;
+    // The objects of a class have this label, so it is easily copied.
+    let of_objects = namespace.labels().contains_key(OBJECT_CLASS_LABEL).then_some(OBJECT_CLASS_LABEL);
+    let written = of_objects.or(nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key))))?;
     Some(format!("it has the label {written}; did you mean {CLASS_LABEL}?"))
 }
 

@@ -25,7 +25,7 @@ pub(crate) struct Input {
 }
 
 impl Input {
-    /// Without files of their own, the namespaces are in those of the classes.
+    /// Without `-n`, it looks for Namespaces in the files of the classes.
     pub(crate) fn read(class: &[PathBuf], namespace: &[PathBuf], recursion: Recursion, mode: Mode<'_>) -> Result<Self> {
         let mut names = namespace.iter().filter(|path| !path.exists()).filter_map(|path| path.to_str());
         if let Some(name) = names.find(|name| is_dns_label(name)) {
@@ -40,8 +40,14 @@ impl Input {
         let is_class = |it: &&Document| it.value["kind"] == "NamespaceClass" || (mode.is_validate() && it.is_class());
         let classes = by_name("NamespaceClass", &own.iter().filter(is_class).collect::<Vec<_>>())?;
         ensure!(!classes.is_empty(), "{}: there is no NamespaceClass in it", shown(class));
-        let namespaces = others.as_ref().unwrap_or(&own).iter().filter(|it| it.value["kind"] == "Namespace");
-        let namespaces = by_name("Namespace", &namespaces.collect::<Vec<_>>())?;
+        let (namespaces, others_of_place): (Vec<_>, Vec<_>) =
+            others.as_ref().unwrap_or(&own).iter().partition(|it| it.value["kind"] == "Namespace");
+        for document in others_of_place {
+            if document.value["kind"].as_str().is_some_and(|kind| kind.eq_ignore_ascii_case("Namespace")) {
+                print_warning(&format!("{}: this is not read, because its kind must be Namespace", document.place("kind")));
+            }
+        }
+        let namespaces = by_name("Namespace", &namespaces)?;
         ensure!(
             !namespaces.is_empty() || (mode.is_strict() && others.is_none()),
             "{}: there is no Namespace in it",

@@ -96,7 +96,19 @@ fn c124_each_mistake_is_one_finding_with_its_file_and_line() {
         ("name: edit", "name: '{{ range .Inputs.groups }}{{ . }}{{ end }}'", 1, "c.yaml:14", "nsclass.io/for-each"),
         ("[devs]", "['system:a']", 1, "c.yaml:16", "a default can never work"),
         ("{ size: '{{ .Inputs.size }}", "{ size: '{{ .Inputs.size }} x", 1, "c.yaml:13", "a default can never work"),
-        ("kind: Group,", "kind: Group, nsclass.io/when: a,", 1, "c.yaml:16", "a condition has no effect here"),
+        ("name: edit", "name: edit, nsclass.io/when: a", 1, "c.yaml:14", "a condition has no effect here"),
+        ("kind: Group,", "kind: Group, nsclass.io/when: .Inputs.size,", 1, "c.yaml:16", "could widen access"),
+        ("io/name: team", "io/class: team", 1, "n.yaml:4", "did you mean nsclass.io/name?"),
+        ("kind: Namespace\n", "kind: namespace\n", 1, "n.yaml:2", "its kind must be Namespace"),
+        ("{{ .Item }}", "{{ . }}", 1, "c.yaml:16", "write .Item"),
+        (".Inputs.size }}", ".Values.size }}", 1, "c.yaml:13", "write .Inputs.size"),
+        (
+            "name: team, labels",
+            "name: team, namespace: '{{ .Namespace.Name }}-ci', annotations: { nsclass.io/when: .Inputs.size=small }, labels",
+            1,
+            "c.yaml:13",
+            "never the namespace that gets the object",
+        ),
     ] {
         let (found, said) = with(right, wrong, "validate -f c.yaml -f n.yaml");
         let lines: Vec<&str> = said.lines().filter(|line| line.contains(words)).collect();

@@ -95,7 +95,10 @@ fn smallest(class: &CompiledClass<'_>, namespace: &WatchedNamespace, guarded: &G
         .iter()
         .filter(is_firm)
     {
+        let item = class.items().iter().find(|item| *item.item_ref() == quota.item);
+        let is_optional = |resource: &str| item.is_some_and(|item| item.is_optional(&["spec", "hard", resource]));
         let limits = quota.manifest["spec"]["hard"].as_object().into_iter().flatten();
+        let limits = limits.filter(|(resource, _)| !is_optional(resource));
         for (resource, limit) in limits.filter_map(|(resource, quantity)| amount(resource, quantity)) {
             cost.entry(resource).and_modify(|least| *least = limit.min(*least)).or_insert(limit);
         }

@@ -55,12 +55,11 @@ fn settings(namespace: &WatchedNamespace, rules: Rules<'_>) -> BTreeSet<String> 
     let specs = class_of(namespace).map(|class| rules.catalog.specs(class)).unwrap_or_default();
     let class = class_of(namespace).and_then(|class| rules.catalog.get(class));
     let class = class.and_then(|class| rules.catalog.composed(&class, &rules.settings.guarded).compiled.ok());
-    let conditions = class.iter().flat_map(|class| class.items()).flat_map(|item| item.when().keys());
     let inputs = specs.values().filter_map(|spec| spec["inputs"].as_object()).flatten();
     let typed =
         inputs.filter(|(_, input)| input["type"].as_str().is_some_and(|kind| !["string", "list"].contains(&kind)));
-    let names = conditions.filter_map(|key| key.strip_prefix(".Inputs.")).chain(typed.map(|(name, _)| name.as_str()));
-    names.map(|name| format!("{GUARDED_PREFIX}{name}")).collect()
+    let typed = typed.map(|(name, _)| format!("{GUARDED_PREFIX}{name}"));
+    class.iter().flat_map(|class| class.deciding_keys()).chain(typed).collect()
 }
 
 /// Records the keys in which the namespace does not follow its former home, so that its binding can report what they still give.

@@ -62,6 +62,16 @@ fn c113_a_namespace_costs_its_smallest_firm_quota() {
 }
 
 #[test]
+fn c113_c128_an_optional_entry_of_a_quota_limits_nothing_for_a_budget() {
+    let hard = json!({ "hard": { "cpu": "{{ .Inputs.cpu | optional }}", "memory": "1Gi" } });
+    let class = json!({ "inputs": { "cpu": { "type": "quantity" } }, "resources": [quota("a", &hard)] });
+    for (budget, admitted) in [("cpu=9", 0), ("memory=9Gi", 1)] {
+        let decision = decide(&home(budget, &["blue--a"]), &class, "", 0);
+        assert_eq!(decision.writes.len(), admitted, "{budget}: {decision:?}");
+    }
+}
+
+#[test]
 fn c110_c111_the_controller_refuses_without_the_policies_too() {
     let with = |field: &str, value: Value| json!({ "resources": class()["resources"], field: value });
     let usual = || home("cpu=9", &["blue--a"]);
@@ -287,7 +297,9 @@ fn c112_a_former_home_only_withdraws_unless_it_is_newer_than_the_namespace() {
 #[test]
 fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_unreadable_list() {
     let mut class = class();
-    class["inputs"] = json!({ "readers": { "type": "list", "default": ["everyone"] }, "zone": {} });
+    class["inputs"] = json!({ "readers": { "type": "list", "default": ["everyone"] }, "zone": {}, "mail": {} });
+    let rule = json!({ "spec": { "egress": [{ "nsclass.io/when": ".Inputs.mail!=a" }] } });
+    class["resources"].as_array_mut().unwrap().push(manifest("networking.k8s.io/v1", "NetworkPolicy", "out", rule));
     let metadata = json!({ "name": "zoned", "annotations": { "nsclass.io/when": ".Inputs.zone=a" } });
     class["resources"]
         .as_array_mut()
@@ -300,6 +312,7 @@ fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_un
         (readers, Some(r#"["a""#), "a"),
         (zone, Some("A"), "a"),
         (zone, None, "a"),
+        ("var.nsclass.io/mail", None, "a"),
     ] {
         let mut home = home("cpu=9", &["blue--a"]);
         merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ key: "a" }));

@@ -1,4 +1,4 @@
-//! `nsclass.io/when`: which namespaces get an item (class.md C60).
+//! `nsclass.io/when`: which namespaces get an item, or an element of a list (class.md C60, C128).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -37,14 +37,20 @@ pub(super) enum Holds {
 
 impl Condition {
     pub(super) fn of(item: &ItemRef, manifest: &Json<'_>, declared: &Declarations) -> Result<Self, Finding> {
-        let Some(text) = manifest.text(&PATH) else { return Ok(Self::default()) };
-        let error =
-            |message: String, remedy: &str| item.error(Reason::InvalidManifest, &FieldPath::of(PATH), message, remedy);
+        manifest.text(&PATH).map_or(Ok(Self::default()), |text| Self::parse(item, &FieldPath::of(PATH), text, declared))
+    }
+
+    /// The condition that is written at `path`.
+    pub(super) fn parse(item: &ItemRef, path: &FieldPath, text: &str, declared: &Declarations) -> Result<Self, Finding> {
+        let error = |message: String, remedy: &str| item.error(Reason::InvalidManifest, path, message, remedy);
+        let remedy = if text.contains("&&") || text.contains(" and ") {
+            "separate conditions that must all hold with a comma"
+        } else {
+            "write a selector as for kubectl, such as .Inputs.size in (small, large)"
+        };
         let selector =
             Selector::with_keys(text, |key| is_qualified_name(key.strip_prefix(Input::PREFIX).unwrap_or(key)))
-                .map_err(|why| {
-                    error(why.to_string(), "write a selector as for kubectl, such as .Inputs.size in (small, large)")
-                })?;
+                .map_err(|why| error(why.to_string(), remedy))?;
         let mut operands = BTreeMap::new();
         for (key, values) in selector.comparisons() {
             let operand = if key.starts_with(Input::PREFIX) {
@@ -88,9 +94,11 @@ impl Condition {
 
     /// A tenant's label cannot keep an item away, so a condition that reads one always holds. Its item has an error.
     pub(super) fn holds(&self, variables: &Variables<'_>, guarded: &GuardedKeys) -> Holds {
-        if self.variables().any(|variable| !guarded.trusts(variable)) {
-            return Holds::Yes;
-        }
+        if self.variables().any(|variable| !guarded.trusts(variable)) { Holds::Yes } else { self.matches(variables) }
+    }
+
+    /// Whether it holds, whoever can set its keys.
+    pub(super) fn matches(&self, variables: &Variables<'_>) -> Holds {
         let of_key = |(key, operand): (&String, &Operand)| {
             if operand.input().is_some_and(|input| input.is_bad(variables)) {
                 Holds::Undecided

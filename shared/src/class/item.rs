@@ -13,6 +13,7 @@ use super::{
     leaves::{self, Found},
     list::List,
     metadata,
+    optional::{self, OptionalElement},
     repeat::{self, Repeat},
     wait_for::{self, WaitFor},
 };
@@ -45,6 +46,8 @@ pub struct CompiledItem<'t> {
     repeats: Vec<Repeat>,
     /// The list of each of them.
     repeat_lists: Vec<List>,
+    /// In the order of their paths.
+    pub(super) optional: Vec<OptionalElement>,
     pub(crate) wait_for: Option<WaitFor>,
     /// The items for the same object that come before this one.
     pub(super) yields_to: Vec<Earlier>,
@@ -109,7 +112,8 @@ impl<'t> CompiledItem<'t> {
 
     /// The keys of the labels and annotations that it needs, and that a namespace lacks.
     pub fn lacking_keys(&self, variables: &Variables<'_>) -> Vec<String> {
-        let errors = self.leaves.iter().filter_map(|leaf| leaf.template.evaluate(0, |it| variables.get(it)).err());
+        let kept = self.kept(variables);
+        let errors = kept.leaves().filter_map(|leaf| leaf.template.evaluate(0, |it| variables.get(it)).err());
         let key =
             |error| if let EvaluateError::Missing(variable) = error { variable.key().map(str::to_owned) } else { None };
         errors.flatten().filter_map(key).collect()
@@ -129,7 +133,8 @@ impl<'t> CompiledItem<'t> {
             Variable::NamespaceLabel(key) => labels.get(key).map(String::as_str),
             other => recorded.get(other),
         };
-        let leaves = self.leaves.iter().filter(|leaf| leaf.template.inputs().next().is_none());
+        let kept = self.kept(recorded);
+        let leaves = kept.leaves().filter(|leaf| leaf.template.inputs().next().is_none());
         leaves.filter_map(|leaf| leaf.template.evaluate(0, get).err()).flatten().find_map(|error| match error {
             EvaluateError::Missing(Variable::NamespaceLabel(key)) => Some(key),
             _ => None,
@@ -182,13 +187,19 @@ impl<'t> CompiledItem<'t> {
     /// The inputs that its objects are made from.
     pub(super) fn content_inputs(&self) -> impl Iterator<Item = &Arc<Input>> {
         let of_lists = self.lists().flat_map(|list| &list.0).filter_map(Operand::input);
-        of_lists.chain(self.leaves.iter().flat_map(|leaf| leaf.template.inputs()))
+        let of_elements = self.optional.iter().flat_map(|element| element.when.inputs());
+        of_lists.chain(self.leaves.iter().flat_map(|leaf| leaf.template.inputs())).chain(of_elements)
     }
 
-    /// The variables in its templates, its lists and its own condition, with duplicates.
+    /// The variables that its objects are made from, with duplicates.
+    pub(crate) fn content_variables(&self) -> impl Iterator<Item = &Variable> {
+        let of_elements = self.optional.iter().flat_map(|element| &element.place.holders);
+        self.leaves.iter().flat_map(|leaf| leaf.template.variables()).chain(self.holders()).chain(of_elements)
+    }
+
+    /// The variables in its templates, its lists and its conditions, with duplicates.
     pub(crate) fn variables_read(&self) -> impl Iterator<Item = &Variable> {
-        let of_templates = self.leaves.iter().flat_map(|leaf| leaf.template.variables());
-        of_templates.chain(self.when.variables()).chain(self.holders())
+        self.content_variables().chain(self.when.variables())
     }
 
     /// The keys of the inputs that its objects are made from.
@@ -280,6 +291,7 @@ impl<'t> CompiledItem<'t> {
             list,
             repeats,
             repeat_lists,
+            optional: self.optional.clone(),
             wait_for,
             yields_to,
             settings: self.settings,
@@ -389,12 +401,19 @@ pub(super) fn compile<'t>(
     let wait_for = wait_for::read(&item, &manifest, &mut findings);
     metadata::strip(&mut manifest);
     let found = if is_template { leaves::find(&item, &manifest, declared, room) } else { Found::default() };
-    let Found { leaves, findings: mistakes, warning, uncounted } = found;
-    let (repeats, misplaced) =
-        repeat::find(&item, gvk.as_ref().map_or("", |gvk| &gvk.group), &manifest, &leaves, declared);
-    let (repeats, repeat_lists) = repeats.into_iter().unzip();
+    let Found { leaves, conditions, findings: mistakes, warning, uncounted } = found;
+    let group = gvk.as_ref().map_or("", |gvk| &gvk.group);
+    let (repeats, misplaced) = repeat::find(&item, group, &manifest, &leaves, declared);
+    let (repeats, repeat_lists): (Vec<_>, _) = repeats.into_iter().unzip();
+    let reader = gvk.as_ref().ok().map(|gvk| optional::Reader { item: &item, gvk, manifest: &manifest, declared });
+    let (optional, refused) = match reader.map(|reader| reader.read(conditions, &leaves, &repeats)).transpose() {
+        Ok(elements) => (elements.unwrap_or_default(), None),
+        Err(finding) => (Vec::new(), Some(finding)),
+    };
     let (list, wrong) = List::of_item(&item, &manifest, &leaves, declared);
-    findings.extend(wrong.or(misplaced).filter(|_| mistakes.is_empty()));
+    let marked = repeats.iter().chain(optional.iter().map(|element| &element.place));
+    let wrong = wrong.or(misplaced).or(refused).or_else(|| repeat::check_allowed_empty(&item, group, &manifest, marked));
+    findings.extend(wrong.filter(|_| mistakes.is_empty()));
     findings.extend(mistakes.into_iter().chain(warning));
     let name = name.and_then(|name| Name::of(&name, is_template, declared));
     let compiled = gvk.ok().map(|gvk| {
@@ -408,6 +427,7 @@ pub(super) fn compile<'t>(
             list,
             repeats,
             repeat_lists,
+            optional,
             wait_for,
             yields_to: Vec::new(),
             manifest,

@@ -67,7 +67,8 @@ impl ClassKeys {
         };
         keys.read.extend(class.templates().flat_map(Template::variables).cloned());
         for item in &class.items {
-            keys.read.extend(item.when.variables().cloned());
+            let conditions = item.optional.iter().map(|element| &element.when).chain([&item.when]);
+            keys.read.extend(conditions.flat_map(Condition::variables).cloned());
             for list in item.lists() {
                 if let [Operand::Variable(annotation), Operand::Variable(label)] = &list.0[..]
                     && annotation.key() == label.key()

@@ -12,6 +12,8 @@ use crate::text::excerpt;
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) leaves: Vec<Leaf>,
+    /// The elements of lists that have a condition.
+    pub(super) conditions: Vec<FieldPath>,
     /// Errors in templates, at most one more than are shown.
     pub(super) findings: Vec<Finding>,
     /// About the first key that has no effect: one that looks like a template, or a condition.
@@ -77,11 +79,8 @@ impl<'v> Walk<'_, 'v> {
                         let remedy = format!("variables work only in values, not in {}", excerpt(key));
                         self.found.warning = Some(self.item.warning(Reason::RenderFailed, &map, message, remedy));
                     }
-                    if key == WHEN_ANNOTATION && self.found.warning.is_none() && !self.here().matches(&condition::PATH)
-                    {
-                        let (message, remedy) = ("a condition has no effect here", "move it to the item's annotations");
-                        self.found.warning =
-                            Some(self.item.warning(Reason::InvalidManifest, &self.here(), message, remedy));
+                    if key == WHEN_ANNOTATION {
+                        self.condition()?;
                     }
                     self.value(inner)?;
                     self.path.pop();
@@ -95,6 +94,21 @@ impl<'v> Walk<'_, 'v> {
                 }
             }
             _ => {}
+        }
+        Some(())
+    }
+
+    /// Notes the key `nsclass.io/when` at the end of the path. `None` if there is no room left.
+    fn condition(&mut self) -> Option<()> {
+        if let [.., At::Index(_), _] = self.path[..] {
+            *self.room = self.room.checked_sub(self.path.iter().map(At::bytes).sum())?;
+            let mut element = self.here();
+            element.pop();
+            self.found.conditions.push(element);
+        } else if self.found.warning.is_none() && !self.here().matches(&condition::PATH) {
+            let remedy = "move it to the item's annotations, or to an element of a list";
+            let message = "a condition has no effect here";
+            self.found.warning = Some(self.item.warning(Reason::InvalidManifest, &self.here(), message, remedy));
         }
         Some(())
     }

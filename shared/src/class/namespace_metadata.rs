@@ -2,6 +2,7 @@
 
 use super::CompiledClass;
 use super::metadata::is_ours;
+use super::optional::POD_SECURITY_PREFIX;
 use super::template::{Declarations, OPEN, Template, Variable};
 use super::variables::Variables;
 use crate::api::{FieldId, Host, MAX_VALUE_LENGTH, NamespaceMetadata};
@@ -25,6 +26,10 @@ impl CompiledClass<'_> {
             let variables = self.included_keys.get(id).map_or(*variables, |(class, _)| variables.in_class(class));
             let is_label = id.field == "labels";
             let keys = if is_label { &mut metadata.labels } else { &mut metadata.annotations };
+            if template.is_left_out(&|variable| variables.get(variable)) {
+                keys.remove(&id.key);
+                continue;
+            }
             let value = template.evaluate(MAX_VALUE_LENGTH, |variable| variables.get(variable));
             let bad = template.inputs().find(|input| input.is_bad(&variables));
             let message = match (bad, value.as_ref().map(|value| value.as_str().unwrap_or_default())) {
@@ -123,6 +128,9 @@ fn wrong(
         Some(("the operator's scope selects namespaces by this label, so a class cannot set it", remove))
     } else if value.contains("{{") {
         let template = class.key_template(field, key)?;
+        if template.is_optional() && key.starts_with(POD_SECURITY_PREFIX) {
+            return Some(("a Pod Security label cannot be optional", "give its input a default"));
+        }
         let is_trusted = template.variables().all(|variable| *variable != Variable::Item && guarded.trusts(variable));
         let message = "this can use only .Namespace.Name, .Class.Name, .Values and guarded keys";
         (!is_trusted).then_some((message, "use a key under var.nsclass.io/, which tenants cannot set"))

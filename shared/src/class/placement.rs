@@ -54,8 +54,13 @@ pub(crate) fn refusal(item: &CompiledItem<'_>, policy: &Policy) -> Option<Findin
     Some(item.item_ref().error(Reason::RenderFailed, &path(), message, remedy))
 }
 
-/// A class without the permit still works in the target itself, so that is only a warning.
+/// Reports a target that cannot work. A class without the permit still works in the target itself, so that is only a warning.
 pub(crate) fn warn(item: &CompiledItem<'_>, scope: Scope, policy: &Policy) -> Option<Finding> {
+    if item.leaves().iter().any(|leaf| leaf.path.matches(&NAMESPACE) && leaf.template.extends_namespace_name()) {
+        let message = "this is never the namespace that gets the object, and another one cannot come from a variable";
+        let remedy = "remove the field, or name a constant target";
+        return Some(item.item_ref().warning(Reason::InvalidManifest, &path(), message, remedy));
+    }
     let target = item.target().filter(|_| scope != Scope::ClusterScoped)?;
     let unguarded = || {
         let message = "the admission policies do not guard objects in kube-system";

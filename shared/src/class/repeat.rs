@@ -80,8 +80,7 @@ pub(super) fn find(
         return (Vec::new(), Some(item.error(Reason::InvalidManifest, path, message, remedy)));
     }
     repeats.sort_by(|(a, _), (b, _)| a.path.cmp(&b.path));
-    let wrong = check_allowed_empty(item, group, manifest, &repeats);
-    (repeats, wrong)
+    (repeats, None)
 }
 
 impl Repeat {
@@ -98,20 +97,20 @@ pub(super) fn allowed_empty<'m>(manifest: &'m Json<'_>) -> impl Iterator<Item = 
     manifest.text(&ALLOW_EMPTY).into_iter().flat_map(|paths| paths.split(',')).map(str::trim)
 }
 
-fn check_allowed_empty(
+pub(super) fn check_allowed_empty<'r>(
     item: &ItemRef,
     group: &str,
     manifest: &Json<'_>,
-    repeats: &[(Repeat, List)],
+    marked: impl Iterator<Item = &'r Repeat>,
 ) -> Option<Finding> {
     manifest.text(&ALLOW_EMPTY)?;
-    let lists: BTreeSet<String> = repeats.iter().map(|(repeat, _)| repeat.list()).collect();
+    let lists: BTreeSet<String> = marked.map(Repeat::list).collect();
     let (message, remedy) = if schema::is_built_in(group) {
         ("only a custom kind can have this".to_owned(), "remove the annotation")
     } else {
         let wrong = allowed_empty(manifest).find(|path| !lists.contains(*path))?;
         (
-            format!("{} is not a list with each or for-each", excerpt(wrong)),
+            format!("{} is not a list with each, for-each or when", excerpt(wrong)),
             "write its path, such as spec.roles[0].groups",
         )
     };

@@ -18,6 +18,7 @@ mod variable;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::api::InputType;
 pub use error::{TemplateError, TemplateErrorKind};
 pub use evaluate::EvaluateError;
 use function::Function;
@@ -71,6 +72,8 @@ struct Expression {
     cast: Option<Cast>,
     /// `| each`: the variable or its default is a list, and the functions get one of its elements.
     is_list: bool,
+    /// `| optional`: the variable is an input, and without its value the entry of the map is left out.
+    is_optional: bool,
 }
 
 impl Expression {
@@ -158,20 +161,41 @@ impl Template {
 
     /// All values that it can have, if it is nothing but an input with an `enum`. A default outside the `enum` makes the class invalid.
     pub(super) fn choices(&self) -> Option<&[String]> {
-        let [
-            Segment::Expression(Expression {
-                variable: Operand::Input(input),
-                default: None,
-                functions,
-                cast: None,
-                is_list: false,
-                ..
-            }),
-        ] = &self.segments[..]
-        else {
+        self.whole_input().map(|input| &input.choices[..]).filter(|choices| !choices.is_empty())
+    }
+
+    /// The input, if the result is nothing but its text.
+    fn whole_input(&self) -> Option<&Input> {
+        let [Segment::Expression(expression)] = &self.segments[..] else { return None };
+        let Expression { variable, default: None, functions, cast: None, is_list: false, .. } = expression else {
             return None;
         };
-        Some(&input.choices[..]).filter(|choices| functions.is_empty() && !choices.is_empty())
+        variable.input().map(AsRef::as_ref).filter(|_| functions.is_empty())
+    }
+
+    /// The function that it lacks to give a number or a boolean, if it is nothing but an input of such a type.
+    pub(crate) fn lacking_cast(&self) -> Option<Cast> {
+        match self.whole_input()?.kind {
+            InputType::Integer => Some(Cast::Int),
+            InputType::Boolean => Some(Cast::Bool),
+            _ => None,
+        }
+    }
+
+    /// Whether the result is always the name of the namespace with other text around it.
+    pub(super) fn extends_namespace_name(&self) -> bool {
+        let is_name = |it: &Expression| it.variable == Operand::Variable(Variable::NamespaceName) && it.functions.is_empty();
+        self.expressions().any(is_name) && self.segments.iter().filter_map(Segment::constant).any(|text| !text.is_empty())
+    }
+
+    pub(super) fn is_optional(&self) -> bool {
+        self.expressions().any(|expression| expression.is_optional)
+    }
+
+    /// Whether an optional input of it has no value. A required input that is missing is a bad value instead.
+    pub(super) fn is_left_out(&self, lookup: input::Lookup<'_, '_>) -> bool {
+        let mut optional = self.expressions().filter(|it| it.is_optional).filter_map(|it| it.variable.input());
+        optional.any(|input| !input.is_required && input.value(lookup).is_none())
     }
 
     fn expressions(&self) -> impl Iterator<Item = &Expression> {
@@ -189,8 +213,8 @@ impl fmt::Display for Template {
             match segment {
                 Segment::Text(text) => f.write_str(text)?,
                 Segment::Quoted(text) => write!(f, "{OPEN} {} {CLOSE}", quote(text))?,
-                Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list }) => {
-                    write!(f, "{OPEN} {variable}")?;
+                Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list, is_optional }) => {
+                    write!(f, "{OPEN} {variable}{}", if *is_optional { " | optional" } else { "" })?;
                     let (before, after) = functions.split_at(*before_default);
                     before.iter().try_for_each(|function| write!(f, " | {function}"))?;
                     default.iter().try_for_each(|default| write!(f, " | default {default}"))?;

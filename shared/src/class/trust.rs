@@ -10,7 +10,7 @@ use crate::class::guarded::GuardedKeys;
 use crate::class::path::FieldPath;
 use crate::class::template::{EvaluateError, Operand, Variable};
 use crate::class::variables::Variables;
-use crate::class::{CompiledItem, Leaf, list};
+use crate::class::{CompiledItem, Leaf, condition, list};
 use crate::kinds::Scope;
 use crate::names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX, WHEN_ANNOTATION};
 use crate::text::excerpt;
@@ -23,10 +23,13 @@ const SYSTEM: &str = "system:";
 /// A default does not make a variable trusted, because a tenant can still set the variable.
 pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool, guarded: &GuardedKeys) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for variable in item.when.variables().filter(|variable| !guarded.trusts(variable)) {
-        let path = FieldPath::of(["metadata", "annotations", WHEN_ANNOTATION]);
-        let message = format!("an item can depend only on guarded keys, not on {variable}");
-        findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(variable)));
+    let elements = item.optional.iter().map(|element| (Some(&element.place.path), &element.when));
+    for (element, when) in [(None, &item.when)].into_iter().chain(elements) {
+        for variable in when.variables().filter(|variable| !guarded.trusts(variable)) {
+            let (what, path) = element.map_or(("an item", FieldPath::of(condition::PATH)), |path| ("an element", path.key(WHEN_ANNOTATION)));
+            let message = format!("{what} can depend only on guarded keys, not on {variable}");
+            findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(variable)));
+        }
     }
     let repeats = item.repeated_lists().map(|(repeat, list)| (Some(&repeat.path), list));
     for (element, list) in [(None, item.list())].into_iter().chain(repeats) {

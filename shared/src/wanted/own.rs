@@ -125,7 +125,7 @@ impl OwnRevision {
             if group == RBAC_GROUP {
                 followed.extend(item.holders().map(ToString::to_string));
             } else if gives_access(group, kind) || item.is_plain_elsewhere(target.name) {
-                let keys = item.leaves().iter().flat_map(|leaf| leaf.template.variables()).chain(item.holders());
+                let keys = item.content_variables();
                 followed.extend(keys.filter(|key| settings.guarded.trusts(key)).map(ToString::to_string));
                 followed.extend(item.repeated_lists().map(|(_, list)| list.kept_key()));
             }

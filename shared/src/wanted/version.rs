@@ -10,6 +10,8 @@ use kube::core::DynamicObject;
 use super::catalog::{Catalog, has_finalizer};
 use super::parsed::ParsedClass;
 use crate::api::{BindingStatus, ClassStatus, NamespaceClassBinding, OnDelete, Revision};
+use crate::class::Leaf;
+use crate::class::path::Step;
 use crate::class::copy::Sources;
 use crate::class::rank::Rank;
 use crate::class::render::{Fallback, Fallbacks, Rendered, RenderedObject, Renderer, Withheld, gives_access};
@@ -261,7 +263,17 @@ fn item_facts(
         let keys = class.items().iter().find(|item| *item.item_ref() == object.item)?.input_keys();
         Some((object.identity.clone().filter(|_| !keys.is_empty())?, first_few(keys, ", ")))
     };
+    let lacking_casts = |object: &RenderedObject| {
+        let leaves = class.items().iter().find(|item| *item.item_ref() == object.item)?.leaves();
+        let field = |leaf: &Leaf| match leaf.path.steps() {
+            [.., Step::Key(key)] => Some((key.clone(), leaf.template.lacking_cast()?)),
+            _ => None,
+        };
+        let fields: Vec<_> = leaves.iter().filter_map(field).collect();
+        Some((object.identity.as_ref().filter(|_| !fields.is_empty())?.clone(), fields))
+    };
     ItemFacts {
+        lacking_casts: rendered.objects.iter().filter(|_| class.has_inputs()).filter_map(lacking_casts).collect(),
         fallbacks: fallbacks.into_iter().map(|(object, fallback)| (object, with_marks(fallback))).collect(),
         failed_access: rendered.withheld.iter().filter_map(failed_access).collect(),
         inputs: rendered.objects.iter().filter(|_| class.has_inputs()).filter_map(inputs).collect(),

@@ -212,7 +212,7 @@ impl Classes<'_> {
         let (rendered, item) = objects.find(|(rendered, _)| rendered.identity.as_ref() == Some(object))?;
         let templates = item.leaves().iter().map(|leaf| (leaf.path.clone(), leaf.template.to_string()));
         let mut lists: BTreeMap<FieldPath, Vec<String>> = BTreeMap::new();
-        for repeat in item.repeats() {
+        for repeat in item.marked_elements() {
             let mut list = repeat.path.clone();
             list.pop();
             lists.entry(list).or_default().extend(repeat.holders.iter().find_map(|it| it.key()).map(str::to_owned));

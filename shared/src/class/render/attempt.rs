@@ -92,9 +92,12 @@ impl<'a> Renderer<'a> {
     }
 
     /// The inputs with bad values that keep an item from being rendered (class.md C121).
-    pub(super) fn bad_inputs<'i>(&self, item: &'i CompiledItem<'_>) -> BTreeSet<&'i Input> {
+    pub(super) fn bad_inputs<'i>(&self, item: &'i CompiledItem<'_>) -> BTreeSet<&'i Input>
+    where
+        'a: 'i,
+    {
         let is_bad = |input: &&Input| input.is_bad(&self.today);
-        let mut bad: BTreeSet<_> = item.content_inputs().map(AsRef::as_ref).filter(is_bad).collect();
+        let mut bad: BTreeSet<_> = item.kept(&self.today).inputs().map(AsRef::as_ref).filter(is_bad).collect();
         if item.applies(&self.today, self.guarded) == Holds::Undecided {
             bad.extend(item.condition_inputs().map(AsRef::as_ref).filter(is_bad));
         }

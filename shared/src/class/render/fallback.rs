@@ -224,13 +224,15 @@ impl<'a> Keys<'a> {
 
     /// The lists that cannot be read today, each as the keys that can hold it.
     fn unreadable_lists(&self) -> impl Iterator<Item = Vec<&'a Variable>> {
-        self.item.lists().filter(|list| list.in_order(&self.today).is_err()).map(|list| list.holders().collect())
+        let lists: Vec<_> = self.item.kept(&self.today).lists().collect();
+        lists.into_iter().filter(|list| list.in_order(&self.today).is_err()).map(|list| list.holders().collect())
     }
 
     /// The keys that are missing, bad or unreadable today.
     fn unusable(&self) -> Vec<&'a Variable> {
         let Self { renderer, item, today, .. } = self;
-        let lacking = item.leaves().iter().filter(|leaf| trust::lacks_key(leaf, today));
+        let kept = item.kept(today);
+        let lacking = kept.leaves().filter(|leaf| trust::lacks_key(leaf, today));
         let missing = lacking
             .flat_map(|leaf| leaf.template.single_operands())
             .filter(|operand| operand.value(&|key| today.get(key)).is_none())

@@ -1,4 +1,5 @@
-//! Makes one object of an item: fills in its templates, and repeats the marked elements of its lists (class.md C76).
+//! Makes one object of an item: fills in its templates, and repeats or leaves out the marked elements of its lists
+//! (class.md C76, C128).
 
 use std::collections::BTreeSet;
 
@@ -20,7 +21,7 @@ use crate::class::{
 };
 use crate::identity::{Gvk, ObjectIdentity};
 use crate::kinds::{Kinds, Scope};
-use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION};
+use crate::names::{ALLOW_EMPTY_ANNOTATION, FOR_EACH_ANNOTATION, WHEN_ANNOTATION};
 use crate::text::{excerpt, first_few};
 use crate::validity::is_dns_subdomain;
 
@@ -67,7 +68,11 @@ pub(super) fn make(
     for subject in &unnamed {
         filler.empty_rules.take(&mut manifest, subject);
     }
-    for leaf in item.leaves().iter().filter(|leaf| is_fixed(leaf) && is_named(&leaf.path)) {
+    let kept = item.kept(variables);
+    for element in &item.optional {
+        remove_key(&mut manifest, element.place.path.steps(), WHEN_ANNOTATION);
+    }
+    for leaf in item.leaves().iter().filter(|leaf| is_fixed(leaf) && is_named(&leaf.path) && kept.has(&leaf.path)) {
         let errors = filler.fill(&mut manifest, 0, [leaf].into_iter(), variables);
         match leaf.path.steps() {
             [Step::Key(root), Step::Key(map), Step::Key(key)]
@@ -78,9 +83,16 @@ pub(super) fn make(
             _ => filler.made.errors.extend(errors),
         }
     }
+    let repeated = item.repeated_lists().filter(|(repeat, _)| is_named(&repeat.path) && kept.has(&repeat.path));
+    let mut marked: Vec<_> = repeated.map(|(repeat, list)| (repeat, Some(list))).collect();
+    marked.extend(kept.left_out.iter().map(|element| (*element, None)));
+    marked.sort_by_key(|(element, _)| &element.path);
     // From the end, so that the paths of the others stay right.
-    for (repeat, list) in item.repeated_lists().rev().filter(|(repeat, _)| is_named(&repeat.path)) {
-        filler.repeat(&mut manifest, repeat, list, variables, today);
+    for (element, list) in marked.into_iter().rev() {
+        match list {
+            Some(list) => filler.repeat(&mut manifest, element, list, variables, today),
+            None => filler.replace(&mut manifest, element, Vec::new()),
+        }
     }
     filler.empty_rules.remove(&mut manifest);
     let mut made = filler.made;
@@ -142,6 +154,10 @@ impl Filler<'_> {
         let mut findings = Vec::new();
         for leaf in leaves {
             let Some(left) = self.left else { break };
+            if leaf.template.is_left_out(&|variable| variables.get(variable)) {
+                remove_entry(part, &leaf.path.steps()[depth..]);
+                continue;
+            }
             match leaf.template.evaluate(left, |variable| variables.get(variable)) {
                 Ok(value) => {
                     let text = value.as_str().unwrap_or_default();
@@ -231,8 +247,17 @@ impl Filler<'_> {
                 return self.made.errors.append(&mut findings);
             }
         }
-        siblings.splice(*index..=*index, copies);
-        if siblings.is_empty() && !is_in("subjects") {
+        self.replace(manifest, repeat, copies);
+    }
+
+    /// Puts these elements in the place of a marked one, and follows the rules for a list that this empties.
+    fn replace(&mut self, manifest: &mut Value, repeat: &Repeat, elements: Vec<Value>) {
+        let (kind, path) = (self.item.gvk(), &repeat.path);
+        let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
+        let (allowing, of_cilium) = (self.empty_rules.allowing(manifest, path), cilium::Allowing::at(kind, above, manifest));
+        let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
+        siblings.splice(*index..=*index, elements);
+        if siblings.is_empty() && !(kind.group == RBAC_GROUP && path.matches(&["subjects", "*"])) {
             match (allowing, of_cilium) {
                 (Some(part), _) => self.empty_rules.take(manifest, part),
                 (_, Some(list)) => _ = list.close(manifest),
@@ -260,6 +285,21 @@ impl Filler<'_> {
         };
         self.made.errors.push(item.item_ref().error(Reason::RenderFailed, &repeat.path, message, remedy));
         self.made.is_emptied = true;
+    }
+}
+
+/// Returns whether the map at `path` is empty afterwards.
+fn remove_key(root: &mut Value, path: &[Step], key: &str) -> bool {
+    let map = Step::find_mut(path, root).and_then(Value::as_object_mut);
+    map.is_some_and(|map| map.remove(key).is_some() && map.is_empty())
+}
+
+/// Removes an entry of a map. The map goes with its last entry, because the API server would not store it.
+fn remove_entry(root: &mut Value, path: &[Step]) {
+    if let [above @ .., Step::Key(map), Step::Key(key)] = path
+        && remove_key(root, &path[..=above.len()], key)
+    {
+        remove_key(root, above, map);
     }
 }
 

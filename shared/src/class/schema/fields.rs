@@ -2,24 +2,30 @@
 
 use super::distance;
 use super::document::{Document, Shape};
-use crate::class::finding::{Finding, Reason};
+use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::{FieldPath, Step};
-use crate::class::{CompiledItem, Repeat, leaves, metadata};
+use crate::class::template::Cast;
+use crate::class::{CompiledItem, leaves, metadata};
 use crate::json::Json;
-use crate::names::FOR_EACH_ANNOTATION;
+use crate::names::{FOR_EACH_ANNOTATION, WHEN_ANNOTATION};
 use crate::text::excerpt;
 use crate::validity::is_quantity;
 
 /// The most mistakes of one item. The search for the nearest word is too slow for thousands.
 const MOST: usize = 10;
 
+const ADD_CAST: &str = "write the function after the input";
+
 /// These have their own rules.
 const CHECKED_ELSEWHERE: [&str; 3] = ["apiVersion", "kind", "metadata"];
 
-/// The first mistakes in the fields of an item, as errors.
+/// The first mistakes in the fields of an item.
 pub(super) fn check(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding> {
-    let error =
-        |Mistake { path, message, remedy }| item.item_ref().error(Reason::InvalidManifest, &path, message, remedy);
+    let error = |Mistake { path, message, remedy }| {
+        // Such a class has always been accepted.
+        let finding = if remedy == ADD_CAST { ItemRef::warning } else { ItemRef::error };
+        finding(item.item_ref(), Reason::InvalidManifest, &path, message, remedy)
+    };
     mistakes(item, None, document).into_iter().map(error).collect()
 }
 
@@ -33,7 +39,7 @@ pub(super) fn mistakes(item: &CompiledItem<'_>, rendered: Option<&Json<'_>>, doc
     let only_values = rendered.is_some();
     let is_template = rendered.is_none() && metadata::is_template(item.manifest());
     let mut walk =
-        Walk { document, is_template, only_values, repeats: item.repeats(), path: Vec::new(), mistakes: Vec::new() };
+        Walk { document, is_template, only_values, item, path: Vec::new(), mistakes: Vec::new() };
     for (key, value) in manifest.iter().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
         walk.entry(key, value, fields, others.as_deref());
     }
@@ -51,7 +57,7 @@ struct Walk<'a> {
     document: &'a Document,
     is_template: bool,
     only_values: bool,
-    repeats: &'a [Repeat],
+    item: &'a CompiledItem<'a>,
     /// Borrowed, because few paths are reported.
     path: Vec<At<'a>>,
     mistakes: Vec<Mistake>,
@@ -64,7 +70,8 @@ enum At<'a> {
 
 impl<'a> Walk<'a> {
     fn entry(&mut self, key: &'a str, value: &'a Json<'_>, fields: &[(String, Shape)], others: Option<&Shape>) {
-        if key == FOR_EACH_ANNOTATION && self.repeats.iter().any(|repeat| repeat.path == self.here()) {
+        let is_repeat = key == FOR_EACH_ANNOTATION && self.item.repeats().iter().any(|it| it.path == self.here());
+        if is_repeat || (key == WHEN_ANNOTATION && self.is_template && matches!(self.path.last(), Some(At::Index(_)))) {
             return;
         }
         self.path.push(At::Key(key));
@@ -94,7 +101,11 @@ impl<'a> Walk<'a> {
                 format!("{} is not a quantity such as 64Gi, 64G or 500m", excerpt(text))
             });
         }
+        let is_int_or_name = matches!(shape, Shape::Named(name) if name.ends_with(".IntOrString"));
         let shape = if let Shape::Named(name) = shape { document.shapes.get(name) } else { Some(shape) };
+        if let Some(cast) = self.lacking_cast(value, shape, is_int_or_name) {
+            return self.report(ADD_CAST, || format!("needs | {cast}, because the field refuses this input as text"));
+        }
         let wanted = match (shape.unwrap_or(&Shape::Any), value) {
             (Shape::Any | Shape::Named(_), _)
             | (_, Json::Null)
@@ -130,6 +141,21 @@ impl<'a> Walk<'a> {
         let needs_quotes = matches!((shape, value), (Some(Shape::Text), Json::Number(_) | Json::Bool(_)));
         let remedy = if needs_quotes { "put the value in double quotes" } else { "correct the value" };
         self.report(remedy, || format!("must be {wanted}, not {found}"));
+    }
+
+    /// The function that a template lacks in a field of this shape. A port can have a name, but no name is only digits.
+    fn lacking_cast(&self, value: &Json<'_>, shape: Option<&Shape>, is_int_or_name: bool) -> Option<Cast> {
+        let is_port = || matches!(self.path.last(), Some(At::Key(key)) if key.to_ascii_lowercase().ends_with("port"));
+        value.as_text().filter(|text| self.is_template && leaves::has_open(text))?;
+        let needed = match shape? {
+            Shape::Number => Cast::Int,
+            Shape::TextOrNumber if is_int_or_name || is_port() => Cast::Int,
+            Shape::Bool => Cast::Bool,
+            _ => return None,
+        };
+        let here = self.here();
+        let leaf = self.item.leaves().iter().find(|leaf| leaf.path == here)?;
+        leaf.template.lacking_cast().filter(|cast| *cast == needed)
     }
 
     fn report(&mut self, remedy: &'static str, message: impl FnOnce() -> String) {

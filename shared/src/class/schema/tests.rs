@@ -99,3 +99,24 @@ fn a05_an_item_with_thousands_of_unknown_fields_has_ten_findings() {
     let item: Value = (0..5_000).map(|index| (format!("field{index}"), json!(1))).collect();
     assert_eq!(mistakes(&Schemas::compiled_in(), "v1", "ConfigMap", item).lines().count(), 10);
 }
+
+#[test]
+fn a19_an_integer_or_a_boolean_as_text_gets_a_warning_where_the_field_refuses_text() {
+    let inputs = json!({ "n": { "type": "integer" }, "on": { "type": "boolean" }, "name": {} });
+    let port = |text: &str| json!({ "egress": [{ "nsclass.io/when": ".Inputs.n", "ports": [{ "port": text }] }] });
+    for (version, kind, spec, function) in [
+        ("networking.k8s.io/v1", "NetworkPolicy", port("{{ .Inputs.n }}"), Some("int")),
+        ("networking.k8s.io/v1", "NetworkPolicy", port("{{ .Inputs.n | int }}"), None),
+        ("networking.k8s.io/v1", "NetworkPolicy", port("{{ .Inputs.name }}"), None),
+        ("policy/v1", "PodDisruptionBudget", json!({ "minAvailable": "{{ .Inputs.n }}" }), Some("int")),
+        ("apps/v1", "Deployment", json!({ "replicas": "{{ .Inputs.n }}" }), Some("int")),
+        ("apps/v1", "Deployment", json!({ "paused": "{{ .Inputs.on }}" }), Some("bool")),
+        ("v1", "ResourceQuota", json!({ "hard": { "pods": "{{ .Inputs.n }}" } }), None),
+    ] {
+        let item = json!({ "apiVersion": version, "kind": kind, "metadata": { "name": "a" }, "spec": spec });
+        let class = crate::class::ReadClass::of_value("std", json!({ "inputs": inputs, "resources": [item] })).unwrap();
+        let found = Schemas::compiled_in().check(&class.compiled.items()[0], Scope::Namespaced);
+        let found: Vec<_> = found.iter().map(|it| (it.severity, it.message.split(',').next().unwrap().to_owned())).collect();
+        assert_eq!(found, Vec::from_iter(function.map(|it| (Severity::Warning, format!("needs | {it}")))), "{item}");
+    }
+}

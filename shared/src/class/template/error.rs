@@ -86,7 +86,7 @@ impl TemplateErrorKind {
                 "write prefix/name or name, as in the metadata of the namespace".to_owned()
             }
             Self::Function(_) => {
-                "the functions are default, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, \
+                "the functions are default, optional, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, \
                 sha256sum, int and bool"
                     .to_owned()
             }

@@ -7,6 +7,7 @@ use super::function::{Function, MAX_FUNCTIONS};
 use super::{CLOSE, Cast, Declarations, Expression, OPEN, Operand, Segment, Template};
 
 const EACH: &str = "each once in a string, directly after an input of type list, a guarded key or its default";
+const OPTIONAL: &str = "optional only with an input, and without default or each";
 
 /// Parses a string in linear time. After an error it continues, to find all of them. Also returns the type of the result, which
 /// the template lacks if it comes from a value of the class.
@@ -85,7 +86,7 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
     let start = scanner.at;
     let first = scanner.variable()?;
     let is_key = first.variables().iter().any(|variable| variable.key().is_some()) && !first.is_single_input();
-    let mut is_list = false;
+    let (mut is_list, mut is_optional) = (false, false);
     let (mut default, mut functions, mut before_default, mut cast) = (None, Vec::new(), 0, None);
     loop {
         scanner.skip_blanks();
@@ -103,6 +104,7 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
                 });
                 before_default = functions.len();
             }
+            "optional" => is_optional = true,
             "int" if cast.is_none() => cast = Some(Cast::Int),
             "bool" if cast.is_none() => cast = Some(Cast::Bool),
             "default" | "int" | "bool" => return Err(scanner.back_to(bar, Kind::Misplaced(excerpt(function)))),
@@ -113,6 +115,9 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
                 Some(function) => functions.push(function),
             },
         }
+    }
+    if is_optional && (first.input().is_none() || default.is_some() || is_list) {
+        return Err(scanner.back_to(start, Kind::Argument(OPTIONAL)));
     }
     let variable = match first {
         Operand::Variable(_) | Operand::Input(_) => first,
@@ -128,7 +133,7 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
     {
         cast.apply(default).map_err(|error| scanner.back_to(start, Kind::Default(error)))?;
     }
-    Ok((Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list }), cast))
+    Ok((Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list, is_optional }), cast))
 }
 
 /// The function of this name with its arguments, if there is such a function.

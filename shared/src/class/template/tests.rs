@@ -103,7 +103,7 @@ fn c12_errors_have_a_position_and_a_suggestion() {
     insta::assert_snapshot!(mistakes("{{ .Namespace.Labels.a/b/c }}"), @r#""a/b/c" in ".Namespace.Labels.a/b/c" is not a valid label or annotation key (at character 4); write prefix/name or name, as in the metadata of the namespace"#);
     insta::assert_snapshot!(mistakes("ü {{ .Class.Name"), @r#"{{ is not closed (at character 17); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
     insta::assert_snapshot!(mistakes("{{ }}"), @r#"the braces are empty (at character 4); close the expression with }}, or write {{ "{{" }} for two literal braces"#);
-    insta::assert_snapshot!(mistakes("{{ .Class.Name | title }}"), @r#""title" is not a function (at character 16); the functions are default, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool"#);
+    insta::assert_snapshot!(mistakes("{{ .Class.Name | title }}"), @r#""title" is not a function (at character 16); the functions are default, optional, each, lower, upper, replace, trimPrefix, trimSuffix, trunc, b64enc, sha256sum, int and bool"#);
     insta::assert_snapshot!(mistakes("{{ .Class.Name | default none }}"), @r#"default needs a string in double quotes, or a variable (at character 26); write | default "text""#);
     insta::assert_snapshot!(mistakes(r#"{{ .Class.Name | default "a\q" }}"#), @r#"the string literal is not closed, or has an invalid escape (at character 26); close it with a double quote and escape as in JSON: \" \\ \n \u0041"#);
     insta::assert_snapshot!(mistakes(r#"{{ .Class.Name | default "a }}"#), @r#"the string literal is not closed, or has an invalid escape (at character 26); close it with a double quote and escape as in JSON: \" \\ \n \u0041"#);

@@ -106,7 +106,7 @@ impl fmt::Display for Variable {
 
 /// Guesses the intended variable if the case, a plural or the first dot is wrong.
 fn meant(name: &str) -> Option<String> {
-    if name.trim_start_matches(['.', '$']).eq_ignore_ascii_case("item") {
+    if name == "." || name.trim_start_matches(['.', '$']).eq_ignore_ascii_case("item") {
         return Some(ITEM.to_owned());
     }
     let (object, field) = name.trim_start_matches(['.', '$']).split_once('.')?;
@@ -158,6 +158,7 @@ mod tests {
             (".Values.image", None),
             ("$labels.instance", None),
             (".Name", None),
+            (".", Some(".Item")),
         ] {
             let VariableError::Unknown { meant, .. } = Variable::parse(name).unwrap_err() else {
                 panic!("{name} is unknown");

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::class::template::Cast;
 use crate::api::{BindingStatus, FieldId, Revision};
 use crate::class::inputs::BadValue;
 use crate::class::keys::Slip;
@@ -83,6 +84,8 @@ pub(crate) struct ItemFacts {
     pub(crate) failed_access: Vec<ObjectRef>,
     /// The keys of the inputs that each object is made from, for messages.
     pub(crate) inputs: BTreeMap<ObjectIdentity, String>,
+    /// The fields of each object that have an integer or a boolean as text, each with the function that would convert it.
+    pub(crate) lacking_casts: BTreeMap<ObjectIdentity, Vec<(String, Cast)>>,
 }
 
 /// A switch to a class whose inputs are not valid yet. The namespace keeps its revision meanwhile (class.md C50, rule 4).

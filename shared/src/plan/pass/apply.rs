@@ -121,7 +121,10 @@ fn record_failure<C>(pass: &mut Pass<'_, C>, desired: &Desired, refusal: Refusal
     if let (Reason::InvalidManifest | Reason::AdmissionDenied, Some(keys)) =
         (reason, pass.situation.items.inputs.get(object))
     {
-        message = format!("{message}; its item reads {keys}");
+        let mut casts = pass.situation.items.lacking_casts.get(object).into_iter().flatten();
+        let cast = casts.find(|(field, _)| message.contains(&format!(".{field}:")));
+        let hint = cast.map(|(field, cast)| format!("; {field} is text, unless its input has | {cast}"));
+        message = format!("{message}{}; its item reads {keys}", hint.unwrap_or_default());
     }
     if let Some(state) = pass.records.object_mut(&desired.identity).map(|record| &mut record.state) {
         let has_uid = state.uid().is_some();

@@ -72,6 +72,7 @@ laws! {
         GivenOrReported: "access is given or reported",
         RemovedSubjectIsGone: "a removed subject is gone",
         TenantsKeepNoAccess: "the keys of tenants keep no access",
+        OptionalPartsFollowKeys: "a ready namespace has the optional parts that its keys ask for, and no others (C128)",
         NoFalseAlert: "without a failure there is no alert",
         MistakeKeepsGuardrails: "a mistake removes no guardrail",
         LeftClassGivesNothing: "while a switch waits, the old class gives no new access",

@@ -31,6 +31,8 @@ fn event() -> impl Strategy<Value = Event> {
         2 => set("cpu", &["2", "4", "lots"]),
         3 => set("peers", &["p", "q", "p,q", "", UNREADABLE]),
         2 => set("partner", &["old", "new"]),
+        2 => set("probe", &["true", "true", "false", "yes"]),
+        1 => set("gpus", &["1", "1", "lots"]),
         1 => set("apps", &["db", "api,db", ""]),
         2 => set(APP, &["shop", "cart"]),
         3 => set(TEAM, &["blue", "Data Science"]),
@@ -58,6 +60,12 @@ fn gone_or_reported(after: &World) -> Vec<Verdict> {
             Law::TenantsKeepNoAccess,
             has_only_tenants_typos && after.follows_keys() && after.has_tenants_typo(),
             excess.is_empty() && !after.has_alert(),
+        ),
+        (
+            Law::OptionalPartsFollowKeys,
+            after.is_ready(),
+            after.guardrails().contains("gpus") == after.key("gpus").is_some()
+                && after.access().iter().any(|it| it.holder == "probe") == (after.key("probe") == Some("true")),
         ),
         (Law::NoFalseAlert, after.is_ready(), !after.has_alert() && excess.is_empty()),
     ]

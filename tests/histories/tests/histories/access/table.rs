@@ -23,6 +23,7 @@ const EDIT: Event = Set("role", Some("edit"));
 const BAD_CPU: Event = Set("cpu", Some("lots"));
 const NO_TEAM: Event = Set(TEAM, None);
 const NO_APP: Event = Set(APP, None);
+const PROBE: Event = Set("probe", Some("true"));
 const NEW_PARTNER: Event = Set("partner", Some("new"));
 
 /// Events, an object, and its subjects or peers afterwards, with "alert" if `AccessRemains` names it.
@@ -188,6 +189,12 @@ const RARE: &[Row] = &[
         "all",
         &[(&[NO_APP, Set("env", Some("prod"))], "open", "")],
     ),
+    (
+        "`when` of a peer stops matching while only tenants' keys are wrong, or the class cannot be used",
+        "probe",
+        &[(&[PROBE, NO_TEAM, Set("probe", None)], "in", "old p q"), (&[PROBE, BROKEN, Set("probe", None)], "in", "old p q")],
+    ),
+    ("`when` of a peer reads a bad value", "probe", &[(&[PROBE, Set("probe", Some("yes"))], "in", "old p probe q alert")]),
     (
         "a peer is added while a switch waits",
         "r",

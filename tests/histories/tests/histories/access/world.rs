@@ -57,6 +57,8 @@ impl Class {
             (json!({ "nsclass.io/when": ".Inputs.env!=prod" }), json!({ "team": "{{ .Namespace.Annotations.team }}" }));
         let mut peer = pods("{{ .Item }}");
         peer["nsclass.io/for-each"] = json!("var.nsclass.io/peers");
+        let mut probe = pods("probe");
+        probe["nsclass.io/when"] = json!(".Inputs.probe=true");
         let each = json!({ "key": "peer", "operator": "In", "values": ["{{ .Namespace.Annotations.var.nsclass.io/peers | each }}"] });
         let admins = json!({ "nsclass.io/for-each": ".Inputs.admins", "kind": "Group", "name": "{{ .Item }}" });
         let lead = json!({ "kind": "User", "name": "{{ .Namespace.Annotations.var.nsclass.io/lead }}" });
@@ -70,7 +72,7 @@ impl Class {
             "v1",
             "ResourceQuota",
             json!({ "name": "compute" }),
-            json!({ "hard": { "cpu": "{{ .Inputs.cpu }}" } }),
+            json!({ "hard": { "cpu": "{{ .Inputs.cpu }}", "gpus": "{{ .Inputs.gpus | optional }}" } }),
         );
         if self.has_refused_quota {
             quota[UNKNOWN_FIELD] = json!(true);
@@ -81,14 +83,16 @@ impl Class {
                 "apps": { "type": "list", "required": true },
                 "cpu": { "type": "quantity", "default": 8 },
                 "env": { "enum": self.allowed("env"), "default": "dev" },
+                "gpus": { "type": "quantity" },
                 "partner": {},
+                "probe": { "type": "boolean", "default": false },
                 "role": { "enum": self.allowed("role"), "default": self.has_default.then_some("view") },
             },
             "resources": [
                 quota,
                 policy(
                     json!({ "name": "in", "labels": of_team }),
-                    json!({ "podSelector": of_app, "ingress": [{ "from": [peer, pods("{{ .Inputs.partner }}")] }] }),
+                    json!({ "podSelector": of_app, "ingress": [{ "from": [peer, probe, pods("{{ .Inputs.partner }}")] }] }),
                 ),
                 policy(json!({ "name": "open", "annotations": in_dev }), json!({ "ingress": [{ "from": [pods("all")] }] })),
                 policy(
@@ -246,8 +250,11 @@ impl World {
         self.objects().any(|(identity, _)| identity.kind == "RoleBinding")
     }
 
+    /// The names of the guardrails, and of the optional entry of the quota.
     pub fn guardrails(&self) -> BTreeSet<String> {
-        self.objects().filter(|(identity, _)| identity.kind != "RoleBinding").map(|(it, _)| it.name.clone()).collect()
+        let objects = self.objects().filter(|(identity, _)| identity.kind != "RoleBinding");
+        let limits_gpus = self.objects().any(|(_, object)| object["spec"]["hard"]["gpus"].is_string());
+        objects.map(|(it, _)| it.name.clone()).chain(limits_gpus.then(|| "gpus".to_owned())).collect()
     }
 
     fn is_guarded(&self) -> bool {
@@ -318,9 +325,9 @@ impl World {
         let is_bad = |key: &&str| match (*key, self.key(key)) {
             ("role" | "env", Some(value)) => !class.allowed(key).contains(&value),
             ("admins" | "apps", None) => true,
-            (_, value) => [Some("lots"), Some(UNREADABLE)].contains(&value),
+            (_, value) => [Some("lots"), Some("yes"), Some(UNREADABLE)].contains(&value),
         };
-        ["admins", "apps", "cpu", "env", "role"].into_iter().filter(is_bad).collect()
+        ["admins", "apps", "cpu", "env", "gpus", "probe", "role"].into_iter().filter(is_bad).collect()
     }
 
     /// Whether the item of a role binding reads a bad value. A missing list is empty.
@@ -345,6 +352,7 @@ impl World {
         match object.strip_prefix(self.bound()).unwrap_or(object) {
             "-team" => role.as_deref() == self.role() && self.names(holder),
             "-debug" => is_dev && is_listed("admins"),
+            "in" if holder == "probe" => self.key("probe") == Some("true"),
             "in" => is_listed("peers") || self.key("partner") == Some(holder),
             "mesh" => is_listed("peers"),
             "open" => is_dev,

@@ -1,0 +1,203 @@
+//! The parts of an object that only some namespaces get (class.md C128): elements of lists with `nsclass.io/when`, and entries of maps
+//! with `| optional`.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::condition::{Condition, Holds};
+use super::finding::{Finding, ItemRef, Reason};
+use super::list::List;
+use super::metadata::is_ours;
+use super::path::{FieldPath, Step};
+use super::rank::Rank;
+use super::rights::RBAC_GROUP;
+use super::template::{Declarations, Input};
+use super::variables::Variables;
+use super::{CompiledClass, CompiledItem, Leaf, Repeat};
+use crate::identity::Gvk;
+use crate::json::Json;
+use crate::names::WHEN_ANNOTATION;
+
+/// Without one of these labels, a namespace has no Pod Security level.
+pub(super) const POD_SECURITY_PREFIX: &str = "pod-security.kubernetes.io/";
+
+/// An element of a list with a condition: a list of one element or none.
+#[derive(Debug, Clone)]
+pub(super) struct OptionalElement {
+    pub(super) place: Repeat,
+    pub(super) when: Condition,
+}
+
+/// What is known of an item while its optional parts are read.
+pub(super) struct Reader<'a> {
+    pub(super) item: &'a ItemRef,
+    pub(super) gvk: &'a Gvk,
+    pub(super) manifest: &'a Json<'a>,
+    pub(super) declared: &'a Declarations,
+}
+
+impl Reader<'_> {
+    /// The elements at `paths`, which have the key `nsclass.io/when`, or the first mistake in an optional part.
+    pub(super) fn read(
+        &self,
+        paths: Vec<FieldPath>,
+        leaves: &[Leaf],
+        repeats: &[Repeat],
+    ) -> Result<Vec<OptionalElement>, Finding> {
+        for Leaf { path, .. } in leaves.iter().filter(|leaf| leaf.template.is_optional()) {
+            self.check_place(path, path)?;
+            if !self.is_entry(path) {
+                let message = "optional works only in data, labels, annotations, and the amounts of a quota or LimitRange";
+                return Err(self.error(path, message, "remove it, or use nsclass.io/when in an element of a list"));
+            }
+        }
+        let element = |path: FieldPath| {
+            let key = path.key(WHEN_ANNOTATION);
+            self.check_place(&path, &key)?;
+            if repeats.iter().any(|outer| outer.path != path && path.below(&outer.path).is_some()) {
+                let message = "a condition cannot be inside an element that repeats";
+                return Err(self.error(&key, message, "write that element once for each case"));
+            }
+            let text = self.at(key.steps()).and_then(Json::as_text);
+            let text = text.ok_or_else(|| self.error(&key, "not a string", "write a selector, such as .Inputs.mail=true"))?;
+            let when = Condition::parse(self.item, &key, text, self.declared)?;
+            Ok(OptionalElement { place: Repeat { path, holders: when.variables().cloned().collect() }, when })
+        };
+        let mut elements = paths.into_iter().map(element).collect::<Result<Vec<_>, _>>()?;
+        elements.sort_by(|a, b| a.place.path.cmp(&b.place.path));
+        Ok(elements)
+    }
+
+    /// Refuses the places where less text gives more access.
+    fn check_place(&self, part: &FieldPath, reported: &FieldPath) -> Result<(), Finding> {
+        let (group, keys) = (&*self.gvk.group, keys(part));
+        // The last key of an entry is chosen by the author, and names no field.
+        let fields = &keys[..keys.len() - usize::from(matches!(part.steps().last(), Some(Step::Key(_))))];
+        let has = |is_it: fn(&str) -> bool| fields.iter().any(|field| is_it(&field.to_ascii_lowercase()));
+        let is_cilium_denial = || has(|key| key.ends_with("deny") || key.ends_with("requires")) || part.matches(&["specs", "*"]);
+        let is_calico_denial = || {
+            let rule = part.steps().get(..3).filter(|_| part.starts_with(&["spec"]));
+            let action = rule.and_then(|rule| self.at(rule)?.get("action")?.as_text());
+            action.is_some_and(|action| !["Allow", "Log"].contains(&&**action))
+        };
+        let place = if group == RBAC_GROUP {
+            "a role or a role binding"
+        } else if has(|key| key.contains("selector") || key == "matchlabels" || key == "matchexpressions") {
+            "a selector"
+        } else if has(|key| key.starts_with("except")) {
+            "the exceptions of a range"
+        } else if keys.last().is_some_and(|key| key.starts_with(POD_SECURITY_PREFIX)) {
+            "a Pod Security label"
+        } else if (group == "cilium.io" && is_cilium_denial()) || (group.ends_with("projectcalico.org") && is_calico_denial()) {
+            "a rule that denies"
+        } else {
+            return Ok(());
+        };
+        let message = format!("nothing can be left out of {place}, because that could widen access");
+        Err(self.error(reported, &message, "write a whole item for each case, with the annotation nsclass.io/when"))
+    }
+
+    /// Whether this is an entry of a map that can do without it.
+    fn is_entry(&self, path: &FieldPath) -> bool {
+        let is = |kind| self.gvk.group_kind().is("", kind);
+        match (&keys(path)[..], path.steps()) {
+            (_, [.., Step::Index(_)] | [.., Step::Index(_), _]) => false,
+            ([.., "labels" | "annotations", key], _) => !is_ours(key),
+            (["data" | "stringData" | "binaryData", _], _) => true,
+            (["spec", "hard", _], _) => is("ResourceQuota"),
+            (["spec", "limits", _, _], _) => is("LimitRange"),
+            _ => false,
+        }
+    }
+
+    fn at(&self, steps: &[Step]) -> Option<&Json<'_>> {
+        steps.iter().try_fold(self.manifest, |value, step| match (step, value) {
+            (Step::Key(key), _) => value.get(key),
+            (Step::Index(index), Json::List(list)) => list.get(*index),
+            (Step::Index(_), _) => None,
+        })
+    }
+
+    fn error(&self, path: &FieldPath, message: &str, remedy: &str) -> Finding {
+        self.item.error(Reason::InvalidManifest, path, message, remedy)
+    }
+}
+
+fn keys(path: &FieldPath) -> Vec<&str> {
+    path.steps().iter().filter_map(|step| if let Step::Key(key) = step { Some(key.as_str()) } else { None }).collect()
+}
+
+/// What a namespace gets of an item. An element whose condition depends on a bad value is not left out.
+pub(super) struct Kept<'i> {
+    item: &'i CompiledItem<'i>,
+    variables: Variables<'i>,
+    /// The outermost elements that are left out.
+    pub(super) left_out: Vec<&'i Repeat>,
+}
+
+impl CompiledItem<'_> {
+    pub(super) fn kept<'i>(&'i self, variables: &Variables<'i>) -> Kept<'i> {
+        let mut kept = Kept { item: self, variables: *variables, left_out: Vec::new() };
+        for element in self.optional.iter().filter(|element| element.when.matches(variables) == Holds::No) {
+            if kept.has(&element.place.path) {
+                kept.left_out.push(&element.place);
+            }
+        }
+        kept
+    }
+
+    /// The elements of its lists that repeat or have a condition.
+    pub fn marked_elements(&self) -> impl Iterator<Item = &Repeat> {
+        self.repeats().iter().chain(self.optional.iter().map(|element| &element.place))
+    }
+
+    /// Whether a namespace can lack the entry of a map at this path.
+    pub(crate) fn is_optional(&self, path: &[&str]) -> bool {
+        self.leaves().iter().any(|leaf| leaf.path.matches(path) && leaf.template.is_optional())
+    }
+}
+
+impl CompiledClass<'_> {
+    /// The keys of the inputs that decide whether a namespace gets an item, an element, or an entry of a guardrail.
+    pub(crate) fn deciding_keys(&self) -> BTreeSet<String> {
+        let mut keys = BTreeSet::new();
+        for item in self.items() {
+            let conditions = item.optional.iter().map(|element| &element.when).chain([&item.when]);
+            let is_guardrail = Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Restriction;
+            let entries = item.leaves().iter().filter(|leaf| is_guardrail && leaf.template.is_optional());
+            let inputs = conditions.flat_map(Condition::inputs).chain(entries.flat_map(|leaf| leaf.template.inputs()));
+            keys.extend(inputs.map(|input| input.key()));
+        }
+        keys
+    }
+}
+
+impl<'i> Kept<'i> {
+    /// Whether the part at this path is in no element that is left out.
+    pub(super) fn has(&self, path: &FieldPath) -> bool {
+        self.left_out.iter().all(|element| path.below(&element.path).is_none())
+    }
+
+    /// The templates that give a value.
+    pub(super) fn leaves(&self) -> impl Iterator<Item = &'i Leaf> {
+        let gives = |leaf: &&Leaf| self.has(&leaf.path) && !leaf.template.is_left_out(&|key| self.variables.get(key));
+        self.item.leaves().iter().filter(gives)
+    }
+
+    /// The list of the item, and those of its repeated elements.
+    pub(super) fn lists(&self) -> impl Iterator<Item = &'i List> {
+        let repeated = self.item.repeated_lists().filter(|(repeat, _)| self.has(&repeat.path));
+        repeated.map(|(_, list)| list).chain([self.item.list()])
+    }
+
+    /// The inputs that the object needs.
+    pub(super) fn inputs(&self) -> impl Iterator<Item = &'i Arc<Input>> {
+        let conditions = self.item.optional.iter().filter(|element| self.has(&element.place.path));
+        let of_lists = self.lists().flat_map(|list| &list.0).filter_map(|operand| operand.input());
+        let of_leaves = self.leaves().flat_map(|leaf| leaf.template.inputs());
+        of_lists.chain(of_leaves).chain(conditions.flat_map(|element| element.when.inputs()))
+    }
+}
+
+#[cfg(test)]
+mod tests;
