@@ -188,9 +188,10 @@ impl Screen {
     }
 
     fn draw_wait(&self, what: &str, seen: &str, elapsed: Duration) {
-        let seen = if seen.is_empty() { String::new() } else { format!(" (now: {seen})") };
-        let text = format!("… {} s: {what}{seen}", elapsed.as_secs());
-        let shown: String = text.replace('\n', " ").chars().take(layout::WIDTH - INDENT.len()).collect();
+        let (room, short) = (layout::WIDTH - INDENT.len(), format!("… {} s: {what}", elapsed.as_secs()));
+        // Half a sentence would look like an error.
+        let long = Some(format!("{short} (now: {seen})")).filter(|it| !seen.is_empty() && it.chars().count() <= room);
+        let shown: String = long.unwrap_or(short).replace('\n', " ").chars().take(room).collect();
         if self.live {
             self.write(&format!("\r\x1b[2K{}", self.painted(Style::Dim, &format!("{INDENT}{shown}"))));
         } else {

@@ -203,7 +203,7 @@ async fn the_tour_is_short_and_checks_each_step() -> Result<()> {
     let out = play(&[]).await?;
     // A busy machine adds lines about long waits.
     let lines = out.lines().filter(|line| !line.trim_start().starts_with('…')).count();
-    ensure!(lines <= 175, "{lines} lines:\n{out}");
+    ensure!(lines <= 180, "{lines} lines:\n{out}");
     ensure_all_steps(&out, &TOUR_HEADLINES)
 }
 

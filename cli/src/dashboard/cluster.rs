@@ -10,7 +10,7 @@ use nsclass_shared::api::conditions;
 use nsclass_shared::api::{ClassStatus, Rollout, get_condition};
 use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::config::Settings;
-use nsclass_shared::names::CLASS_LABEL;
+use nsclass_shared::names::{CLASS_LABEL, WHEN_ANNOTATION};
 use nsclass_shared::reason::Reason;
 use nsclass_shared::runtime::sentence;
 use nsclass_shared::scope::Verdict;
@@ -48,8 +48,8 @@ pub(super) struct Kept<T> {
 /// A class.
 pub(super) struct Class {
     pub(super) status: ClassStatus,
-    /// The kind and the name of each of its own items.
-    pub(super) items: Vec<[String; 2]>,
+    /// The kind, the name and the condition of each of its own items. Several items can have one name.
+    pub(super) items: Vec<[String; 3]>,
     pub(super) includes: Vec<String>,
     pub(super) values: Vec<String>,
     pub(super) inputs: Vec<String>,
@@ -103,10 +103,10 @@ impl State {
     }
 }
 
-fn kind_and_name(item: &Value) -> [String; 2] {
-    let [kind, name] = [&item["kind"], &item["metadata"]["name"]].map(|text| text.as_str().unwrap_or_default());
+fn describe(item: &Value) -> [String; 3] {
+    let [kind, name, condition] = [&item["kind"], &item["metadata"]["name"], &item["metadata"]["annotations"][WHEN_ANNOTATION]].map(|text| text.as_str().unwrap_or_default());
     let place = item["metadata"]["namespace"].as_str().map(|namespace| format!(" in namespace {namespace}"));
-    [kind.to_owned() + &place.unwrap_or_default(), name.to_owned()]
+    [kind.to_owned() + &place.unwrap_or_default(), name.to_owned(), condition.to_owned()]
 }
 
 impl Cluster {
@@ -114,7 +114,7 @@ impl Cluster {
         self.changes += 1;
         self.classes.on(event, |class| Class {
             status: ClassStatus::of(&class).unwrap_or_default(),
-            items: class.data["spec"]["resources"].as_array().into_iter().flatten().map(kind_and_name).collect(),
+            items: class.data["spec"]["resources"].as_array().into_iter().flatten().map(describe).collect(),
             rollout: serde_json::from_value(class.data["spec"]["rollout"].clone()).ok(),
             // Only their keys, because a value can fill a Secret.
             values: class.data["spec"]["values"].as_object().into_iter().flat_map(|all| all.keys().cloned()).collect(),

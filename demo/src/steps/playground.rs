@@ -21,7 +21,7 @@ const TO_TRY: [&str; 5] = [
     "kubectl get nsc,nscb   # the classes, and the state of each namespace",
     "nsclass explain payments   # its objects, and who has access",
     "kubectl delete networkpolicy --all -n payments --as tess --as-group payments   # a tenant is refused",
-    "nsclass plan --namespace scratch --class baseline   # what a switch of class would do",
+    "kubectl get nsc baseline -o yaml | sed s/500Gi/100Gi/ | nsclass plan -f -   # what an edit would do",
     "kubectl edit nsc baseline   # both of its namespaces follow",
 ];
 

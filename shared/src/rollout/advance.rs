@@ -30,7 +30,7 @@ const MAX_REPLACED: usize = 100;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Standing {
     pub(crate) state: RolloutState,
-    /// These count until they are ready and healthy, also if they are gone.
+    /// The namespaces that have halted the rollout. Each counts until it is ready and healthy, and deleting it does not clear its failure.
     pub(crate) halted_by: Vec<String>,
     pub(crate) record: RolloutRecord,
     pub(crate) promotion: Option<Promotion>,
@@ -299,7 +299,7 @@ impl Facts<'_> {
         self.namespaces.iter().filter(|summary| summary.is_canary && !summary.is_on_hold())
     }
 
-    /// Whether all namespaces have left the scope, or in their step the last canary. Then only a promotion ends the step.
+    /// Whether all namespaces have left the scope, or the last canary has left during the step of the canaries. Then only a promotion ends the step.
     pub(crate) fn is_stranded(&self, step: u32) -> bool {
         let has_lost_canary = || self.namespaces.iter().any(|summary| summary.is_canary && summary.has_left_scope());
         self.have_all_left() || (step == 0 && has_lost_canary() && self.active_canaries().next().is_none())

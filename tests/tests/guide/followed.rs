@@ -72,12 +72,12 @@ async fn the_first_pages_show_what_they_describe_in_the_playground_and_undo_thei
     let (dir, path) = (ScratchDir::new("nsclass-reader-")?, env::var_os("PATH").unwrap_or_default());
     let reader = Reader { dir, path, kubeconfig: PathBuf::new(), profile: (*export).to_owned() };
 
-    let expected = ["payments", "Group payments", "denied request", "scratch", "no changes made"];
+    let expected = ["payments", "Group payments", "denied request", "requests.storage: 100Gi", "no changes made"];
     ensure!(to_try.len() == expected.len(), "{said}");
     for (command, words) in to_try.iter().zip(expected) {
         says(&reader.run(&format!("export KUBE_EDITOR=true\n(\n{command}\n) 2>&1 || true")).await?, &[words])?;
     }
-    for page in ["first-class", "classes", "variables", "access", "copies", "change", "rollouts"] {
+    for page in ["first-class", "tutorial", "classes", "variables", "access", "copies", "change", "rollouts"] {
         reader.read(page).await.with_context(|| format!("{page}.md"))?;
     }
     // What is left is what later pages build on.

@@ -120,7 +120,9 @@ fn items(view: &View<'_>, class: &Class) -> Markup {
         section #items {
             h2 { "Items" }
             ul.rows {
-                @for [kind, name] in &class.items { li.row { strong { (name) } span.kind { (kind) } } }
+                @for [kind, name, condition] in &class.items {
+                    li.row { strong { (name) } span.kind { (kind) @if !condition.is_empty() { ", when " (condition) } } }
+                }
                 @for key in &class.values { li.row { strong { (key) } span.kind { "value" } } }
                 @for key in &class.inputs { li.row { strong { (key) } span.kind { "input" } } }
                 @for name in &class.includes {

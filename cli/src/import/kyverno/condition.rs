@@ -7,7 +7,7 @@ use nsclass_shared::names::NAMESPACE_NAME_LABEL;
 use wildmatch::WildMatch;
 
 pub(super) const WILDCARDS: [char; 2] = ['*', '?'];
-/// Each selector costs an item.
+/// Each selector becomes one item, so their number is limited.
 const MAX_SELECTORS: usize = 16;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -14,7 +14,10 @@ metadata: { name: production }
 spec:
   rollout: { canary: { matchLabels: { kubernetes.io/metadata.name: checkout } } }
   resources:
-    - { apiVersion: v1, kind: ResourceQuota, metadata: { name: compute }, spec: { hard: { requests.cpu: '8' } } }
+    - apiVersion: v1
+      kind: ResourceQuota
+      metadata: { name: compute }
+      spec: { hard: { requests.cpu: '8' } }
 ";
 /// A pod that uses most of the quota of its namespace.
 const POD: &str = "\
@@ -74,11 +77,14 @@ pub(super) async fn edit(demo: &Demo<'_>, shell: &Shell<'_>) -> Result<()> {
     shell.until("its quota counts it", &quota("status.used", "6")).await?;
     shell.run("nsclass rollout status production").await?;
     let labelled = "name: compute, labels: { cost-centre: '{{ .Namespace.Labels.cost-centre }}' }";
-    shell.write("production.yaml", &PRODUCTION.replace("'8'", "'4'").replace("name: compute", labelled))?;
+    shell.write("edited.yaml", &PRODUCTION.replace("'8'", "'4'").replace("name: compute", labelled))?;
+    let shown = shell.run("diff production.yaml edited.yaml | grep '^[<>]'").await?;
+    demo.screen.command("diff production.yaml edited.yaml");
+    demo.screen.output(&shown);
     let words = ["payments: requests.cpu would be 4, but 6 are in use"];
-    let plan = "nsclass plan -f production.yaml | grep -A2 ^Workloads";
+    let plan = "nsclass plan -f edited.yaml | grep -A2 ^Workloads";
     shell.check("the plan names the team that the new quota would stop", plan, &words).await?;
-    shell.show("kubectl apply -f production.yaml").await?;
+    shell.show("kubectl apply -f edited.yaml").await?;
     let status = "nsclass rollout status production --watch=false";
     shell.check("the rollout halts", status, &["halted: checkout lacks the label cost-centre"]).await?;
     shell.show("nsclass rollout undo production").await?;

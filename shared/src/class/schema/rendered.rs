@@ -39,7 +39,7 @@ impl Schemas {
 }
 
 impl CompiledClass<'_> {
-    /// The errors in the Pod Security levels that it fills from variables. With one, the API server refuses all of its labels.
+    /// The errors in the Pod Security levels that it fills from variables. One invalid level makes the API server refuse all labels of the class.
     pub fn check_security_levels(&self, variables: &Variables<'_>) -> Vec<Finding> {
         let labels = self.render_metadata(variables).0.labels;
         let error = |mode| {
