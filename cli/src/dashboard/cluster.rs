@@ -104,7 +104,9 @@ impl State {
 }
 
 fn describe(item: &Value) -> [String; 3] {
-    let [kind, name, condition] = [&item["kind"], &item["metadata"]["name"], &item["metadata"]["annotations"][WHEN_ANNOTATION]].map(|text| text.as_str().unwrap_or_default());
+    let [kind, name, condition] =
+        [&item["kind"], &item["metadata"]["name"], &item["metadata"]["annotations"][WHEN_ANNOTATION]]
+            .map(|text| text.as_str().unwrap_or_default());
     let place = item["metadata"]["namespace"].as_str().map(|namespace| format!(" in namespace {namespace}"));
     [kind.to_owned() + &place.unwrap_or_default(), name.to_owned(), condition.to_owned()]
 }

@@ -69,7 +69,8 @@ pub(crate) fn mistyped_class_label(namespace: &WatchedNamespace) -> Option<Strin
     let labels = namespace.labels().keys().map(String::as_str).filter(|key| !key.starts_with(GUARDED_PREFIX));
     // The objects of a class have this label, so it is easily copied.
     let of_objects = namespace.labels().contains_key(OBJECT_CLASS_LABEL).then_some(OBJECT_CLASS_LABEL);
-    let written = of_objects.or(nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key))))?;
+    let written =
+        of_objects.or(nearest(CLASS_LABEL, labels.filter(|key| ![HOME_LABEL, PROTECTED_LABEL].contains(key))))?;
     Some(format!("it has the label {written}; did you mean {CLASS_LABEL}?"))
 }
 

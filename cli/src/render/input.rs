@@ -44,7 +44,10 @@ impl Input {
             others.as_ref().unwrap_or(&own).iter().partition(|it| it.value["kind"] == "Namespace");
         for document in others_of_place {
             if document.value["kind"].as_str().is_some_and(|kind| kind.eq_ignore_ascii_case("Namespace")) {
-                print_warning(&format!("{}: this is not read, because its kind must be Namespace", document.place("kind")));
+                print_warning(&format!(
+                    "{}: this is not read, because its kind must be Namespace",
+                    document.place("kind")
+                ));
             }
         }
         let namespaces = by_name("Namespace", &namespaces)?;

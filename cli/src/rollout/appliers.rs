@@ -34,25 +34,25 @@ pub(super) struct Applied {
     /// The fields that the tool owns.
     owned: Value,
     /// Its last client-side apply. That does not make it the owner of a field which had its value already.
-    last_applied: Value,
+    client_side: Value,
 }
 
 impl Applied {
     pub(super) fn of(class: &DynamicObject) -> Option<Self> {
         let mut applied =
-            Self { tool: gitops_tool(class)?, live: json!(class), owned: json!({}), last_applied: Value::Null };
+            Self { tool: gitops_tool(class)?, live: json!(class), owned: json!({}), client_side: Value::Null };
         for entry in class.managed_fields().iter().filter(|entry| gitops_tool_of(entry).is_some()) {
             add(&mut applied.owned, fields(entry));
         }
         let text = applied.value(&["metadata", "annotations", LAST_APPLIED]).and_then(Value::as_str);
-        applied.last_applied = text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+        applied.client_side = text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
         Some(applied)
     }
 
     /// The value that Git has for a field.
     pub(super) fn value(&self, path: &[&str]) -> Option<&Value> {
         let is_owned = path.iter().try_fold(&self.owned, |fields, key| fields.get(format!("f:{key}"))).is_some();
-        path.iter().try_fold(if is_owned { &self.live } else { &self.last_applied }, |value, key| value.get(key))
+        path.iter().try_fold(if is_owned { &self.live } else { &self.client_side }, |value, key| value.get(key))
     }
 }
 

@@ -165,7 +165,7 @@ pub(super) async fn run(
     let is_going = live[own].as_ref().and_then(ClassStatus::of).is_some_and(|status| status.rollout.is_some());
     let had = undo.undone.iter().take(if is_going { usize::MAX } else { 1 }).cloned().chain([before.specs(own)]);
     let had: Vec<Value> = had.flat_map(BTreeMap::into_values).collect();
-    let removed = guardrails::removed(&had, &Vec::from_iter(after.specs(own).into_values()));
+    let removed = guardrails::removed(&had, &after.specs(own).into_values().collect::<Vec<_>>());
     if !removed.is_empty() && !restored.is_empty() {
         out.line(format!("The undo removes these guardrails: {}", one_line(&removed.join(", "))))?;
     }
@@ -304,9 +304,8 @@ impl Undo<'_> {
             self.replace(client, class, spec, false).await?;
         }
         out.line(format!("NamespaceClass {name} restored{}", mark(&self.params)))?;
-        let mut notes = Vec::from_iter(
-            why_paced.iter().map(|why| format!("the undo does not lift the pace of removals, because {why}")),
-        );
+        let mut notes: Vec<_> =
+            why_paced.iter().map(|why| format!("the undo does not lift the pace of removals, because {why}")).collect();
         notes.extend(hand_back(client, class, self.params.dry_run).await);
         if name != self.own {
             let includes = |class: &&DynamicObject| {

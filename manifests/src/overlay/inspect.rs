@@ -82,7 +82,9 @@ fn entries(directory: &FolderPath, key: &str, keys: &mut Map<String, Value>, ins
         let Some(entry) = entry.as_str() else { return true };
         match resolve(directory, entry) {
             Err(EntryError::Remote) if key == "components" => {
-                let fault = format!("the component {entry:?} is remote, and can change every object; copy it into the repository");
+                let fault = format!(
+                    "the component {entry:?} is remote, and can change every object; copy it into the repository"
+                );
                 inspected.fault.get_or_insert(fault);
             }
             Err(EntryError::Remote) => {

@@ -27,7 +27,8 @@ pub(super) fn check(users: &Result<Overlay, Finding>, draft: &Draft) -> Result<R
             Ok(user) if files.keys().any(|file| user.files.contains(file)) => {
                 let Err(error) = after.render(user) else { continue };
                 if before.render(user).is_ok() {
-                    let what = format!("{} uses this folder, and after this change, {error}; make it by hand", user.directory);
+                    let what =
+                        format!("{} uses this folder, and after this change, {error}; make it by hand", user.directory);
                     return Err(Refusal::Check { document: document(), what });
                 }
                 in_doubt(error)?;

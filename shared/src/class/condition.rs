@@ -41,7 +41,12 @@ impl Condition {
     }
 
     /// The condition that is written at `path`.
-    pub(super) fn parse(item: &ItemRef, path: &FieldPath, text: &str, declared: &Declarations) -> Result<Self, Finding> {
+    pub(super) fn parse(
+        item: &ItemRef,
+        path: &FieldPath,
+        text: &str,
+        declared: &Declarations,
+    ) -> Result<Self, Finding> {
         let error = |message: String, remedy: &str| item.error(Reason::InvalidManifest, path, message, remedy);
         let remedy = if text.contains("&&") || text.contains(" and ") {
             "separate conditions that must all hold with a comma"

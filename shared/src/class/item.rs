@@ -412,7 +412,8 @@ pub(super) fn compile<'t>(
     };
     let (list, wrong) = List::of_item(&item, &manifest, &leaves, declared);
     let marked = repeats.iter().chain(optional.iter().map(|element| &element.place));
-    let wrong = wrong.or(misplaced).or(refused).or_else(|| repeat::check_allowed_empty(&item, group, &manifest, marked));
+    let wrong =
+        wrong.or(misplaced).or(refused).or_else(|| repeat::check_allowed_empty(&item, group, &manifest, marked));
     findings.extend(wrong.filter(|_| mistakes.is_empty()));
     findings.extend(mistakes.into_iter().chain(warning));
     let name = name.and_then(|name| Name::of(&name, is_template, declared));

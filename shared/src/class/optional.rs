@@ -47,7 +47,8 @@ impl Reader<'_> {
         for Leaf { path, .. } in leaves.iter().filter(|leaf| leaf.template.is_optional()) {
             self.check_place(path, path)?;
             if !self.is_entry(path) {
-                let message = "optional works only in data, labels, annotations, and the amounts of a quota or LimitRange";
+                let message =
+                    "optional works only in data, labels, annotations, and the amounts of a quota or LimitRange";
                 return Err(self.error(path, message, "remove it, or use nsclass.io/when in an element of a list"));
             }
         }
@@ -59,7 +60,8 @@ impl Reader<'_> {
                 return Err(self.error(&key, message, "write that element once for each case"));
             }
             let text = self.at(key.steps()).and_then(Json::as_text);
-            let text = text.ok_or_else(|| self.error(&key, "not a string", "write a selector, such as .Inputs.mail=true"))?;
+            let text =
+                text.ok_or_else(|| self.error(&key, "not a string", "write a selector, such as .Inputs.mail=true"))?;
             let when = Condition::parse(self.item, &key, text, self.declared)?;
             Ok(OptionalElement { place: Repeat { path, holders: when.variables().cloned().collect() }, when })
         };
@@ -74,7 +76,8 @@ impl Reader<'_> {
         // The last key of an entry is chosen by the author, and names no field.
         let fields = &keys[..keys.len() - usize::from(matches!(part.steps().last(), Some(Step::Key(_))))];
         let has = |is_it: fn(&str) -> bool| fields.iter().any(|field| is_it(&field.to_ascii_lowercase()));
-        let is_cilium_denial = || has(|key| key.ends_with("deny") || key.ends_with("requires")) || part.matches(&["specs", "*"]);
+        let is_cilium_denial =
+            || has(|key| key.ends_with("deny") || key.ends_with("requires")) || part.matches(&["specs", "*"]);
         let is_calico_denial = || {
             let rule = part.steps().get(..3).filter(|_| part.starts_with(&["spec"]));
             let action = rule.and_then(|rule| self.at(rule)?.get("action")?.as_text());
@@ -88,7 +91,9 @@ impl Reader<'_> {
             "the exceptions of a range"
         } else if keys.last().is_some_and(|key| key.starts_with(POD_SECURITY_PREFIX)) {
             "a Pod Security label"
-        } else if (group == "cilium.io" && is_cilium_denial()) || (group.ends_with("projectcalico.org") && is_calico_denial()) {
+        } else if (group == "cilium.io" && is_cilium_denial())
+            || (group.ends_with("projectcalico.org") && is_calico_denial())
+        {
             "a rule that denies"
         } else {
             return Ok(());

@@ -184,8 +184,10 @@ impl Template {
 
     /// Whether the result is always the name of the namespace with other text around it.
     pub(super) fn extends_namespace_name(&self) -> bool {
-        let is_name = |it: &Expression| it.variable == Operand::Variable(Variable::NamespaceName) && it.functions.is_empty();
-        self.expressions().any(is_name) && self.segments.iter().filter_map(Segment::constant).any(|text| !text.is_empty())
+        let is_name =
+            |it: &Expression| it.variable == Operand::Variable(Variable::NamespaceName) && it.functions.is_empty();
+        self.expressions().any(is_name)
+            && self.segments.iter().filter_map(Segment::constant).any(|text| !text.is_empty())
     }
 
     pub(super) fn is_optional(&self) -> bool {
@@ -213,7 +215,15 @@ impl fmt::Display for Template {
             match segment {
                 Segment::Text(text) => f.write_str(text)?,
                 Segment::Quoted(text) => write!(f, "{OPEN} {} {CLOSE}", quote(text))?,
-                Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list, is_optional }) => {
+                Segment::Expression(Expression {
+                    variable,
+                    default,
+                    functions,
+                    before_default,
+                    cast,
+                    is_list,
+                    is_optional,
+                }) => {
                     write!(f, "{OPEN} {variable}{}", if *is_optional { " | optional" } else { "" })?;
                     let (before, after) = functions.split_at(*before_default);
                     before.iter().try_for_each(|function| write!(f, " | {function}"))?;

@@ -26,7 +26,8 @@ pub(crate) fn check(item: &CompiledItem<'_>, scope: Scope, is_elsewhere: bool, g
     let elements = item.optional.iter().map(|element| (Some(&element.place.path), &element.when));
     for (element, when) in [(None, &item.when)].into_iter().chain(elements) {
         for variable in when.variables().filter(|variable| !guarded.trusts(variable)) {
-            let (what, path) = element.map_or(("an item", FieldPath::of(condition::PATH)), |path| ("an element", path.key(WHEN_ANNOTATION)));
+            let (what, path) = element
+                .map_or(("an item", FieldPath::of(condition::PATH)), |path| ("an element", path.key(WHEN_ANNOTATION)));
             let message = format!("{what} can depend only on guarded keys, not on {variable}");
             findings.push(item.item_ref().error(Reason::RenderFailed, &path, message, remedy(variable)));
         }

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::catalog::Catalog;
 use super::version::{Target, on_delete};
 use crate::api::{Host, InventoryEntry, OnDelete};
-use crate::class::CompiledClass;
 use crate::class::copy::Source;
 use crate::class::rights::RBAC_GROUP;
 use crate::class::template::Variable;
 use crate::class::variables::Variables;
+use crate::class::{CompiledClass, CompiledItem};
 use crate::config::Settings;
 use crate::identity::ObjectIdentity;
 use crate::names::GUARDED_PREFIX;
@@ -130,7 +130,7 @@ pub(super) fn note_withdrawn_keys(
         let read: Vec<_> = class
             .item_for(&grant, today, &settings.guarded)
             .into_iter()
-            .flat_map(|item| item.variables_read())
+            .flat_map(CompiledItem::variables_read)
             .collect();
         let is_emptied = |key: &str| read.iter().any(|it| it.key() == Some(key) && today.get(it) == Some(""));
         let key = read.iter().filter_map(|it| it.key()).find(|key| withdrawn.contains(key) && !is_emptied(key));

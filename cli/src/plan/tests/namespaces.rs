@@ -87,7 +87,7 @@ fn c86_a_role_that_a_subject_loses_until_the_rollout_arrives_is_a_removal() {
     let access = "Access\n\n  Group on-call loses ClusterRole admin in pay, until the rollout arrives\n\n";
     assert!(text(&report).starts_with(access), "{}", text(&report));
     assert_eq!(
-        Vec::from_iter(summary::other_removals(&report)),
+        summary::other_removals(&report).collect::<Vec<_>>(),
         [
             "ClusterRole admin of Group on-call in pay, until the rollout arrives. Keep the old keys of the namespaces until the rollout has finished"
         ]
@@ -98,7 +98,7 @@ fn c86_a_role_that_a_subject_loses_until_the_rollout_arrives_is_a_removal() {
 #[test]
 fn c86_a_role_that_a_subject_loses_in_the_wrong_order_is_a_removal() {
     assert_eq!(
-        Vec::from_iter(summary::other_removals(&moved_group(&Value::Null))),
+        summary::other_removals(&moved_group(&Value::Null)).collect::<Vec<_>>(),
         [
             "ClusterRole admin of Group on-call, if the Namespaces are applied first. First apply team, in a change of its own"
         ]

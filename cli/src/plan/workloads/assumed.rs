@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kube::ResourceExt;
+use nsclass_shared::api::InventoryEntry;
 use nsclass_shared::api::NamespaceClassBinding;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::scope::WatchedNamespace;
@@ -39,7 +40,7 @@ pub(super) fn assumption(
     let old_objects =
         if unread.is_some() { now.applied(before, binding) } else { now.rendered(&old, before, Some(binding)) };
     let new_objects = new.iter().flat_map(|new| next.rendered(new, after, Some(binding))).collect();
-    let mut recorded = binding.status.iter().flat_map(|status| &status.inventory).map(|entry| entry.identity());
+    let mut recorded = binding.status.iter().flat_map(|status| &status.inventory).map(InventoryEntry::identity);
     let has_unknown_limit = recorded.any(|object| is_limit(&object) && !old_objects.contains_key(&object));
     let is_tighter = match (limits(&old_objects), limits(&new_objects)) {
         (Ok(old), Ok(new)) => old.ranges != new.ranges || new.stricter_than(&old).next().is_some(),

@@ -62,7 +62,7 @@ impl Lister<'_> {
             Source::Quotas => self.list(&of::<ResourceQuota>(), Contents::add_quota).await,
             Source::Ranges => {
                 let add = |to: &mut Contents, range: Listed<_>| {
-                    drop(to.limits.ranges.insert(range.metadata.name, range.spec))
+                    to.limits.ranges.insert(range.metadata.name, range.spec);
                 };
                 self.list(&of::<LimitRange>(), add).await
             }

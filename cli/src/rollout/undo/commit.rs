@@ -2,7 +2,7 @@
 
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use nsclass_manifests::appliers::TOOLS;
+use nsclass_manifests::appliers::{TOOLS, Tool};
 use nsclass_shared::names::{RESTORED_ANNOTATION, UNDO_ANNOTATION};
 use serde_json::Value;
 use similar::TextDiff;
@@ -29,7 +29,7 @@ pub(super) fn manifest_for_git(class: &DynamicObject, applied: &Applied, spec: &
     let is_added = |key: &str| {
         [LAST_APPLIED, RESTORED_ANNOTATION, UNDO_ANNOTATION].contains(&key)
             || applied.tool.adds(key)
-            || TOOLS.iter().flat_map(|tool| tool.own_keys()).any(|(_, own)| *own == key)
+            || TOOLS.iter().flat_map(Tool::own_keys).any(|(_, own)| *own == key)
     };
     for (map, live) in [("labels", class.labels()), ("annotations", class.annotations())] {
         for key in live.keys().filter(|key| !is_added(key)) {

@@ -42,7 +42,10 @@ fn repository(user: User, need: &str, has_remote_part: bool) -> Prod {
         ("prod/web.yaml", &deployment("web")),
         ("prod/old.yaml", &deployment("old")),
         ("other/kustomization.yaml", &other),
-        ("other/old.yaml", "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: old, namespace: prod}\nspec: {replicas: 3}\n"),
+        (
+            "other/old.yaml",
+            "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: old, namespace: prod}\nspec: {replicas: 3}\n",
+        ),
     ]))
 }
 

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::prod::{HEAD, Prod, WEB, list};
-use super::{Change, Value, json, kustomize};
+use super::{Change, json, kustomize};
 
 #[test]
 fn f42_a_patch_never_has_a_substituted_value() {

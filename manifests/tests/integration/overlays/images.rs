@@ -18,8 +18,8 @@ fn workload(name: &str) -> String {
 fn images(prod: &Prod) -> BTreeMap<String, String> {
     let mut images = BTreeMap::new();
     for object in prod.build().unwrap() {
-        let pod = &object["spec"]["template"]["spec"];
-        let all = ["containers", "initContainers"].into_iter().filter_map(|key| pod[key].as_array()).flatten();
+        let spec = &object["spec"]["template"]["spec"];
+        let all = ["containers", "initContainers"].into_iter().filter_map(|key| spec[key].as_array()).flatten();
         for container in all.filter(|container| container["name"] != "proxy") {
             let place = format!("{}/{}", object["metadata"]["name"], container["name"]);
             images.insert(place, container["image"].as_str().unwrap().to_owned());
@@ -35,7 +35,9 @@ fn places_of_tags(prod: &Prod) -> BTreeMap<String, String> {
         let place = path.replace('/', "-");
         let release = |line: &str| match line.split_once("newTag:") {
             Some((indent, _)) => format!("{indent}newTag: {place}\n"),
-            None => ["v0", "v2", "v3"].iter().fold(format!("{line}\n"), |line, tag| line.replace(&format!(":{tag}"), &format!(":{place}"))),
+            None => ["v0", "v2", "v3"]
+                .iter()
+                .fold(format!("{line}\n"), |line, tag| line.replace(&format!(":{tag}"), &format!(":{place}"))),
         };
         *bytes = str::from_utf8(bytes).unwrap().lines().map(release).collect::<String>().into();
     }

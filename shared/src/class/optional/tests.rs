@@ -72,7 +72,9 @@ fn c128_a_list_without_its_only_element_follows_the_rules_for_empty_lists() {
 fn c128_an_entry_is_left_out_only_if_its_input_is_not_set() {
     let annotations = json!({ "host": "at {{ .Inputs.host | optional | upper }}" });
     let item = json!({ "metadata": { "annotations": annotations }, "spec": { "hard": { "pods": "5", "gpus": GPUS } } });
-    let parts = |inputs: &[_]| render(QUOTA, &item, inputs).map(|it| json!([it["metadata"]["annotations"], it["spec"]["hard"]]));
+    let parts = |inputs: &[_]| {
+        render(QUOTA, &item, inputs).map(|it| json!([it["metadata"]["annotations"], it["spec"]["hard"]]))
+    };
     assert_eq!(parts(&[]), Ok(json!([null, { "pods": "5" }])));
     assert_eq!(parts(&[("host", ""), ("gpus", "2")]), Ok(json!([{ "host": "at " }, { "pods": "5", "gpus": "2" }])));
     assert!(parts(&[("gpus", "many")]).unwrap_err().contains("needs a valid var.nsclass.io/gpus"));
@@ -97,12 +99,20 @@ fn c128_nothing_is_left_out_where_that_could_widen_access() {
         (role, json!({ "rules": element }), "a role or a role binding"),
         (role, json!({ "metadata": { "labels": { "a": GPUS } } }), "a role or a role binding"),
         (POLICY, json!({ "spec": { "podSelector": { "matchExpressions": element } } }), "a selector"),
-        (POLICY, json!({ "spec": { "ingress": [{ "from": [{ "podSelector": { "matchLabels": { "a": GPUS } } }] }] } }), "a selector"),
+        (
+            POLICY,
+            json!({ "spec": { "ingress": [{ "from": [{ "podSelector": { "matchLabels": { "a": GPUS } } }] }] } }),
+            "a selector",
+        ),
         (CILIUM, json!({ "spec": { "egress": [{ "toCIDRSet": [{ "except": element }] }] } }), "the exceptions"),
         (CILIUM, json!({ "spec": { "egressDeny": [{ "toPorts": element }] } }), "a rule that denies"),
         (CILIUM, json!({ "specs": element }), "a rule that denies"),
         (CALICO, json!({ "spec": { "egress": [{ WHEN: MAIL, "action": "Deny" }] } }), "a rule that denies"),
-        (CUSTOM, json!({ "metadata": { "labels": { "pod-security.kubernetes.io/enforce": GPUS } } }), "a Pod Security label"),
+        (
+            CUSTOM,
+            json!({ "metadata": { "labels": { "pod-security.kubernetes.io/enforce": GPUS } } }),
+            "a Pod Security label",
+        ),
         (CUSTOM, json!({ "spec": { "size": GPUS } }), "optional works only in"),
         (CUSTOM, json!({ "data": { "a": "{{ .Namespace.Labels.a | optional }}" } }), "only with an input"),
         (CUSTOM, json!({ "spec": [{ WHEN: "team=a" }] }), "only on guarded keys"),

@@ -254,7 +254,8 @@ impl Filler<'_> {
     fn replace(&mut self, manifest: &mut Value, repeat: &Repeat, elements: Vec<Value>) {
         let (kind, path) = (self.item.gvk(), &repeat.path);
         let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
-        let (allowing, of_cilium) = (self.empty_rules.allowing(manifest, path), cilium::Allowing::at(kind, above, manifest));
+        let (allowing, of_cilium) =
+            (self.empty_rules.allowing(manifest, path), cilium::Allowing::at(kind, above, manifest));
         let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
         siblings.splice(*index..=*index, elements);
         if siblings.is_empty() && !(kind.group == RBAC_GROUP && path.matches(&["subjects", "*"])) {

@@ -13,8 +13,8 @@ pub(super) fn bound_roles(item: &CompiledItem<'_>) -> Vec<Right> {
     const NAME: [&str; 2] = ["roleRef", "name"];
     let choices = item.leaves().iter().find(|leaf| leaf.path.matches(&NAME)).and_then(|leaf| leaf.template.choices());
     // No role has an empty name, and in a review that would stand for all roles.
-    let named = |choices: &[String]| choices.iter().filter(|name| !name.is_empty()).cloned().map(Some).collect();
-    let names: Vec<Option<String>> = choices.map_or_else(|| vec![item.constant(&NAME)], named);
+    let each = |choices: &[String]| choices.iter().filter(|name| !name.is_empty()).cloned().map(Some).collect();
+    let names: Vec<Option<String>> = choices.map_or_else(|| vec![item.constant(&NAME)], each);
     let kinds = item.constant(&["roleRef", "kind"]).map_or(ROLES.map(str::to_owned).to_vec(), |kind| vec![kind]);
     let bind = |kind: &String, name: &Option<String>| {
         let gvk = Gvk { group: RBAC_GROUP.to_owned(), version: item.gvk().version.clone(), kind: kind.clone() };

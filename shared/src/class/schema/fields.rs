@@ -38,8 +38,7 @@ pub(super) fn mistakes(item: &CompiledItem<'_>, rendered: Option<&Json<'_>>, doc
     };
     let only_values = rendered.is_some();
     let is_template = rendered.is_none() && metadata::is_template(item.manifest());
-    let mut walk =
-        Walk { document, is_template, only_values, item, path: Vec::new(), mistakes: Vec::new() };
+    let mut walk = Walk { document, is_template, only_values, item, path: Vec::new(), mistakes: Vec::new() };
     for (key, value) in manifest.iter().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
         walk.entry(key, value, fields, others.as_deref());
     }

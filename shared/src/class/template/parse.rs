@@ -133,7 +133,10 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
     {
         cast.apply(default).map_err(|error| scanner.back_to(start, Kind::Default(error)))?;
     }
-    Ok((Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list, is_optional }), cast))
+    Ok((
+        Segment::Expression(Expression { variable, default, functions, before_default, cast, is_list, is_optional }),
+        cast,
+    ))
 }
 
 /// The function of this name with its arguments, if there is such a function.

@@ -186,6 +186,7 @@ fn template() -> impl Strategy<Value = Template> {
             default,
             functions,
             before_default,
+            is_optional: false,
             is_list: false,
             cast: None,
         })

@@ -88,7 +88,10 @@ impl Declarations {
     pub(crate) fn operand(&self, word: &str) -> Result<Operand, VariableError> {
         if let Some(key) = word.strip_prefix(Self::PREFIX) {
             if !self.by_key.contains_key(key) && self.inputs.contains_key(key) {
-                return Err(VariableError::Unknown { name: excerpt(word), meant: Some(format!("{}{key}", Input::PREFIX)) });
+                return Err(VariableError::Unknown {
+                    name: excerpt(word),
+                    meant: Some(format!("{}{key}", Input::PREFIX)),
+                });
             }
             let text = find(&self.by_key, Self::PREFIX, key)?;
             self.read_values.borrow_mut().insert(key.to_owned());

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::class::template::Cast;
 use crate::api::{BindingStatus, FieldId, Revision};
 use crate::class::inputs::BadValue;
 use crate::class::keys::Slip;
 use crate::class::render::Fallbacks;
 use crate::class::render::elsewhere::Lists;
+use crate::class::template::Cast;
 use crate::identity::ObjectIdentity;
 use crate::plan::{Desired, Exceptions, Intent, NamespaceState, ObjectRef, Observed, Rendering};
 

@@ -128,8 +128,7 @@ fn c50_c121_the_rules_of_access_hold_in_every_history() {
             let before = world.clone();
             let first_grants = world.play(event, cut);
             // Law 3.
-            let is_guarded =
-                (Law::GuardrailsComeFirst, first_grants.is_some(), first_grants == Some(true));
+            let is_guarded = (Law::GuardrailsComeFirst, first_grants.is_some(), first_grants == Some(true));
             let laws = [gone_or_reported(&world), a_mistake_takes_nothing(&before, event, &world), vec![is_guarded]];
             for (law, premise, conclusion) in laws.concat() {
                 law.assert(format_args!("before: {before}\nafter: {world}\n{event:?}"), premise, conclusion);

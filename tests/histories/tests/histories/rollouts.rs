@@ -371,21 +371,13 @@ fn laws(before: &World, event: Event, after: &World) -> [Verdict; 7] {
             is_same_rollout && before.is_stranded() && after.is_stranded() && !after.is_promoted,
             after.step() == before.step(),
         ),
-        (
-            Law::LeaversAreCounted,
-            left > 0,
-            after.status().out_of_scope == u32::try_from(left).ok(),
-        ),
+        (Law::LeaversAreCounted, left > 0, after.status().out_of_scope == u32::try_from(left).ok()),
         (
             Law::FailingCanariesHold,
             is_same_rollout && before.step() == Some(0) && too_many_fail && !after.was_promoted,
             !spreads && after.step() == Some(0),
         ),
-        (
-            Law::PromotionKeepsPause,
-            is_same_rollout && is_stopped && after.is_promoted,
-            !spreads,
-        ),
+        (Law::PromotionKeepsPause, is_same_rollout && is_stopped && after.is_promoted, !spreads),
         (
             Law::PromotionEndsStep,
             is_same_rollout && !is_stopped && matches!(event, Promote { .. }),
@@ -395,11 +387,7 @@ fn laws(before: &World, event: Event, after: &World) -> [Verdict; 7] {
                     .map(|step| step + 1)
                     .filter(|step| *step <= 2 && matches!(event, Promote { full: false })),
         ),
-        (
-            Law::PromotionEndsWithRollout,
-            before.is_promoted && !is_same_rollout,
-            after.status().promotion.is_none(),
-        ),
+        (Law::PromotionEndsWithRollout, before.is_promoted && !is_same_rollout, after.status().promotion.is_none()),
     ]
 }
 

@@ -34,7 +34,7 @@ async fn c127_the_plan_agrees_with_the_api_server() -> Result<()> {
         let (metadata, spec) = (json!({ "name": trial.namespace() }), class_spec(&trial.case.after, 2));
         json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": metadata, "spec": spec })
     });
-    let change = json!({ "apiVersion": "v1", "kind": "List", "items": Vec::from_iter(classes) });
+    let change = json!({ "apiVersion": "v1", "kind": "List", "items": classes.collect::<Vec<_>>() });
     let said = plan(&stage, &Identity::Admin, &change, "-o json", 1).await?;
     let report: Value = serde_json::from_str(&said)?;
     ensure!(report["workloadsNotChecked"].is_null(), "{}", report["workloadsNotChecked"]);

@@ -192,9 +192,16 @@ const RARE: &[Row] = &[
     (
         "`when` of a peer stops matching while only tenants' keys are wrong, or the class cannot be used",
         "probe",
-        &[(&[PROBE, NO_TEAM, Set("probe", None)], "in", "old p q"), (&[PROBE, BROKEN, Set("probe", None)], "in", "old p q")],
+        &[
+            (&[PROBE, NO_TEAM, Set("probe", None)], "in", "old p q"),
+            (&[PROBE, BROKEN, Set("probe", None)], "in", "old p q"),
+        ],
     ),
-    ("`when` of a peer reads a bad value", "probe", &[(&[PROBE, Set("probe", Some("yes"))], "in", "old p probe q alert")]),
+    (
+        "`when` of a peer reads a bad value",
+        "probe",
+        &[(&[PROBE, Set("probe", Some("yes"))], "in", "old p probe q alert")],
+    ),
     (
         "a peer is added while a switch waits",
         "r",
