@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use kube::ResourceExt;
 use nsclass_shared::api::conditions;
-use nsclass_shared::api::{NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::api::{Adoption, NamespaceClassBinding, Revision, get_condition};
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{FROM_ANNOTATION, RENDERED_ANNOTATION};
 use nsclass_shared::plan::{ClassState, Decision, is_role_binding};
@@ -175,7 +175,11 @@ impl Comparison<'_> {
         let old = had.map_or_else(none, |class| self.now.version(class, before, stored));
         let new = has.map_or_else(none, |class| self.next.version(class, after, stored));
         let mut paced = then.paced.clone();
-        self.restrictions.add_objects(&then, &differing);
+        let next = self.next;
+        let adopts = |object: &ObjectIdentity| {
+            next.item(&new, after, object).is_some_and(|it| it.settings().adoption == Adoption::Adopt)
+        };
+        self.restrictions.add_objects(&then, &differing, adopts);
         let (now, existing) = (self.now, self.existing);
         let as_it_was = || now.rendered(&old, before, stored);
         let applied = || stored.into_iter().flat_map(|binding| now.applied(before, binding));
@@ -186,7 +190,7 @@ impl Comparison<'_> {
         };
         let access = access::with_way(shifts(&then), first.iter().flat_map(|(.., first)| shifts(first)).collect());
         let earlier_revision = first.map(|(revision, earlier, first)| {
-            self.restrictions.add_objects(&first, &caused(&first, &anyway));
+            self.restrictions.add_objects(&first, &caused(&first, &anyway), adopts);
             let second = self.next.simulation(first.namespace(), first.binding()).after(&first).run(self.existing);
             paced = paced.take().or(first.paced.clone()).or(second.paced.clone());
             EarlierRevision {

@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::NamespaceClassBinding;
 use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::plan::pace::AT_ONCE;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::first_few;
 use serde_json::Value;
@@ -43,19 +44,30 @@ pub(crate) struct Restrictions {
 
 impl Restrictions {
     /// Adds the quotas and LimitRanges at the end of a simulation, if the change has `caused` a difference in one of them.
-    pub(super) fn add_objects(&mut self, simulation: &Simulation<'_>, caused: &[(&ObjectIdentity, &Change)]) {
+    pub(super) fn add_objects(
+        &mut self,
+        simulation: &Simulation<'_>,
+        caused: &[(&ObjectIdentity, &Change)],
+        adopts: impl Fn(&ObjectIdentity) -> bool,
+    ) {
         if !caused.iter().any(|(object, _)| is_limit(object)) {
             return;
         }
         let changes = simulation.changes.iter().filter(|(object, _)| is_limit(object));
-        let objects = changes.filter_map(|(object, change)| match change {
+        let objects = changes.clone().filter_map(|(object, change)| match change {
             Change::Created(manifest) | Change::Updated(manifest) | Change::Adopted(manifest) => {
                 Some((object.clone(), Some(manifest.clone())))
             }
             Change::Deleted => Some((object.clone(), None)),
             Change::Released => None,
         });
-        let change = LimitChange { namespace: simulation.namespace().name_any(), objects: objects.collect() };
+        let created = changes.filter(|(object, change)| matches!(change, Change::Created(_)) && !adopts(object));
+        let change = LimitChange {
+            namespace: simulation.namespace().name_any(),
+            objects: objects.collect(),
+            only_if_absent: created.map(|(object, _)| object.clone()).collect(),
+            paced: simulation.paced.clone(),
+        };
         self.limits.extend(Some(change).filter(LimitChange::may_tighten));
     }
 
@@ -97,6 +109,13 @@ pub(super) async fn check(
 ) -> Workloads {
     limits.retain(|change| !new_namespaces.contains(&change.namespace));
     levels.retain(|namespace, _| !new_namespaces.contains(namespace));
+    let mut removals: BTreeMap<Option<String>, i32> = BTreeMap::new();
+    for change in &limits {
+        *removals.entry(change.paced.clone()).or_default() += 1;
+    }
+    for change in limits.iter_mut().filter(|change| removals[&change.paced] <= AT_ONCE) {
+        change.paced = None;
+    }
     let mut checked = Checked::default();
     for (namespace, cause) in assumed {
         checked.add_gap(cause, &namespace);

@@ -8,7 +8,7 @@ use serde::de::IgnoredAny;
 use serde_json::{Map, Value};
 
 use super::admission::Next;
-use super::limits::{Limit, Limits, Quota, Scope};
+use super::limits::{Limit, Limits, Quota, Range, Scope};
 use super::pod::{ONE, Pod, Resources, Usage, add};
 
 /// What is in the names of the limits for one storage class.
@@ -115,14 +115,32 @@ struct Template<Spec: Default> {
 pub(super) struct Workload {
     template: Template<Pod>,
     job_template: Option<Box<Template<Workload>>>,
+    #[serde(alias = "updateStrategy")]
     strategy: Strategy,
     volume_claim_templates: Vec<Template<Claim>>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 struct Strategy {
     r#type: String,
+    rolling_update: RollingUpdate,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct RollingUpdate {
+    max_surge: Option<Value>,
+}
+
+impl Strategy {
+    /// Whether a workload of this kind stops a pod before it starts the next one.
+    fn stops_first(&self, kind: &str) -> bool {
+        match &self.rolling_update.max_surge {
+            Some(surge) if self.r#type != "OnDelete" => *surge == 0 || *surge == "0%",
+            _ => self.r#type == "Recreate" || ["StatefulSet", "DaemonSet"].contains(&kind),
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -194,6 +212,14 @@ impl Contents {
         pods.chain(self.claims.iter().map(Listed::usage)).chain([others]).collect()
     }
 
+    /// What the running pods would take from quotas if they were created again, with the defaults of these LimitRanges.
+    pub(super) fn replaced_pods(&self, limits: &Limits) -> Vec<Usage> {
+        let defaults: Vec<Resources> = limits.ranges.values().map(Range::defaults).collect();
+        let running = self.pods.iter().filter(|pod| pod.is_running());
+        let written = running.map(|pod| pod.spec.without_defaults(&pod.metadata.annotations.defaults));
+        written.map(|pod| pod.with_defaults(defaults.iter()).usage(false)).collect()
+    }
+
     /// What to try, by kind and name: each workload, each running pod that none of them owns, and each volume claim.
     pub(super) fn candidates(&self) -> BTreeMap<(&str, &str), Next> {
         let mut all = BTreeMap::new();
@@ -209,8 +235,7 @@ impl Contents {
                 all.insert(("Pod", &pod.metadata.name), Next { pod: Some(spec), ..Next::default() });
                 continue;
             };
-            let is_recreated = self.workloads[&(owner.0, owner.1.to_owned())].strategy.r#type == "Recreate";
-            if is_recreated || ["StatefulSet", "DaemonSet"].contains(&owner.0) {
+            if self.workloads[&(owner.0, owner.1.to_owned())].strategy.stops_first(owner.0) {
                 next.replaces.push(pod.spec.usage(false));
             }
         }

@@ -30,6 +30,13 @@ pub(super) enum Cause {
         used: String,
         refused: String,
     },
+    /// The running pods would not all fit into a quota with the defaults of the LimitRanges.
+    Defaults {
+        quota: String,
+        resource: String,
+        limit: String,
+        needed: String,
+    },
     PodSecurity {
         level: String,
         pods: usize,
@@ -95,9 +102,9 @@ pub(crate) fn summary(findings: &[Finding]) -> String {
     let mut by_cause: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for Finding { namespace, cause, .. } in findings {
         let cause = match cause {
-            Cause::Quota { resource, .. } | Cause::Workload { rule: Rule::Unstated | Rule::Room, resource, .. } => {
-                resource
-            }
+            Cause::Quota { resource, .. }
+            | Cause::Defaults { resource, .. }
+            | Cause::Workload { rule: Rule::Unstated | Rule::Room, resource, .. } => resource,
             Cause::Workload { .. } => "a LimitRange",
             Cause::PodSecurity { .. } => "Pod Security",
         };

@@ -14,11 +14,15 @@ use super::finding::{Cause, Checked, Finding, Severity};
 use super::limits::{Limit, Limits, Quota, RANGE};
 
 /// A change of the quotas and LimitRanges of one namespace.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct LimitChange {
     pub(super) namespace: String,
     /// Each with its new manifest, or with none if it is deleted.
     pub(super) objects: Vec<(ObjectIdentity, Option<Arc<Value>>)>,
+    /// The new ones that the class does not take over if somebody else has made them.
+    pub(super) only_if_absent: BTreeSet<ObjectIdentity>,
+    /// The class whose pace can delay the deletions.
+    pub(super) paced: Option<String>,
 }
 
 impl LimitChange {
@@ -33,6 +37,26 @@ impl LimitChange {
             after.set(&object.kind, &object.name, manifest.as_deref())?;
         }
         Ok(after)
+    }
+
+    /// What the namespace can have afterwards. A quota is applied also if the LimitRange with its defaults is not, and the other
+    /// changes do not wait for a paced deletion.
+    fn outcomes(&self, before: &Limits) -> serde_json::Result<Vec<Limits>> {
+        let whole = self.applied_to(before)?;
+        let is_blocked = |object: &ObjectIdentity| {
+            let is_taken = self.only_if_absent.contains(object) && before.ranges.contains_key(&object.name);
+            object.kind == RANGE && (is_taken || whole.ranges.get(&object.name).is_some_and(|range| !range.is_valid()))
+        };
+        let mut partial = before.clone();
+        let mut is_whole = true;
+        for (object, manifest) in &self.objects {
+            if is_blocked(object) || (manifest.is_none() && self.paced.is_some()) {
+                is_whole = false;
+            } else {
+                partial.set(&object.kind, &object.name, manifest.as_deref())?;
+            }
+        }
+        Ok(if is_whole { vec![whole] } else { vec![whole, partial] })
     }
 
     /// What must be read after the quotas.
@@ -51,11 +75,14 @@ impl LimitChange {
 
     /// A source that could not be read has its gap already, and is left out here.
     pub(super) fn judge(&self, contents: &Contents, checked: &mut Checked) {
+        match self.outcomes(&contents.limits) {
+            Ok(outcomes) => outcomes.iter().for_each(|after| self.compare(contents, after, checked)),
+            Err(error) => checked.add_gap(format!("a quota or LimitRange cannot be read: {error}"), &self.namespace),
+        }
+    }
+
+    fn compare(&self, contents: &Contents, after: &Limits, checked: &mut Checked) {
         let (namespace, before) = (&self.namespace, &contents.limits);
-        let after = match self.applied_to(before) {
-            Ok(after) => after,
-            Err(error) => return checked.add_gap(format!("a quota or LimitRange cannot be read: {error}"), namespace),
-        };
         let usages = contents.usages();
         let used = |quota: &Quota, key: &str| {
             contents.counted(quota, key).unwrap_or_else(|| usages.iter().map(|usage| quota.takes(usage, key)).sum())
@@ -76,9 +103,10 @@ impl LimitChange {
         if !contents.read.contains(&Source::Ranges) || !contents.read.contains(&Source::Workloads) {
             return;
         }
+        checked.findings.extend(self.exceeded_by_defaults(contents, after, &used));
         for ((kind, name), next) in contents.candidates() {
             let refusals = |limits: &Limits| Admission { limits, today: before, used: &used }.refusals(&next);
-            let mut new = refusals(&after);
+            let mut new = refusals(after);
             if !new.is_empty() {
                 let old = refusals(before);
                 new.retain(|cause, _| !old.contains_key(cause));
@@ -97,6 +125,36 @@ impl LimitChange {
                 },
             }));
         }
+    }
+
+    /// The limits that have room today, but not once each running pod has been replaced, and has got the new defaults.
+    fn exceeded_by_defaults(
+        &self,
+        contents: &Contents,
+        after: &Limits,
+        used: &dyn Fn(&Quota, &str) -> i128,
+    ) -> Vec<Finding> {
+        let [old_pods, new_pods] = [&contents.limits, after].map(|limits| contents.replaced_pods(limits));
+        let mut findings = Vec::new();
+        for (name, quota) in &after.quotas {
+            for Limit { resource, key, amount, written } in &quota.hard {
+                let [old, needed] =
+                    [&old_pods, &new_pods].map(|pods| pods.iter().map(|pod| quota.takes(pod, key)).sum::<i128>());
+                let has_fitted = contents.limits.lowest(&quota.scopes, key).is_none_or(|limit| old <= limit);
+                if has_fitted && needed > *amount && used(quota, key) < *amount {
+                    let (resource, limit, needed) = (resource.clone(), written.clone(), quantity(needed));
+                    findings.push(Finding {
+                        severity: Reverse(Severity::FullQuota),
+                        namespace: self.namespace.clone(),
+                        message: format!(
+                            "{resource} would be {limit}, but with the defaults of the LimitRange the pods need {needed}; some will be refused when they are replaced"
+                        ),
+                        cause: Cause::Defaults { quota: name.clone(), resource, limit, needed },
+                    });
+                }
+            }
+        }
+        findings
     }
 
     /// The finding for a stricter limit that its use reaches. A quota that is only full already stalls a rolling update.

@@ -150,6 +150,18 @@ fn list_or_null<'de, D: serde::Deserializer<'de>>(list: D) -> Result<Vec<Bounds>
 }
 
 impl Range {
+    /// False after the usual mistakes for which the API server refuses a LimitRange.
+    pub(super) fn is_valid(&self) -> bool {
+        let types: BTreeSet<&str> = self.limits.iter().map(|bounds| &*bounds.of).collect();
+        let is_valid = |Bounds { of, min, max, default, default_request, .. }: &Bounds| {
+            let rising = [min, default_request, default, max];
+            let rises = |resource: &String| rising.iter().filter_map(|amounts| amounts.get(resource)).is_sorted();
+            rising.iter().flat_map(|amounts| amounts.keys()).all(rises)
+                && (of != "Pod" || (default.is_empty() && default_request.is_empty()))
+        };
+        types.len() == self.limits.len() && self.limits.iter().all(is_valid)
+    }
+
     /// What a container gets. A manifest has not had the defaults of the API server yet: the maximum gives the default limit, and that
     /// or the minimum gives the default request.
     pub(super) fn defaults(&self) -> Resources {

@@ -12,7 +12,7 @@ fn change(objects: &[(&str, &str, Value)]) -> LimitChange {
         let identity = ObjectIdentity { group: String::new(), kind, namespace: Some("pay".into()), name };
         (identity, (!spec.is_null()).then(|| Arc::new(json!({ "spec": spec }))))
     };
-    LimitChange { namespace: "pay".into(), objects: objects.iter().map(object).collect() }
+    LimitChange { namespace: "pay".into(), objects: objects.iter().map(object).collect(), ..LimitChange::default() }
 }
 
 fn quota(hard: &Value) -> LimitChange {
@@ -166,4 +166,70 @@ fn c127_a_pod_counts_as_its_workload_and_makes_room_if_that_replaces_it() {
     assert_eq!(said_of("CronJob", "batch/v1", "Job", "app-29123456"), "CronJob app");
     assert_eq!(said_of("Deployment", "apps/v1", "ReplicaSet", "app-old"), "Deployment app (and 1 more)");
     assert_eq!(said_of("StatefulSet", "example.com/v1", "StatefulSet", "app"), "StatefulSet app (and 1 more)");
+}
+
+#[test]
+fn c127_the_strategy_says_whether_a_pod_makes_room() {
+    let resources = json!({ "requests": { "cpu": "2" } });
+    for (kind, owner, field, surge, has_room) in [
+        ("Deployment", ["ReplicaSet", "app-5d7"], "strategy", json!("25%"), false),
+        ("Deployment", ["ReplicaSet", "app-5d7"], "strategy", json!(0), true),
+        ("DaemonSet", ["DaemonSet", "app"], "updateStrategy", json!("0%"), true),
+        ("DaemonSet", ["DaemonSet", "app"], "updateStrategy", json!(1), false),
+    ] {
+        let mut live = namespace(&json!({ "hard": { "cpu": "20" } }), &json!({ "cpu": "2" }));
+        let spec =
+            json!({ "template": { "spec": pod(&resources) }, field: { "rollingUpdate": { "maxSurge": surge } } });
+        live.workloads.insert((kind, "app".to_owned()), from_value(spec).unwrap());
+        let owners = json!([{ "apiVersion": "apps/v1", "kind": owner[0], "name": owner[1], "controller": true }]);
+        let metadata = json!({ "labels": { "pod-template-hash": "5d7" }, "ownerReferences": owners });
+        live.pods.push(from_value(json!({ "metadata": metadata, "spec": pod(&resources) })).unwrap());
+        assert_eq!(said(&quota(&json!({ "cpu": "3" })), &live).is_empty(), has_room, "{kind} {surge}");
+    }
+}
+
+#[test]
+fn c127_a_quota_is_also_judged_without_a_limit_range_that_may_not_be_applied() {
+    let mut live = namespace(&json!({}), &json!({}));
+    deploy(&mut live, "Deployment", "web", &json!({}));
+    live.limits.set(RANGE, "l", Some(&json!({ "spec": range(json!({})) }))).unwrap();
+    let with = |bounds: Value| change(&[(QUOTA, "q", json!({ "hard": { "cpu": "4" } })), (RANGE, "l", range(bounds))]);
+    let mut valid = with(json!({ "defaultRequest": { "cpu": "1" } }));
+    assert_eq!(said(&valid, &live), "");
+    valid.only_if_absent.insert(valid.objects[1].0.clone());
+    for change in [valid, with(json!({ "min": { "cpu": "1" }, "default": { "cpu": "2" }, "max": { "cpu": "1500m" } }))]
+    {
+        assert!(said(&change, &live).contains("Deployment web states no requests.cpu"), "{change:?}");
+    }
+}
+
+#[test]
+fn c127_a_quota_whose_deletion_is_paced_still_demands_its_requests() {
+    let mut live = namespace(&json!({ "hard": { "cpu": "4" } }), &json!({ "cpu": "0" }));
+    deploy(&mut live, "Deployment", "web", &json!({}));
+    live.limits.set(RANGE, "l", Some(&json!({ "spec": range(json!({ "defaultRequest": { "cpu": "1" } })) }))).unwrap();
+    let mut looser = change(&[(QUOTA, "q", Value::Null), (RANGE, "l", range(json!({})))]);
+    assert_eq!(said(&looser, &live), "");
+    looser.paced = Some("team".into());
+    assert_eq!(
+        said(&looser, &live),
+        "Deployment web states no requests.cpu, which the quota demands, and would get no default"
+    );
+}
+
+#[test]
+fn c127_the_running_pods_must_fit_with_the_new_defaults() {
+    let mut live = namespace(&json!({}), &json!({}));
+    for name in ["a", "b", "c"] {
+        live.pods.push(from_value(json!({ "metadata": { "name": name }, "spec": pod(&json!({})) })).unwrap());
+    }
+    let defaults = range(json!({ "default": { "memory": "1Gi" } }));
+    let with = |limit: &str| {
+        change(&[(QUOTA, "q", json!({ "hard": { "limits.memory": limit } })), (RANGE, "l", defaults.clone())])
+    };
+    assert_eq!(said(&with("3Gi"), &live), "");
+    assert!(
+        said(&with("2Gi"), &live)
+            .starts_with("limits.memory would be 2Gi, but with the defaults of the LimitRange the pods need 3Gi")
+    );
 }
