@@ -11,7 +11,7 @@ const REMOTE: &str = "https://127.0.0.1:9/release.yaml";
 const NEEDS: [&str; 4] = [
     "patches:\n- path: old.yaml\n",
     "replicas: [{name: old, count: 3}]\n",
-    "patches:\n- target: {name: old}\n  patch: '[{op: remove, path: /spec/paused}]'\n",
+    "patches:\n- target: {name: old}\n  patch: '- {op: remove, path: /spec/paused}'\n",
     "commonAnnotations: {needs: nothing}\n",
 ];
 
@@ -90,13 +90,21 @@ proptest! {
 }
 
 #[test]
-fn f34_f72_only_the_deletion_of_what_another_kustomization_patches_is_refused() {
-    for user in [User::Component, User::ParentOfOverlay, User::ParentOfPlainFolder] {
+fn f34_f72_only_the_deletion_of_what_a_parent_patches_is_refused() {
+    for user in [User::ParentOfOverlay, User::ParentOfPlainFolder] {
         let mut prod = repository(user, NEEDS[0], true);
         prod.write(&[delete("web")]).unwrap();
         let refusal = prod.write(&[delete("old")]).unwrap_err();
         assert!(refusal.contains("kustomize refuses"), "{user:?}: {refusal}");
     }
+}
+
+#[test]
+fn f75_a_patch_deletes_an_object_that_a_component_patches() {
+    let mut prod = repository(User::Component, NEEDS[0], true);
+    prod.write(&[delete("old")]).unwrap();
+    assert!(prod.file("deployment-old.delete.patch.yaml").contains("$patch: delete"));
+    build(&prod, User::Component).unwrap();
 }
 
 #[test]

@@ -1,8 +1,8 @@
 verdict: "False"
 reason: ReachedTwice
-message: "jobs/cron.yaml: it is included by both jobs/kustomization.yaml and kustomization.yaml; list it in one kustomization only, because a document can describe only one live object"
+message: "jobs/cron.yaml: it is included by both jobs/kustomization.yaml and kustomization.yaml; set overlays to Allowed (--overlays), or else list it in one kustomization only, because a document can describe only one live object"
 findings:
-- "Refusal ReachedTwice: jobs/cron.yaml: it is included by both jobs/kustomization.yaml and kustomization.yaml; list it in one kustomization only, because a document can describe only one live object"
+- "Refusal ReachedTwice: jobs/cron.yaml: it is included by both jobs/kustomization.yaml and kustomization.yaml; set overlays to Allowed (--overlays), or else list it in one kustomization only, because a document can describe only one live object"
 documents:
 - document: "jobs/cron.yaml#1"
   raw: "v1 ConfigMap cron"
