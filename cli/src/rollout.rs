@@ -107,9 +107,10 @@ Examples:
   nsclass rollout undo team-standard --dry-run
   nsclass rollout undo team-standard --to-revision 3
 
-A revision that was taken back, or whose rollout did not finish, comes back only with --to-revision. So
-a second undo changes nothing. What the edit has added is removed without the pace of removals, if you
-have the rights for nsclass allow-removals.
+A revision that was taken back, or whose rollout did not finish, comes back only with
+--to-revision. So a second undo changes nothing.
+What the edit has added is removed without the pace of removals, if you have the rights for
+nsclass allow-removals and the class does not adopt objects.
 If an included class was edited, it is restored too, which also concerns other classes that include it.
 The fields rollout and namespaceSelector stay as they are.
 During a rollout of this class, it takes back all edits that have not reached every namespace.

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::classes;
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
-use crate::managers::LAST_APPLIED;
+use crate::managers::{HAND_MANAGER, LAST_APPLIED};
 
 /// The field manager of an undo.
 pub(super) const UNDO_MANAGER: &str = "nsclass-undo";
@@ -47,6 +47,12 @@ impl Applied {
         let text = applied.value(&["metadata", "annotations", LAST_APPLIED]).and_then(Value::as_str);
         applied.client_side = text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
         Some(applied)
+    }
+
+    /// Whether a command has taken the pause over from a server-side apply, so that the value in Git is unknown.
+    pub(super) fn may_have_lost_pause(&self, class: &DynamicObject) -> bool {
+        let mut by_hand = class.managed_fields().iter().filter(|entry| entry.manager.as_deref() == Some(HAND_MANAGER));
+        self.client_side.is_null() && by_hand.any(|entry| fields(entry)["f:spec"]["f:rollout"]["f:paused"].is_object())
     }
 
     /// The value that Git has for a field.

@@ -73,14 +73,18 @@ async fn set_paused(api: &Api<DynamicObject>, class: &DynamicObject, paused: boo
     api.patch(&class.name_any(), &by_hand(), &Patch::Merge(patch)).await.map(drop)
 }
 
-/// What to say if Git has the other value.
+/// What to say if Git has the other value, or may have it.
 fn gitops_warning(class: &DynamicObject, paused: bool) -> Option<String> {
-    let applied =
-        Applied::of(class).filter(|applied| applied.value(&PAUSED).is_some_and(|in_git| *in_git != paused))?;
+    let applied = Applied::of(class)?;
+    let verb = match applied.value(&PAUSED) {
+        Some(in_git) if *in_git != paused => "manages",
+        None if paused && applied.may_have_lost_pause(class) => "may manage",
+        _ => return None,
+    };
     let (tool, name) = (applied.tool.name, class.name_any());
     let suspend = format!(". To stop the rollout until then, run nsclass suspend {name}");
     Some(format!(
-        "{tool} manages spec.rollout.paused of NamespaceClass {name}, and can take this back at any time. \
+        "{tool} {verb} spec.rollout.paused of NamespaceClass {name}, and can take this back at any time. \
          Commit spec.rollout.paused: {paused}{}",
         if paused { &suspend } else { "" }
     ))

@@ -6,7 +6,7 @@ mod guardrails;
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
@@ -29,6 +29,21 @@ use crate::pages::{self, ignore_not_found};
 
 /// The classes that were read, by name. `None` for those that do not exist.
 type Live = BTreeMap<String, Option<DynamicObject>>;
+
+/// The revision that an undo has restored, if one edit has followed that undo. The history can lack that step: the rollout of the undo
+/// may not have finished, or no controller has seen it.
+fn restored_before_edit<'r>(class: &DynamicObject, all: &'r [ControllerRevision]) -> Option<&'r ControllerRevision> {
+    let mut before = class.clone();
+    before.metadata.generation = class.metadata.generation.map(|generation| generation - 1);
+    UndoMark::of(&before)?;
+    let restored = class.annotations().get(RESTORED_ANNOTATION)?;
+    let is_restored = |stored: &&ControllerRevision| hash(stored).is_some_and(|hash| hash.to_string() == *restored);
+    let (own, found) = (class.name_any(), all.iter().find(is_restored)?);
+    // Edits of included classes do not raise the generation.
+    let (wanted, last) = (specs(found), specs(all.last()?));
+    let has_other_edits = wanted.iter().any(|(name, spec)| *name != own && last.get(name).is_some_and(|it| it != spec));
+    (!has_other_edits && !has_spec(class, wanted.get(&own)?)).then_some(found)
+}
 
 /// The revision to restore.
 async fn target<'r>(
@@ -94,7 +109,15 @@ pub(super) async fn run(
     let all = revisions(client, operator_namespace, own).await?;
     let now = with_managers(client, &classes(client), own).await.with_context(|| format!("NamespaceClass {own}"))?;
     let (mut live, last) = (Live::from([(own.clone(), Some(now))]), all.last().map(specs).unwrap_or_default());
-    let target = target(client, own, named, &all, &mut live).await?;
+    ensure!(
+        !all.is_empty(),
+        "NamespaceClass {own} has no revisions in the namespace {operator_namespace}; if the operator runs elsewhere, pass --operator-namespace"
+    );
+    let resumed = live[own].as_ref().filter(|_| named.is_none()).and_then(|class| restored_before_edit(class, &all));
+    let target = match resumed {
+        Some(restored) => restored,
+        None => target(client, own, named, &all, &mut live).await?,
+    };
     let wanted = specs(target);
     read(client, wanted.keys(), &mut live).await?;
     // This is only for the advice and for one check, so the undo does not need the right to list classes.
@@ -114,7 +137,7 @@ pub(super) async fn run(
     }
     let unchanged = before.all().into_iter().map(|class| DynamicObject::clone(&class));
     let after: Known = unchanged.chain(restored.values().cloned()).collect();
-    if named.is_none() {
+    if named.is_none() && resumed.is_none() {
         refuse_unfinished(client, operator_namespace, target, &before, &after).await?;
     }
 
@@ -122,11 +145,18 @@ pub(super) async fn run(
     if is_to_commit {
         out.reserve_for_manifests();
     }
+    // During a rollout, namespaces can still have the revision that the earlier undo took back.
+    let status = live[own].as_ref().and_then(ClassStatus::of).unwrap_or_default();
+    let previous = status.rollout.as_ref().filter(|_| resumed.is_some()).map(|progress| progress.previous);
+    let is_undone = |stored: &&ControllerRevision| {
+        stored.revision > target.revision || (previous.is_some() && hash(stored) == previous)
+    };
     let undo = Undo {
         own,
         target,
-        undone: all.iter().rev().filter(|stored| stored.revision > target.revision).map(specs).collect(),
-        is_redo: !is_finished(target) || was_taken_back(target, &all, Some(before.revision(own))),
+        undone: all.iter().rev().filter(is_undone).map(specs).collect(),
+        is_redo: resumed.is_none()
+            && (!is_finished(target) || was_taken_back(target, &all, Some(before.revision(own)))),
         params: PostParams { dry_run, field_manager: Some(UNDO_MANAGER.to_owned()) },
     };
     let (mut manifests, mut paced) = (Vec::new(), BTreeSet::new());
@@ -162,12 +192,17 @@ pub(super) async fn run(
         if restored.is_empty() { "; it has that already, so nothing was changed" } else { mark(&undo.params) };
     out.line(format!("NamespaceClass {own}: revision {}{unchanged}", title(target)))?;
     // During a rollout, namespaces can have each of the edits that are taken back.
-    let is_going = live[own].as_ref().and_then(ClassStatus::of).is_some_and(|status| status.rollout.is_some());
-    let had = undo.undone.iter().take(if is_going { usize::MAX } else { 1 }).cloned().chain([before.specs(own)]);
+    let had = undo
+        .undone
+        .iter()
+        .take(if status.rollout.is_some() { usize::MAX } else { 1 })
+        .cloned()
+        .chain([before.specs(own)]);
     let had: Vec<Value> = had.flat_map(BTreeMap::into_values).collect();
-    let removed = guardrails::removed(&had, &after.specs(own).into_values().collect::<Vec<_>>());
-    if !removed.is_empty() && !restored.is_empty() {
-        out.line(format!("The undo removes these guardrails: {}", one_line(&removed.join(", "))))?;
+    if !restored.is_empty() {
+        for line in guardrails::describe(&had, &after.specs(own).into_values().collect::<Vec<_>>()) {
+            out.line(one_line(&line))?;
+        }
     }
     let when = if is_to_commit { " once the commit is applied" } else { "" };
     advise(&after, &wanted, &restored.into_keys().collect(), &paced, when, out)?;
@@ -292,6 +327,11 @@ impl Undo<'_> {
         let name = class.name_any();
         let why_paced = if self.is_redo {
             Some(format!("revision {} was taken back or did not finish", title(self.target)))
+        } else if self.may_have_adopted(class) {
+            Some(
+                "the edit may have adopted objects or labels that existed before it. The undo deletes those too"
+                    .to_owned(),
+            )
         } else {
             match self.replace(client, class, spec, true).await {
                 Err(kube::Error::Api(status)) if status.code == 403 => {
@@ -314,12 +354,19 @@ impl Undo<'_> {
             };
             let all = pages::all(async |page| classes(client).list(&page).await).await?;
             let others: Vec<String> = all.iter().filter(includes).map(ResourceExt::name_any).collect();
-            notes.extend((!others.is_empty()).then(|| format!("{} also include it", others.join(", "))));
+            notes.extend((!others.is_empty()).then(|| format!("it is also included by {}", others.join(", "))));
         }
         for note in notes {
             out.line(format!("{}: {}", out.paint(Style::Warning, "Note"), one_line(&note)))?;
         }
         Ok(why_paced.is_none())
+    }
+
+    /// Whether the class adopts, or a class that only the undone edit includes.
+    fn may_have_adopted(&self, class: &DynamicObject) -> bool {
+        let stays = specs(self.target);
+        let dropped = self.undone.iter().flatten().filter(|(name, _)| !stays.contains_key(*name)).map(|(_, spec)| spec);
+        dropped.chain([&class.data["spec"]]).any(|spec| spec["adoption"] == "Adopt")
     }
 
     async fn replace(

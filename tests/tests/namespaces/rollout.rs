@@ -276,7 +276,7 @@ async fn c74_undo_restores_included_classes_but_not_those_of_a_gitops_tool() -> 
     let (code, said) = rollout(&world, "undo").await?;
     says(
         &said,
-        &[&format!("NamespaceClass {} restored", world.name("base")), &world.name("other"), "also include it"],
+        &[&format!("NamespaceClass {} restored", world.name("base")), &world.name("other"), "also included by"],
     )?;
     ensure!(code == 0, "{said}");
     have(&world, &["a"], "1").await?;
@@ -334,6 +334,40 @@ async fn c74_undo_skips_an_edit_that_was_corrected_at_its_canary() -> Result<()>
 }
 
 #[tokio::test]
+async fn c74_after_an_edit_during_an_undo_the_next_undo_restores_the_same_revision() -> Result<()> {
+    let canary = json!({ "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "pause": "1h" });
+    let world = open("c74-again", &canary).await?;
+    let name = world.name("std");
+    world.class("std", spec("broken", &[], &canary)).await?;
+    have(&world, &["canary"], "broken").await?;
+    nsclass(world.cp, &Identity::Admin, &["rollout", "promote", &name, "--full"]).await?;
+    have(&world, &SHORTS, "broken").await?;
+    health(&world, ["True", "False", "False"]).await?;
+    for edit in ["other", "broken"] {
+        let (code, said) = rollout(&world, "undo").await?;
+        ensure!(code == 0 && !said.contains("does not lift the pace"), "{said}");
+        have(&world, &["canary"], "1").await?;
+        let patch = Patch::Merge(json!({ "spec": spec(edit, &[], &canary) }));
+        world.classes().patch(&name, &PatchParams::default(), &patch).await?;
+        have(&world, &["canary"], edit).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c47_an_undo_of_a_class_that_adopts_keeps_the_pace() -> Result<()> {
+    let world = open("c47-adopts", &Value::Null).await?;
+    let mut adopting = spec("2", &[], &Value::Null);
+    adopting["adoption"] = json!("Adopt");
+    world.class("std", adopting).await?;
+    have(&world, &SHORTS, "2").await?;
+    says(&rollout(&world, "undo").await?.1, &["may have adopted", "nsclass allow-removals"])?;
+    let class = world.classes().get(&world.name("std")).await?;
+    ensure!(!class.annotations().contains_key("nsclass.io/undo"), "{:?}", class.annotations());
+    Ok(())
+}
+
+#[tokio::test]
 async fn c74_pause_and_resume_warn_if_git_has_the_other_value() -> Result<()> {
     let world = Stage::open("c74-pause").await?;
     let (name, kubeconfig) = (world.name("std"), world.cp.kubeconfig("c74-pause", &Identity::Admin)?);
@@ -356,6 +390,11 @@ async fn c74_pause_and_resume_warn_if_git_has_the_other_value() -> Result<()> {
         ensure!(warning.map_or(said.is_empty(), |warning| said.contains(warning)), "{in_git}: {said}");
         ensure!(world.classes().get(&name).await?.data["spec"]["rollout"]["paused"] == (command == "pause"));
     }
+    // The command owns the field now.
+    let run =
+        Program::named("nsclass").args(["rollout", "pause", &name]).env("KUBECONFIG", &kubeconfig).start().await?;
+    ensure!(run.wait(GENEROUS).await?.success(), "{}", run.stderr()?);
+    says(&run.stderr()?, &["may manage spec.rollout.paused"])?;
     Ok(())
 }
 

@@ -1,13 +1,37 @@
-//! Names the guardrails that an undo removes (class.md C74).
+//! Names the guardrails that an undo removes, or leaves behind (class.md C74).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use nsclass_shared::class::rank::Rank;
-use nsclass_shared::names::{POD_SECURITY_LABEL, WHEN_ANNOTATION};
-use serde_json::Value;
+use nsclass_shared::names::{ON_DELETE_ANNOTATION, POD_SECURITY_LABEL, WHEN_ANNOTATION};
+use serde_json::{Value, json};
+
+/// The lines about the guardrails that leave the class.
+pub(super) fn describe(before: &[Value], after: &[Value]) -> Vec<String> {
+    // Whether the class or the included one says `Orphan`, the objects can stay.
+    let has_orphan = before.iter().chain(after).any(|spec| spec["onDelete"] == "Orphan");
+    let deleting: Vec<Value> = before.iter().map(|spec| without_orphans(spec, has_orphan)).collect();
+    let deleted = removed(&deleting, after);
+    let mut kept = removed(before, after);
+    kept.retain(|name| !deleted.contains(name));
+    let remedy = "If they stop the teams, delete them yourself in each namespace.";
+    let lines = [
+        (!deleted.is_empty()).then(|| format!("The undo removes these guardrails: {}", deleted.join(", "))),
+        (!kept.is_empty()).then(|| format!("Orphan leaves these guardrails in effect: {}. {remedy}", kept.join(", "))),
+    ];
+    lines.into_iter().flatten().collect()
+}
+
+fn without_orphans(spec: &Value, has_orphan: bool) -> Value {
+    let is_deleted = |item: &&Value| {
+        item["metadata"]["annotations"][ON_DELETE_ANNOTATION].as_str().map_or(!has_orphan, |own| own != "Orphan")
+    };
+    let items: Vec<&Value> = spec["resources"].as_array().into_iter().flatten().filter(is_deleted).collect();
+    json!({ "resources": items, "namespaceMetadata": (!has_orphan).then_some(&spec["namespaceMetadata"]) })
+}
 
 /// The guardrails that some of the specs `before` have, and that those `after` lack or may give to fewer namespaces.
-pub(super) fn removed(before: &[Value], after: &[Value]) -> Vec<String> {
+fn removed(before: &[Value], after: &[Value]) -> Vec<String> {
     let after = guardrails(after);
     let named = guardrails(before).into_iter().filter_map(|(name, conditions)| match after.get(&name) {
         None => Some(name),
@@ -36,9 +60,27 @@ fn guardrails(specs: &[Value]) -> BTreeMap<String, BTreeSet<Option<&str>>> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+
+    #[test]
+    fn c51_c74_an_undo_says_which_guardrails_orphan_leaves_in_effect() {
+        let quota = |name: &str, on_delete: Option<&str>| {
+            let metadata = json!({ "name": name, "annotations": { ON_DELETE_ANNOTATION: on_delete } });
+            json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata })
+        };
+        for (of_class, of_item, [removed, kept]) in
+            [("Orphan", "Delete", ["own", "usual"]), ("Delete", "Orphan", ["usual", "own"])]
+        {
+            let edit =
+                json!({ "onDelete": of_class, "resources": [quota("usual", None), quota("own", Some(of_item))] });
+            let said = describe(&[edit], &[json!({})]);
+            assert_eq!(said[0], format!("The undo removes these guardrails: ResourceQuota {removed}"));
+            assert!(
+                said[1].starts_with(&format!("Orphan leaves these guardrails in effect: ResourceQuota {kept}. ")),
+                "{said:?}"
+            );
+        }
+    }
 
     #[test]
     fn c74_an_undo_names_the_guardrails_that_go_and_no_other_item() {
