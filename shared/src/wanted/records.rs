@@ -118,6 +118,7 @@ pub(super) fn note_withdrawn_keys(
     let Situation { observed, bad_values, of_former_home, home: Some(home), .. } = situation else { return };
     for bad in bad_values.iter_mut().filter(|bad| withdrawn.contains(&*format!("{GUARDED_PREFIX}{}", bad.name))) {
         bad.problem = format!("{}, because the former home {home} has deleted or changed it", bad.problem);
+        bad.remedy = format!("give it the value that {home} has, or make {home} a home again");
     }
     let Some((_, ClassState::Accepted(_, rendering))) = observed.requested.as_ref().filter(|_| !withdrawn.is_empty())
     else {

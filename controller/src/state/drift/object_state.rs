@@ -66,7 +66,9 @@ impl ObjectState {
     pub(super) fn differs_from(&self, entry: &InventoryEntry) -> bool {
         // A create or delete is in progress. The reconcile that does it checks the result.
         if !entry.is_applied() {
-            return false;
+            // But `AccessRemains` advises deleting a grant that could not be updated, and must then end.
+            let is_grant = Rank::of(&entry.group, &entry.kind) == Rank::Grant;
+            return is_grant && matches!(self, Self::Gone(uid) if *uid == entry.uid);
         }
         match self {
             Self::Missing => true,
@@ -87,6 +89,21 @@ impl ObjectState {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn c50_the_deletion_of_a_grant_counts_also_if_its_last_update_has_failed() {
+        for (group, kind, counts) in [("rbac.authorization.k8s.io", "RoleBinding", true), ("", "ConfigMap", false)] {
+            let object = nsclass_shared::identity::ObjectIdentity {
+                group: group.into(),
+                kind: kind.into(),
+                namespace: None,
+                name: "a".into(),
+            };
+            let mut entry = InventoryEntry::reserved(&object, "v1");
+            entry.uid = "u".into();
+            assert_eq!(["u", "earlier"].map(|uid| ObjectState::Gone(uid.into()).differs_from(&entry)), [counts, false]);
+        }
+    }
 
     fn entry(kind: &str) -> InventoryEntry {
         let group = if kind == "NetworkPolicy" { "networking.k8s.io" } else { "" };

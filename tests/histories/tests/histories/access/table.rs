@@ -66,7 +66,7 @@ const ORDINARY: &[Row] = &[
         &[(&[Set("role", Some("Edit"))], "one-team", ""), (&[EDIT, Set("role", Some(""))], "one-team", "")],
     ),
     (
-        "You mistype the value in `nsclass.io/when` of the role binding, and it had no bad value before.",
+        "You mistype the value of an input that `nsclass.io/when` of the role binding reads, and the role binding had no bad value before.",
         "a",
         &[(&[Set("env", Some("Dev"))], "one-debug", "")],
     ),
