@@ -331,9 +331,9 @@ fn add_missing(findings: &mut Vec<Finding>, rendered: &Rendered, settings: &Sett
 /// Only warnings, because the cluster can be newer than the types of this program.
 fn mistakes(class: &ReadClass<'_>, kinds: &KindTable) -> Vec<Finding> {
     let mistakes = class.compiled.items().iter().flat_map(|item| SCHEMAS.check(item, scope(kinds, item.gvk())));
-    let qualified = |mistake: Finding| Finding {
-        remedy: format!("{}, unless your Kubernetes is newer than 1.33 and accepts it", mistake.remedy),
-        ..mistake
+    let qualified = |mistake: Finding| {
+        let doubt = if mistake.is_error() { ", unless your Kubernetes is newer than 1.33 and accepts it" } else { "" };
+        Finding { remedy: format!("{}{doubt}", mistake.remedy), ..mistake }
     };
     as_warnings(mistakes.map(qualified).collect())
 }
