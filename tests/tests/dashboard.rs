@@ -133,7 +133,7 @@ async fn c101_the_page_of_a_class_has_its_items_its_canaries_and_the_step_of_its
     let stage = Stage::shared().await?;
     let item = r#"<strong>jobs</strong><span class="kind">ResourceQuota</span>"#;
     stage.dashboard.says("/classes/batch", &[item, r#"<li aria-current="step">2</li><li>all</li>"#]).await?;
-    stage.dashboard.says("/classes/baseline", &["RoleBinding, when .Inputs.team"]).await?;
+    stage.dashboard.says("/classes/team-standard", &["RoleBinding, when .Inputs.admins"]).await?;
     let included = r#"<strong>baseline</strong><span class="kind">included class</span>"#;
     stage.dashboard.says("/classes/team-standard", &[included, "Canaries", "get an edit first · 1 namespace"]).await
 }

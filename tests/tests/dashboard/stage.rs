@@ -165,7 +165,8 @@ impl Stage {
         let inputs =
             json!({ "admins": { "default": "shop-devs", "description": "The group that administers the namespace" } });
         let admins = json!({
-            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "admins" },
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
+            "metadata": { "name": "admins", "annotations": { "nsclass.io/when": ".Inputs.admins" } },
             "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "admin" },
             "subjects": [{ "kind": "Group", "name": "{{ .Inputs.admins }}" }],
         });
