@@ -198,6 +198,9 @@ async fn plan(command: &Plan) -> Result<Report> {
     }
     let (mut namespaces, (bindings, notes)) = tokio::try_join!(reader.namespaces(only), reader.bindings(only))?;
     reader.notes.extend(notes);
+    if !changed.is_empty() {
+        reader.note_only_sources_of(changed.values());
+    }
     let mut environment = reader.environment(&command.operator, classes.values().chain(changed.values())).await?;
     let mut server = Server {
         client: reader.client.clone(),

@@ -51,12 +51,22 @@ pub(crate) struct Reader {
     pub(crate) assumes_settings: bool,
     /// Whether to read the data of objects that classes copy.
     pub(crate) with_data: bool,
+    /// If set, only these sources get a note if they cannot be read.
+    pub(crate) noted_sources: Option<BTreeSet<Source>>,
 }
 
 impl Reader {
     pub(crate) fn new(client: Client) -> Self {
         let kinds = ServedKinds::new(client.clone());
-        Self { kinds, client, notes: Vec::new(), lacking_rights: None, assumes_settings: false, with_data: false }
+        Self {
+            kinds,
+            client,
+            notes: Vec::new(),
+            lacking_rights: None,
+            assumes_settings: false,
+            with_data: false,
+            noted_sources: None,
+        }
     }
 
     /// Notes what is assumed because of an error, or else the right that would help.
@@ -99,6 +109,14 @@ impl Reader {
         let api = Api::<DynamicObject>::all_with(self.client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
         let classes = pages::all(async |page| api.list(&page).await).await.context("cannot list classes")?;
         Ok(classes.into_iter().map(|class| (class.name_any(), class)).collect())
+    }
+
+    /// Leaves out the notes about the sources of other classes, which a change of these does not concern.
+    pub(crate) fn note_only_sources_of<'c>(&mut self, classes: impl Iterator<Item = &'c DynamicObject>) {
+        let read = classes.filter_map(|class| ReadClass::of_value("", class.data["spec"].clone()).ok());
+        let sources =
+            |class: ReadClass<'_>| class.compiled.items().iter().filter_map(CompiledItem::source).collect::<Vec<_>>();
+        self.noted_sources = Some(read.flat_map(sources).collect());
     }
 
     /// What the operator knows besides, for all of these classes.
@@ -188,7 +206,9 @@ impl Reader {
             }
             Err(error) => {
                 let note = format!("{source} is assumed to exist, because it cannot be read: {}", sentence(&error));
-                self.assume(&error, format!("get {source}"), note);
+                if self.noted_sources.as_ref().is_none_or(|noted| noted.contains(source)) {
+                    self.assume(&error, format!("get {source}"), note);
+                }
                 (String::new(), String::new(), Value::Null)
             }
         };
