@@ -277,7 +277,7 @@ async fn c50_a_deleted_role_binding_is_not_created_again_while_a_switch_waits() 
     let grant = Object(&world, "pay", GRANT, "crew");
     grant.delete().await?;
     remains(&world, &[]).await?;
-    ensure!(grant.get().await.is_err(), "it was created again");
+    ensure!(grant.get().await?.is_null(), "it was created again");
     world.join("pay", "std").await?;
     grant.has("/subjects", groups(&["former", "stays"])).await.map(drop)
 }
@@ -289,7 +289,7 @@ async fn c50_c51_c81_a_role_binding_that_is_left_behind_is_announced_listed_and_
     let (name, mut orphaning) = (world.name("pay"), items(&[crew("view")]));
     orphaning["onDelete"] = json!("Orphan");
     follows(&world, "pay", &world.class("std", orphaning).await?).await?;
-    let empty = world.class("empty", items(&[])).await?;
+    let empty = world.class("empty", json!({ "namespaceMetadata": { "labels": { "a": "b" } } })).await?;
     world.join("pay", "empty").await?;
     follows(&world, "pay", &empty).await?;
     let about = ListParams::default().fields(&format!("involvedObject.name={name},reason=GrantsLeftBehind"));
