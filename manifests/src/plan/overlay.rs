@@ -13,7 +13,7 @@ mod operations;
 mod parts;
 mod patch;
 mod propose;
-mod reach;
+pub(super) mod reach;
 mod remove;
 mod wanted;
 mod write;

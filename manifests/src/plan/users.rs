@@ -1,7 +1,8 @@
-//! Checks that the applications which use a plain folder still build after an edit (folders.md F34).
+//! Checks that the applications which use a plain folder still build after an edit, and still set its images (folders.md F34).
 
 use std::collections::BTreeMap;
 
+use super::overlay::reach;
 use super::{Draft, Refusal};
 use crate::overlay::Overlay;
 use crate::verdict::Finding;
@@ -36,5 +37,6 @@ pub(super) fn check(users: &Result<Overlay, Finding>, draft: &Draft) -> Result<R
             Ok(_) => {}
         }
     }
+    reach::verify(before, &after, &files).map_err(|what| Refusal::Check { document: document(), what })?;
     Ok(Ok(after))
 }

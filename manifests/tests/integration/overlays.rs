@@ -308,12 +308,12 @@ fn f73_a_value_is_changed_where_the_overlay_sets_it() {
 #[test]
 fn f74_a_value_from_a_base_is_added_to_the_patch_of_the_overlay() {
     let lines = edited("deployments", "web", |web| {
-        web["spec"]["template"]["spec"]["containers"][1]["image"] = json!("example.com/envoy:2.0");
+        web["spec"]["template"]["spec"]["containers"][1]["workingDir"] = json!("/tmp");
         web["spec"]["paused"] = json!(true);
     });
     let [(path, lines)] = &lines[..] else { panic!("{lines:?}") };
     assert_eq!(path, "web.patch.yaml");
-    for line in ["  paused: true\n", "image: example.com/envoy:2.0\n", "name: proxy\n"] {
+    for line in ["  paused: true\n", "workingDir: /tmp\n", "name: proxy\n"] {
         assert!(lines.contains(line), "{lines}");
     }
     assert!(lines.lines().all(|line| line.starts_with('+')), "{lines}");

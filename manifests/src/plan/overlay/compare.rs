@@ -44,7 +44,8 @@ pub(super) fn verify(
         let name = now.directory.to_string();
         let failed = |error: String| format!("{name} uses these files too, and cannot be rendered: {error}");
         let old = overlay.render(before).map_err(failed)?;
-        let new = after.render(now).map_err(failed)?;
+        let broken = |error| format!("{name} uses these files too, and after this change, {error}; make it by hand");
+        let new = after.render(now).map_err(broken)?;
         compare(&old, &new, expected, Some(&name))?;
     }
     Ok(())

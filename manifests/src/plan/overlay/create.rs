@@ -71,7 +71,9 @@ pub(super) fn add(
             Some(at) if inputs.policy.new_patches => parts.all[at].is_removed = true,
             Some(at) => {
                 let file = &parts.all[at].file;
-                return Err(new.refuse(format!("a patch in {file} deletes it; remove that, or allow new patches")));
+                return Err(new.refuse(format!(
+                    "a patch in {file} deletes it; remove that, or allow new patches with newPatches (--new-patches)"
+                )));
             }
             None => add_file(inputs, &mut parts, new)?,
         }

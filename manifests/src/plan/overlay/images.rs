@@ -21,15 +21,15 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
     }
 }
 
-/// Refuses to put a new tag into a patch. The next release is made where the tag is now, and the patch would hide it.
+/// Refuses to put an image into a patch. The next release is made where the tag is now, and the patch would hide it.
 pub(super) fn keeps_place(one: &Wanted<'_>, field: &Difference) -> Result<(), Refusal> {
-    let is_container = matches!(field.path.names()[..], [.., "containers" | "initContainers", "image"]);
-    if !is_container || images(one, field).is_none_or(|(old, new)| split(old)[0] != split(new)[0]) {
+    if !matches!(field.path.names()[..], [.., "containers" | "initContainers", "image"]) || images(one, field).is_none()
+    {
         return Ok(());
     }
+    let document = one.rendered.origin.as_ref().map_or("its document".to_owned(), ToString::to_string);
     Err(one.refuse(format!(
-        "{} cannot be written where its tag is set now, and a patch would hide every later release; change it there by hand, \
-         or give the overlay an entry of images with newTag",
+        "{} cannot be written where it is set now, and a patch would hide every later release; change it by hand, in {document} or in images",
         field.path
     )))
 }

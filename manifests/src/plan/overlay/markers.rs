@@ -33,6 +33,12 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
         .collect();
     let mut candidates = candidates(&parts.all, &old);
     candidates.retain(|candidate| parts.sees_all || !parts.all[candidate.part].is_kustomization());
+    // An image that keeps its name needs no marker there, so all that follows the name is its tag.
+    let is_renamed = |(one, field): &(&Wanted<'_>, &Difference)| {
+        let [old, new] = [field.path.find(&one.rendered.value), field.value()].map(|it| Some(split(it?.as_str()?)[0]));
+        old != new
+    };
+    candidates.retain(|candidate| key(&candidate.path) != Some("newName") || open.iter().any(is_renamed));
     if candidates.is_empty() {
         return;
     }
@@ -90,9 +96,9 @@ fn candidates(parts: &[Part], old: &[(&str, String)]) -> Vec<Candidate> {
             };
             if old.iter().any(supplies) {
                 found.push(Candidate { part, path: path.clone(), prefix: prefix.to_owned() });
-            } else if let [Some(name), tag @ Some(_), None] = split(&text)
+            } else if let [Some(name), tag @ Some(_), digest] = split(&text)
                 && key(path) == Some("image")
-                && old.iter().any(|(key, old)| *key == "image" && split(old)[1] == tag)
+                && old.iter().any(|(key, old)| *key == "image" && split(old)[1..] == [tag, digest])
             {
                 // An entry of `images` can rename the image, and leave its tag to the document.
                 found.push(Candidate { part, path: path.clone(), prefix: format!("{name}:") });

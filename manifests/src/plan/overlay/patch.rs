@@ -53,7 +53,7 @@ pub(super) fn set(
             let (source, kind) = (source(one), if patches.is_empty() { "patch" } else { "JSON patch" });
             return Err(one.refuse(format!(
                 "{path} comes from {source}, which can have other users, and the overlay has no {kind} for this \
-                 object; add one, or allow new patches"
+                 object; add one, or allow new patches with newPatches (--new-patches)"
             )));
         }
         None if is_json => create(parts, one, "json.patch", json!([]))?,
@@ -73,7 +73,9 @@ pub(super) fn set(
 pub(super) fn delete(policy: Policy, parts: &mut Parts<'_>, one: &Wanted<'_>) -> Result<(), Refusal> {
     if !policy.new_patches {
         let source = source(one);
-        return Err(one.refuse(format!("it comes from a base ({source}); remove it by hand, or allow new patches")));
+        return Err(one.refuse(format!(
+            "it comes from a base ({source}); remove it by hand, or allow new patches with newPatches (--new-patches)"
+        )));
     }
     let mut value = head(one);
     value["$patch"] = "delete".into();

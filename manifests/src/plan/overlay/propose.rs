@@ -62,8 +62,9 @@ pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> 
     };
     // If it would work without the part that is left out, that part is the cause.
     first_edit(policy, Parts::read_as_whole(overlay), wanted)?;
-    let what =
-        format!("the value that gives it can also apply to what is left out ({path}: {what}); change it by hand");
+    let what = format!(
+        "the entry that sets this field can also apply to what is left out ({path}: {what}); change that entry by hand"
+    );
     Err(Refusal::Overlay { object: names(wanted), what })
 }
 

@@ -8,14 +8,14 @@ use serde_json::{Value, json};
 use super::Changes;
 use super::images::{pinned, split};
 use crate::kustomization::FILE_NAMES;
-use crate::overlay::{Objects, Overlay};
+use crate::overlay::{Application, Objects, Overlay};
 use crate::path::FolderPath;
 
 /// Begins the tag that each entry gets for the check.
 const TAG: &str = "nsclass-entry-";
 
 /// Refuses the changed `files` if a container would lose its entry, or get the image of an entry without following it.
-pub(super) fn verify(before: &Overlay, after: &Overlay, files: &Changes) -> Result<(), String> {
+pub(in crate::plan) fn verify(before: &Overlay, after: &Overlay, files: &Changes) -> Result<(), String> {
     let lines = |overlay: &Overlay, file| -> Vec<String> {
         let lines = overlay.text(file).unwrap_or_default().lines();
         lines.filter(|line| line.contains("image")).map(str::to_owned).collect()
@@ -23,42 +23,56 @@ pub(super) fn verify(before: &Overlay, after: &Overlay, files: &Changes) -> Resu
     if files.keys().all(|file| lines(before, file) == lines(after, file)) {
         return Ok(());
     }
-    let (old, new) = (images_with_new_tags(before)?, images_with_new_tags(after)?);
-    let entry = |image: &str| image.split_once(TAG).map(|(_, entry)| entry.to_owned());
-    let has_escaped = |(place, image): &(&String, &String)| {
-        entry(image).is_some() && new.get(*place).is_some_and(|now| entry(now) != entry(image))
-    };
-    if let Some((place, _)) = old.iter().find(has_escaped) {
-        return Err(format!("an entry of images would no longer apply to {place}; change that entry by hand"));
+    let (old, new) = (images_with_new_tags(before, &before.own)?, images_with_new_tags(after, &after.own)?);
+    keep_entries(&old, &new)?;
+    for user in after.neighbours.iter().flatten().filter(|user| files.keys().any(|file| user.files.contains(file))) {
+        // Other checks find the users that cannot be rendered.
+        if let (Ok(old), Ok(new)) = (images_with_new_tags(before, user), images_with_new_tags(after, user)) {
+            keep_entries(&old, &new).map_err(|why| format!("in {}, {why}", user.directory))?;
+        }
     }
     let had = images(&before.objects);
-    let kustomizations = with_entries(after);
+    let kustomizations = with_entries(after, &after.own);
     for (place, image) in images(&after.objects) {
         let name = split(&image)[0];
         let is_new = had.get(&place).is_none_or(|old| split(old)[0] != name);
-        let gives = |entry: &&Value| entry["newName"].as_str() == name && pinned(entry).is_none_or(|it| it == image);
+        let gives = |entry: &&Value| pinned(entry).map_or(entry["newName"].as_str() == name, |it| it == image);
         let giving = kustomizations.iter().filter_map(|(_, it)| it["images"].as_array()).flatten().find(gives);
-        if let Some(giving) = giving.filter(|_| is_new && new.get(&place).is_some_and(|it| entry(it).is_none())) {
+        if let Some(giving) = giving.filter(|_| is_new && new.get(&place).is_some_and(|it| !it.contains(TAG))) {
             let written = &giving["name"];
             return Err(format!(
-                "{place} would not follow the entry of images that gives {image}; write it by hand, with the image {written}"
+                "{place} would not follow the entry of images that gives {image}; add it by hand where that entry applies, with the image {written}"
             ));
         }
     }
     Ok(())
 }
 
+/// Compares the results of [`images_with_new_tags`].
+fn keep_entries(old: &BTreeMap<String, String>, new: &BTreeMap<String, String>) -> Result<(), String> {
+    let entry = |image: &str| image.split_once(TAG).map(|(_, entry)| entry.to_owned());
+    let has_escaped = |(place, image): &(&String, &String)| {
+        entry(image).is_some() && new.get(*place).is_some_and(|now| entry(now) != entry(image))
+    };
+    match old.iter().find(has_escaped) {
+        Some((place, _)) => {
+            Err(format!("an entry of images would no longer apply to {place}; change that entry by hand"))
+        }
+        None => Ok(()),
+    }
+}
+
 /// The kustomizations that have entries of `images`.
-fn with_entries(overlay: &Overlay) -> Vec<(&FolderPath, Value)> {
-    let files = overlay.own.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
+fn with_entries<'a>(overlay: &Overlay, application: &'a Application) -> Vec<(&'a FolderPath, Value)> {
+    let files = application.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
     let read = |file| Some((file, overlay.documents(file).into_iter().find(|it| it["images"][0].is_object())?));
     files.filter_map(read).collect()
 }
 
 /// The images by place, after each entry has got a tag of its own. Empty if there is no entry.
-fn images_with_new_tags(overlay: &Overlay) -> Result<BTreeMap<String, String>, String> {
+fn images_with_new_tags(overlay: &Overlay, application: &Application) -> Result<BTreeMap<String, String>, String> {
     let mut tagged = Changes::new();
-    for (number, (file, mut value)) in with_entries(overlay).into_iter().enumerate() {
+    for (number, (file, mut value)) in with_entries(overlay, application).into_iter().enumerate() {
         let entries = value["images"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut);
         for (index, entry) in entries.enumerate() {
             entry.retain(|key, _| key == "name" || key == "newName");
@@ -70,7 +84,7 @@ fn images_with_new_tags(overlay: &Overlay) -> Result<BTreeMap<String, String>, S
         return Ok(BTreeMap::new());
     }
     let failed = |error| format!("with other tags in images, {error}; make this change by hand");
-    Ok(images(&overlay.with(&tagged).render(&overlay.own).map_err(failed)?))
+    Ok(images(&overlay.with(&tagged).render(application).map_err(failed)?))
 }
 
 /// The images by place.

@@ -110,15 +110,41 @@ fn f73_a_tag_is_written_into_the_document_if_the_entry_only_renames_the_image() 
         &[("base/kustomization.yaml", "resources: [settings.yaml]\n"), ("prod/web.yaml", &workload("web"))],
     );
     let before = prod.text();
-    prod.put(&with_image(&prod, "example.com/shop:v2"));
-    assert_eq!(prod.text(), before.replace("shop:v0", "shop:v2"));
+    for tag in ["v2", "v2@sha256:aa", "v3"] {
+        prod.put(&with_image(&prod, &format!("example.com/shop:{tag}")));
+        assert_eq!(prod.text(), before.replace("shop:v0", &format!("shop:{tag}")));
+    }
 }
 
 #[test]
 fn f73_a_tag_of_a_base_is_not_hidden_by_a_patch() {
     let mut prod = Prod::new("", &[]);
-    let refusal = prod.write(&[Change::Put(with_image(&prod, "example.com/web:2.0"))]).unwrap_err();
-    assert!(refusal.contains("a patch would hide every later release"), "{refusal}");
+    for image in ["example.com/web:2.0", "mirror.example.com/web:1.0"] {
+        let refusal = prod.write(&[Change::Put(with_image(&prod, image))]).unwrap_err();
+        assert!(refusal.contains("a patch would hide every later release"), "{refusal}");
+    }
+}
+
+#[test]
+fn f73_an_entry_of_a_parent_keeps_its_containers() {
+    for own in ["", "commonAnnotations: {a: b}\n"] {
+        let mut prod = Prod(super::files(&[
+            ("prod/kustomization.yaml", &format!("namespace: prod\nresources: [web.yaml]\n{own}")),
+            ("prod/web.yaml", &workload("web")),
+            ("top/kustomization.yaml", "resources: [../prod]\nimages: [{name: shop, newTag: v5}]\n"),
+        ]));
+        let refusal = prod.write(&[Change::Put(with_image(&prod, "example.com/shop:v5"))]).unwrap_err();
+        assert!(refusal.contains("in top, an entry of images would no longer apply"), "{refusal}");
+    }
+}
+
+#[test]
+fn f73_a_new_container_is_refused_if_the_entry_of_a_base_would_not_reach_it() {
+    let base = "resources: [web.yaml]\nimages: [{name: shop, newTag: v1}]\n";
+    let mut prod = Prod::new("", &[("base/kustomization.yaml", base), ("base/web.yaml", &workload("web"))]);
+    let mut web = prod.get("web").unwrap();
+    web["spec"]["template"]["spec"]["initContainers"] = json!([{"name": "migrate", "image": "shop:v1"}]);
+    assert!(prod.write(&[Change::Put(web)]).unwrap_err().contains("would not follow the entry"));
 }
 
 #[test]
@@ -146,6 +172,6 @@ fn f73_a_new_container_or_workload_is_refused_if_it_would_not_follow_its_entry()
     worker["metadata"]["name"] = json!("worker");
     for new in [web, worker] {
         let refusal = prod.write(&[Change::Put(new)]).unwrap_err();
-        assert!(refusal.contains("write it by hand, with the image \"shop\""), "{refusal}");
+        assert!(refusal.contains("with the image \"shop\""), "{refusal}");
     }
 }
