@@ -138,7 +138,7 @@ impl Usage {
             let cost = *user.cost.get(resource).ok_or_else(|| {
                 ClaimReason::NotAllowed.because(format!(
                     "the home has a budget for {resource}, but NamespaceClass {class} does not limit it; the class needs a \
-                     ResourceQuota with drift: Repair, without scopes, and with only guarded variables"
+                     ResourceQuota with drift: Repair, without scopes, and with only guarded variables that are not optional"
                 ))
             })?;
             // A budget that was lowered does not stop a namespace that needs none of it.

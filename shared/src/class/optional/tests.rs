@@ -81,6 +81,14 @@ fn c128_an_entry_is_left_out_only_if_its_input_is_not_set() {
 }
 
 #[test]
+fn c128_an_element_of_a_limit_range_goes_with_its_last_amount() {
+    let fixed = json!({ "type": "Container", "max": { "cpu": "2" } });
+    let item =
+        json!({ "spec": { "limits": [{ "type": "PersistentVolumeClaim", "max": { "storage": GPUS } }, fixed] } });
+    assert_eq!(render(["v1", "LimitRange"], &item, &[]).unwrap()["spec"]["limits"], json!([fixed]));
+}
+
+#[test]
 fn c128_a_label_of_the_namespace_can_be_optional_unless_it_is_for_pod_security() {
     let class = |key: &str| class_with(json!({ "namespaceMetadata": { "labels": { key: GPUS } } }));
     for (inputs, count) in [(keys(&[]), 0), (keys(&[("gpus", "2")]), 1)] {

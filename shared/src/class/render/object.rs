@@ -95,6 +95,7 @@ pub(super) fn make(
         }
     }
     filler.empty_rules.remove(&mut manifest);
+    remove_limits_without_amounts(item, &mut manifest);
     let mut made = filler.made;
     if made.errors.is_empty() {
         let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
@@ -301,6 +302,16 @@ fn remove_entry(root: &mut Value, path: &[Step]) {
         && remove_key(root, &path[..=above.len()], key)
     {
         remove_key(root, above, map);
+    }
+}
+
+/// The API server refuses a whole LimitRange for an element that has lost all its optional amounts.
+fn remove_limits_without_amounts(item: &CompiledItem<'_>, manifest: &mut Value) {
+    if item.gvk().group_kind().is("", "LimitRange")
+        && item.leaves().iter().any(|leaf| leaf.template.is_optional())
+        && let Some(Value::Array(limits)) = manifest.pointer_mut("/spec/limits")
+    {
+        limits.retain(|limit| limit.as_object().is_none_or(|fields| fields.keys().any(|field| field != "type")));
     }
 }
 
