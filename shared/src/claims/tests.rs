@@ -325,7 +325,7 @@ fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_un
         settle(&mut home, &class, 0);
         assert_eq!(home.members["blue--a"].annotations()[key], expected);
         let withdrawn = crate::class::keys::withdrawn_keys(home.members["blue--a"].annotations());
-        assert_eq!(Vec::from_iter(withdrawn), [key], "{value:?}");
+        assert_eq!(withdrawn.collect::<Vec<_>>(), [key], "{value:?}");
     }
 }
 
