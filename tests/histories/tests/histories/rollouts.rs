@@ -342,10 +342,8 @@ impl World {
     /// The message of the condition `RolledOut`, without the hash.
     fn message(&self) -> String {
         let status = self.status();
-        get_condition(&status.conditions, "RolledOut")
-            .unwrap()
-            .message
-            .replace(&status.revision.unwrap().to_string(), "HASH")
+        let Some(condition) = get_condition(&status.conditions, "RolledOut") else { return String::new() };
+        condition.message.replace(&status.revision.unwrap().to_string(), "HASH")
     }
 }
 
