@@ -356,10 +356,9 @@ async fn c74_after_an_edit_during_an_undo_the_next_undo_restores_the_same_revisi
 
 #[tokio::test]
 async fn c47_an_undo_of_a_class_that_adopts_keeps_the_pace() -> Result<()> {
-    let world = open("c47-adopts", &Value::Null).await?;
-    let mut adopting = spec("2", &[], &Value::Null);
-    adopting["adoption"] = json!("Adopt");
-    world.class("std", adopting).await?;
+    let world = open("c47-adopts", &json!({})).await?;
+    let resources = &spec("2", &[], &json!({}))["resources"];
+    world.class("std", json!({ "resources": resources, "adoption": "Adopt" })).await?;
     have(&world, &SHORTS, "2").await?;
     says(&rollout(&world, "undo").await?.1, &["may have adopted", "nsclass allow-removals"])?;
     let class = world.classes().get(&world.name("std")).await?;

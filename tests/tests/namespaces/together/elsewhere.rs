@@ -232,6 +232,10 @@ async fn c126_a_group_leaves_an_object_whose_item_or_class_fails_and_the_repair_
     annotate(&world, "pay", TEAMS, "a").await?;
     has(&["a"]).await?;
     annotate(&world, "pay", REPOS, "shop").await?;
+    // While a switch waits, the binding names all access that stays (C50).
+    remains(&world, Some("AppProject team")).await?;
+    let back = Patch::Merge(json!({ "metadata": { "labels": { "nsclass.io/name": world.name("std") } } }));
+    world.namespaces().patch(&world.name("pay"), &PatchParams::default(), &back).await?;
     remains(&world, None).await
 }
 
