@@ -9,6 +9,7 @@ mod contents;
 mod finding;
 mod judge;
 mod limits;
+mod origin;
 mod pod;
 mod pod_security;
 mod read;

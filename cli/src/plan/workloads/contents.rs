@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 
 use super::admission::Next;
 use super::limits::{Limit, Limits, Quota, Range, Scope};
+use super::origin::Written;
 use super::pod::{ONE, Pod, Resources, Usage, add};
 
 /// What is in the names of the limits for one storage class.
@@ -71,6 +72,7 @@ pub(super) struct Metadata {
     labels: Keys,
     annotations: Keys,
     owner_references: Vec<Owner>,
+    managed_fields: Written,
     deletion_timestamp: Option<IgnoredAny>,
 }
 
@@ -216,8 +218,7 @@ impl Contents {
     pub(super) fn replaced_pods(&self, limits: &Limits) -> Vec<Usage> {
         let defaults: Vec<Resources> = limits.ranges.values().map(Range::defaults).collect();
         let running = self.pods.iter().filter(|pod| pod.is_running());
-        let written = running.map(|pod| pod.spec.without_defaults(&pod.metadata.annotations.defaults));
-        written.map(|pod| pod.with_defaults(defaults.iter()).usage(false)).collect()
+        running.map(|pod| pod.as_written().with_defaults(defaults.iter()).usage(false)).collect()
     }
 
     /// What to try, by kind and name: each workload, each running pod that none of them owns, and each volume claim.
@@ -231,8 +232,7 @@ impl Contents {
         }
         for pod in self.pods.iter().filter(|pod| pod.is_running()) {
             let Some((owner, next)) = pod.owner().and_then(|owner| Some((owner, all.get_mut(&owner)?))) else {
-                let spec = pod.spec.without_defaults(&pod.metadata.annotations.defaults);
-                all.insert(("Pod", &pod.metadata.name), Next { pod: Some(spec), ..Next::default() });
+                all.insert(("Pod", &pod.metadata.name), Next { pod: Some(pod.as_written()), ..Next::default() });
                 continue;
             };
             if self.workloads[&(owner.0, owner.1.to_owned())].strategy.stops_first(owner.0) {
@@ -251,6 +251,12 @@ impl Listed<Pod, Status> {
     /// A pod that is being deleted is gone before the change is applied.
     fn is_running(&self) -> bool {
         self.metadata.deletion_timestamp.is_none() && !["Succeeded", "Failed"].contains(&&*self.status.phase)
+    }
+
+    /// The spec that it was made from, without the defaults of LimitRanges.
+    fn as_written(&self) -> Pod {
+        let Metadata { managed_fields, annotations, .. } = &self.metadata;
+        self.spec.without(|field| managed_fields.is_default(&annotations.defaults, field))
     }
 
     /// The kind and name that its workload would have. The name of a ReplicaSet or Job says whose it is, so these are not listed.

@@ -7,6 +7,8 @@ use nsclass_shared::claims::Amounts;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
+use super::origin::Field;
+
 /// An amount of 1, in billionths.
 pub(super) const ONE: i128 = 1_000_000_000;
 /// The API server rounds amounts up to thousandths.
@@ -113,21 +115,13 @@ impl Pod {
         pod
     }
 
-    /// The spec that a running pod was made from. Its annotation `kubernetes.io/limit-ranger` names the defaults that it got, as in
-    /// `LimitRanger plugin set: cpu, memory request for container app; cpu limit for init container setup`.
-    pub(super) fn without_defaults(&self, annotation: &str) -> Self {
+    /// This pod without some requests and limits of its containers.
+    pub(super) fn without(&self, is_dropped: impl Fn(Field<'_>) -> bool) -> Self {
         let mut pod = self.clone();
-        for entry in annotation.trim_start_matches("LimitRanger plugin set: ").split("; ") {
-            let Some((values, place)) = entry.split_once(" for ") else { continue };
-            let Some((names, field)) = values.rsplit_once(' ') else { continue };
-            // An init container and another container never share a name.
-            let mut containers = pod.containers.iter_mut().chain(&mut pod.init_containers);
-            let Some(container) = containers.find(|container| place.rsplit(' ').next() == Some(&container.name)) else {
-                continue;
-            };
-            let Resources { requests, limits } = &mut container.resources;
-            let amounts = if field == "limit" { limits } else { requests };
-            amounts.retain(|resource, _| names.split(", ").all(|name| name != resource));
+        for Container { name, resources, .. } in pod.containers.iter_mut().chain(&mut pod.init_containers) {
+            for (part, amounts) in [("request", &mut resources.requests), ("limit", &mut resources.limits)] {
+                amounts.retain(|resource, _| !is_dropped(Field { container: name, part, resource }));
+            }
         }
         pod
     }

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::{LimitRange, PersistentVolumeClaim, Pod, Resourc
 use kube::api::{ApiResource, DynamicObject, ObjectList, Request};
 use kube::error::DiscoveryError;
 use kube::{Client, Resource};
-use nsclass_shared::runtime::sentence;
+use nsclass_shared::runtime::{KeepManagedFields, sentence};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::contents::{Contents, Listed, Source};
@@ -118,8 +118,11 @@ impl Lister<'_> {
             let request = Request::new(DynamicObject::url_path(resource, namespace));
             pages::served(async |page| {
                 let request = if size_of::<Spec>() == 0 { request.list_metadata(&page) } else { request.list(&page) };
-                let mut list: ObjectList<Listed<Spec, Status>> =
-                    client.request(request.map_err(kube::Error::BuildRequest)?).await?;
+                let mut request = request.map_err(kube::Error::BuildRequest)?;
+                if resource.plural == "pods" {
+                    request.extensions_mut().insert(KeepManagedFields);
+                }
+                let mut list: ObjectList<Listed<Spec, Status>> = client.request(request).await?;
                 let left = list.metadata.remaining_item_count.unwrap_or_default();
                 progress(&format!("reading {}: {left} left", resource.plural));
                 list.items.retain(|object| namespaces.contains(&*object.metadata.namespace));

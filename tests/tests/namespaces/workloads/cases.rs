@@ -85,7 +85,7 @@ impl Case {
         let storage = json!({ "limits": [{ "type": "Container", "max": { "ephemeral-storage": "4Gi" } }] });
         let others = Limits {
             quota: if rng.u8(..4) == 0 { quota(rng, 2, false) } else { Value::Null },
-            range: if rng.u8(..4) == 0 { storage } else { Value::Null },
+            range: if rng.u8(..4) < 2 { storage } else { Value::Null },
         };
         let mut kinds = vec![("Finished", true), ("Pod", true), ("Pod", true), ("Deployment", rng.bool())];
         kinds.extend([("Deployment", false), ("DaemonSet", false), ("CronJob", false)]);
