@@ -154,6 +154,7 @@ pub(super) async fn run(
     let undo = Undo {
         own,
         target,
+        classes: &before,
         undone: all.iter().rev().filter(is_undone).map(specs).collect(),
         is_redo: resumed.is_none()
             && (!is_finished(target) || was_taken_back(target, &all, Some(before.revision(own)))),
@@ -314,6 +315,8 @@ struct Undo<'a> {
     /// The class that the user has named.
     own: &'a str,
     target: &'a ControllerRevision,
+    /// The classes before the undo, as far as the user may read them.
+    classes: &'a Known,
     /// The specs of the revisions after the target, the latest first.
     undone: Vec<BTreeMap<String, Value>>,
     /// Whether the target was taken back or did not finish. It may be the very mistake that the pace protects from.
@@ -348,12 +351,12 @@ impl Undo<'_> {
             why_paced.iter().map(|why| format!("the undo does not lift the pace of removals, because {why}")).collect();
         notes.extend(hand_back(client, class, self.params.dry_run).await);
         if name != self.own {
-            let includes = |class: &&DynamicObject| {
+            let includes = |class: &DynamicObject| {
                 let includes = class.data["spec"]["includes"].as_array();
                 includes.is_some_and(|all| all.iter().any(|it| *it == name)) && class.name_any() != self.own
             };
-            let all = pages::all(async |page| classes(client).list(&page).await).await?;
-            let others: Vec<String> = all.iter().filter(includes).map(ResourceExt::name_any).collect();
+            let others = self.classes.all().into_iter().filter(|class| includes(class));
+            let others: Vec<String> = others.map(|class| class.name_any()).collect();
             notes.extend((!others.is_empty()).then(|| format!("it is also included by {}", others.join(", "))));
         }
         for note in notes {

@@ -1,12 +1,14 @@
 //! The undo of an edit that has added a first guardrail (class.md C47, C74, C75).
 
+use std::path::PathBuf;
+
 use anyhow::{Result, ensure};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use nsclass_shared::names::OBJECT_CLASS_LABEL;
 use nsclass_testkit::webhook::{ServingFiles, Webhook, ask_about_classes};
-use nsclass_testkit::{Identity, Operator, Program, World, eventually, nsclass};
+use nsclass_testkit::{ControlPlane, Identity, Operator, Program, World, eventually, nsclass};
 use serde_json::{Value, json};
 
 use crate::namespaces::classes::stage::says;
@@ -69,13 +71,9 @@ async fn c47_c74_c75_an_undo_lifts_the_pace_once_also_in_an_including_class_that
     have_policy(&world, 0).await
 }
 
-#[tokio::test]
-async fn c47_a_user_who_may_not_hurry_removals_gets_a_paced_undo_and_is_told() -> Result<()> {
-    let (cp, _operator) = Operator::shared().await?;
-    let (world, files) = (World::new(cp, "c47-undo-rights"), ServingFiles::new()?);
-    let webhook = Webhook::start(cp, &files, "").await?;
-    ask_about_classes(cp, "c47-undo-rights-", webhook.address(), files.ca()).await?;
-    let (name, user, rbac) = (world.name("std"), world.name("author"), "rbac.authorization.k8s.io");
+/// The kubeconfig of a user who may edit classes, but may neither list them nor delete config maps.
+async fn author(cp: &ControlPlane, world: &World) -> Result<PathBuf> {
+    let (user, rbac) = (world.name("author"), "rbac.authorization.k8s.io");
     let rules = json!([
         { "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses"], "verbs": ["get", "update"] },
         { "apiGroups": ["apps"], "resources": ["controllerrevisions"], "verbs": ["list"] },
@@ -88,9 +86,35 @@ async fn c47_a_user_who_may_not_hurry_removals_gets_a_paced_undo_and_is_told() -
         "roleRef": { "apiGroup": rbac, "kind": "ClusterRole", "name": user }, "subjects": [{ "kind": "User", "name": user }],
     });
     cp.apply_yaml(&format!("{role}\n---\n{binding}")).await?;
-    let author = Identity::user(&user, &[]);
-    let undo =
-        Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", cp.kubeconfig(&user, &author)?);
+    cp.kubeconfig(&user, &Identity::user(&user, &[]))
+}
+
+#[tokio::test]
+async fn c74_the_undo_of_an_included_class_needs_no_right_to_list_classes() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let world = World::new(cp, "c74-undo-list");
+    let name = world.name("std");
+    let undo = Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", author(cp, &world).await?);
+    world.class("base", class(&["a"])).await?;
+    world.class("std", json!({ "includes": [world.name("base")] })).await?;
+    fill(&world, 1).await?;
+    nsclass(cp, &["rollout", "status", &name]).await?;
+    world.class("base", with_policy(class(&["a"]))).await?;
+    have_policy(&world, 1).await?;
+    nsclass(cp, &["rollout", "status", &name]).await?;
+
+    says(&undo.exits_with(0).await?, &[&format!("NamespaceClass {} restored", world.name("base"))])?;
+    have_policy(&world, 0).await
+}
+
+#[tokio::test]
+async fn c47_a_user_who_may_not_hurry_removals_gets_a_paced_undo_and_is_told() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let (world, files) = (World::new(cp, "c47-undo-rights"), ServingFiles::new()?);
+    let webhook = Webhook::start(cp, &files, "").await?;
+    ask_about_classes(cp, "c47-undo-rights-", webhook.address(), files.ca()).await?;
+    let name = world.name("std");
+    let undo = Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", author(cp, &world).await?);
 
     let mut spec = class(&["a"]);
     spec["rollout"] = json!({ "pause": "0s" });
