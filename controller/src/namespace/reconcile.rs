@@ -1,6 +1,6 @@
 //! Reconciles one namespace: observes it, runs [`plan::reconcile`], and says when to do that again.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{borrow::Cow, collections::BTreeSet, sync::Arc, time::Duration};
 
 use kube::ResourceExt;
 use nsclass_shared::api::conditions;
@@ -160,10 +160,10 @@ fn conclude(context: &Context, name: &str, worker: &Worker, Ran { pass, reason_b
         // A binding that cannot be written never gets the reason.
         let repeated = report.failures.first().filter(|_| !is_news).map(|failure| failure.reason.as_str());
         let (reason_before, depth) = (repeated.or(reason_before.as_deref()), context.namespace_queue.depth());
-        let mut announced = report.clone();
-        if let Some((failure, wait)) = announced.failures.first_mut().zip(pass.wait_for_first_grants()) {
+        let mut announced = Cow::Borrowed(&report);
+        if let Some((failure, wait)) = report.failures.first().zip(pass.wait_for_first_grants()) {
             // A long event is cut at its end, so the failure gives way.
-            failure.message = format!("{:.600}; {wait}", failure.message);
+            announced.to_mut().failures[0].message = format!("{:.600}; {wait}", failure.message);
         }
         context.events.record_reconcile(name, class, pass.intent(), &announced, reason_before, depth);
     }

@@ -22,7 +22,7 @@ impl Overlay {
         is_known.then(|| Local::of(self, &self.kustomizations(application)))
     }
 
-    fn kustomizations<'a>(&self, application: &'a Application) -> Vec<(&'a FolderPath, Value)> {
+    pub(crate) fn kustomizations<'a>(&self, application: &'a Application) -> Vec<(&'a FolderPath, Value)> {
         let files = application.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
         files.filter_map(|file| Some((file, self.documents(file).into_iter().find(Value::is_object)?))).collect()
     }

@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 
 use super::Changes;
 use super::images::{pinned, split};
-use crate::kustomization::FILE_NAMES;
 use crate::overlay::{Application, Objects, Overlay};
 use crate::path::FolderPath;
 
@@ -64,9 +63,7 @@ fn keep_entries(old: &BTreeMap<String, String>, new: &BTreeMap<String, String>) 
 
 /// The kustomizations that have entries of `images`.
 fn with_entries<'a>(overlay: &Overlay, application: &'a Application) -> Vec<(&'a FolderPath, Value)> {
-    let files = application.files.iter().filter(|file| FILE_NAMES.contains(&file.name()));
-    let read = |file| Some((file, overlay.documents(file).into_iter().find(|it| it["images"][0].is_object())?));
-    files.filter_map(read).collect()
+    overlay.kustomizations(application).into_iter().filter(|(_, it)| it["images"][0].is_object()).collect()
 }
 
 /// The images by place, after each entry has got a tag of its own. Empty if there is no entry.
