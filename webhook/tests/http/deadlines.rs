@@ -110,7 +110,7 @@ async fn bad04_an_incomplete_handshake_is_aborted() {
 }
 
 #[tokio::test]
-async fn bad04_a_thousand_idle_connections_are_closed_and_do_not_delay_others() {
+async fn bad04_a_thousand_stalled_connections_are_closed_and_do_not_delay_others() {
     let Some(_room) = crate::port::room_for_a_crowd().await else { return };
     let port = Port::open().await;
     let mut silent = Vec::new();
@@ -119,7 +119,9 @@ async fn bad04_a_thousand_idle_connections_are_closed_and_do_not_delay_others() 
     }
     let mut greeted = Vec::new();
     for _ in 0..100 {
-        greeted.push(Connection::open(&port).await);
+        let mut connection = Connection::open(&port).await;
+        connection.write("POST").await.unwrap();
+        greeted.push(connection);
     }
     let start = Instant::now();
     good(&port).await;
