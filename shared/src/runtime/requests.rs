@@ -1,6 +1,7 @@
 //! Serves the requests of one connection on a port that untrusted clients can reach. Idle connections are closed.
 
 use std::{
+    sync::Arc,
     sync::atomic::{AtomicUsize, Ordering::Relaxed},
     time::Duration,
 };
@@ -11,14 +12,16 @@ use hyper::{Request, body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::{rt::TokioIo, server::graceful::Watcher};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
-    time::sleep,
+    sync::Notify,
+    time::{sleep, timeout},
 };
+use tokio_util::io::InspectReader;
 use tower::Service;
 
-/// The deadline for the first request, from the handshake to the end of its header.
+/// The deadline for the first request, from its first byte to the end of its header.
 const FIRST: Duration = Duration::from_secs(8);
-/// How long a connection can be idle between two requests. It is longer than the idle timeout of the API server, so
-/// that the API server closes the connection first and cannot lose a request.
+/// How long a connection can be idle, also before its first request: the API server keeps connections that it has opened and not needed.
+/// This is longer than its idle timeout, so that the API server closes the connection first and cannot lose a request.
 const IDLE: Duration = Duration::from_secs(120);
 /// The size of the buffer for a connection, in bytes, which is that of a TLS record. Longer headers are refused.
 const BUFFER: usize = 16 * 1024;
@@ -28,9 +31,9 @@ const BUFFER: usize = 16 * 1024;
 pub enum RequestsEnd {
     /// It was closed normally.
     Done,
-    /// There was no further request in time.
+    /// No request began in time.
     Idle,
-    /// There was no first request in time.
+    /// The header of the first request did not end in time.
     Cut,
     /// The client aborted it, or did not send valid HTTP.
     Broken,
@@ -42,7 +45,9 @@ pub async fn serve_requests(
     router: Router,
     graceful: Option<Watcher>,
 ) -> RequestsEnd {
-    let requests = AtomicUsize::new(0);
+    let (requests, began) = (AtomicUsize::new(0), Arc::new(Notify::new()));
+    let has_read = Arc::clone(&began);
+    let stream = InspectReader::new(stream, move |_| has_read.notify_one());
     let service = service_fn(|request: Request<Incoming>| {
         requests.fetch_add(1, Relaxed);
         router.clone().call(request)
@@ -55,12 +60,15 @@ pub async fn serve_requests(
     tokio::select! {
         biased;
         served = served => if served.is_ok() { RequestsEnd::Done } else { RequestsEnd::Broken },
-        end = silence(&requests) => end,
+        end = silence(&began, &requests) => end,
     }
 }
 
 /// Waits until the connection has been idle for too long. Requests have their own, shorter deadlines.
-async fn silence(requests: &AtomicUsize) -> RequestsEnd {
+async fn silence(began: &Notify, requests: &AtomicUsize) -> RequestsEnd {
+    if timeout(IDLE, began.notified()).await.is_err() {
+        return RequestsEnd::Idle;
+    }
     let (mut patience, mut seen) = (FIRST, 0);
     loop {
         sleep(patience).await;

@@ -62,6 +62,16 @@ async fn a12_requests_over_the_limit_get_503_immediately() {
     good(&port).await;
 }
 
+/// The API server keeps a connection that it has opened and not needed, and does not repeat a request that it loses there.
+#[tokio::test]
+async fn a12_a_spare_connection_outlasts_the_deadline_of_a_header() {
+    let port = Port::open().await;
+    let (mut spare, mut slow) = (Connection::open(&port).await, Connection::open(&port).await);
+    slow.write("POST").await.unwrap();
+    until(|| port.connections("cut") > 0).await;
+    assert_eq!(spare.post(MAPS, &create("ours", "a")).await.status, 200);
+}
+
 #[tokio::test]
 async fn bad04_a_very_slow_header_or_body_is_aborted() {
     let port = Port::open().await;
