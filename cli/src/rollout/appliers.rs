@@ -3,7 +3,7 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry};
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt};
-use nsclass_manifests::appliers::Tool;
+use nsclass_manifests::appliers::{HELM, Tool};
 use nsclass_shared::names::UNDO_ANNOTATION;
 use serde_json::{Value, json};
 
@@ -25,6 +25,22 @@ pub(super) fn gitops_tool(class: &DynamicObject) -> Option<&'static Tool> {
 
 fn gitops_tool_of(entry: &ManagedFieldsEntry) -> Option<&'static Tool> {
     Tool::of_manager(entry.manager.as_deref()?).filter(|tool| tool.is_gitops)
+}
+
+/// A field manager outlasts its tool. If others have written the spec too, this is the patch that removes the managers of GitOps tools.
+pub(super) fn handover_patch(class: &DynamicObject) -> Option<Value> {
+    let entries = class.managed_fields().iter().enumerate().rev();
+    let (of_tools, others): (Vec<_>, Vec<_>) = entries.partition(|(_, entry)| gitops_tool_of(entry).is_some());
+    let remove = |(index, entry): (usize, &ManagedFieldsEntry)| {
+        let path = format!("/metadata/managedFields/{index}");
+        [
+            json!({ "op": "test", "path": format!("{path}/manager"), "value": entry.manager }),
+            json!({ "op": "remove", "path": path }),
+        ]
+    };
+    let has_others =
+        others.iter().any(|(_, entry)| writes_spec(entry) && entry.manager.as_deref() != Some(HAND_MANAGER));
+    has_others.then(|| of_tools.into_iter().flat_map(remove).collect())
 }
 
 /// What such a tool has applied of a class.
@@ -65,17 +81,19 @@ impl Applied {
 /// An undo owns the fields that it changes, so the next server-side apply would meet a conflict. If only one manager has applied the
 /// spec `before`, this hands the fields to that manager. Returns what the user should know.
 pub(super) async fn hand_back(client: &Client, before: &DynamicObject, is_dry_run: bool) -> Option<String> {
-    let applies_spec = |entry: &&ManagedFieldsEntry| {
-        entry.operation.as_deref() == Some("Apply") && fields(entry)["f:spec"].is_object()
-    };
-    let appliers: Vec<_> = before.managed_fields().iter().filter(applies_spec).collect();
+    let writers = before.managed_fields().iter().filter(|entry| writes_spec(entry));
+    let (appliers, updaters): (Vec<_>, Vec<_>) = writers.partition(|entry| entry.operation.as_deref() == Some("Apply"));
     let names: Vec<_> = appliers.iter().filter_map(|entry| entry.manager.as_deref()).collect();
     let (class, names) = (before.name_any(), names.join(" and "));
+    let reminder = |name| {
+        format!("{name} applies NamespaceClass {class}. Correct its file, or a later apply brings the edit back")
+    };
     match appliers[..] {
-        [] => None,
-        [only] if is_dry_run || transfer(client, &class, only).await.is_ok() => Some(format!(
-            "{names} applies NamespaceClass {class}. Correct its file, or its next apply brings the edit back"
-        )),
+        // Helm can also apply on the client side, which meets no conflict.
+        [] => {
+            updaters.iter().filter_map(|it| it.manager.as_deref()).find(|it| HELM.managers.contains(it)).map(reminder)
+        }
+        [only] if is_dry_run || transfer(client, &class, only).await.is_ok() => Some(reminder(&names)),
         _ => Some(format!("the next apply of NamespaceClass {class} by {names} needs --force-conflicts")),
     }
 }
@@ -104,6 +122,10 @@ async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> 
     };
     let read = async || with_managers(client, &api, name).await;
     write_while_unchanged(read().await?, read, |class| class.metadata.generation, write).await
+}
+
+fn writes_spec(entry: &ManagedFieldsEntry) -> bool {
+    fields(entry)["f:spec"].is_object()
 }
 
 fn fields(entry: &ManagedFieldsEntry) -> &Value {

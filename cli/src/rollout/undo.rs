@@ -14,6 +14,7 @@ use nsclass_shared::api::{ClassStatus, FullClassStatus, Revision};
 use nsclass_shared::names::{RESTORED_ANNOTATION, SUSPEND_ANNOTATION, UNDO_ANNOTATION};
 use nsclass_shared::rollout::promote_command;
 use nsclass_shared::rollout::undo::{UndoMark, revision_to_restore};
+use nsclass_shared::runtime::sentence;
 use nsclass_shared::wanted::{Catalog, spec_of_revision};
 use serde_json::Value;
 
@@ -121,7 +122,11 @@ pub(super) async fn run(
     let wanted = specs(target);
     read(client, wanted.keys(), &mut live).await?;
     // This is only for the advice and for one check, so the undo does not need the right to list classes.
-    let others = pages::all(async |page| classes(client).list(&page).await).await.unwrap_or_default();
+    let others = pages::all(async |page| classes(client).list(&page).await).await.unwrap_or_else(|error| {
+        let text = format!("the undo can also change other classes, which cannot be listed: {}", sentence(&*error));
+        out.complain(Style::Warning, "warning", &text);
+        Vec::new()
+    });
     let before: Known = others.into_iter().chain(live.values().flatten().cloned()).collect();
 
     // The edits of a class that was no longer included were no edits of this class.

@@ -298,6 +298,19 @@ async fn c74_undo_restores_included_classes_but_not_those_of_a_gitops_tool() -> 
     let printed: Value = serde_saphyr::from_str(&undo.stdout()?)?;
     ensure!(printed["metadata"] == apply["metadata"], "{printed}");
     ensure!(printed["spec"]["resources"] == base("1")["resources"], "{printed}");
+    have(&world, &["a"], "3").await?;
+
+    // The class moves to Helm, and the field manager of Argo CD keeps its annotation.
+    let helm = PatchParams { field_manager: Some("helm".to_owned()), ..PatchParams::default() };
+    world.classes().patch(&world.name("base"), &helm, &Patch::Merge(json!({ "spec": base("4") }))).await?;
+    have(&world, &["a"], "4").await?;
+    let undo = Program::named("nsclass").args(["rollout", "undo", &world.name("std")]).env("KUBECONFIG", &kubeconfig);
+    let said = undo.clone().exits_with(1).await?;
+    let patch =
+        said.split_once("--patch='").and_then(|(_, rest)| rest.split_once('\'')).with_context(|| said.clone())?;
+    let patch = Patch::Json::<()>(serde_json::from_str(patch.0)?);
+    world.classes().patch(&world.name("base"), &PatchParams::default(), &patch).await?;
+    says(&undo.exits_with(0).await?, &["restored", "helm applies", "Correct its file"])?;
     have(&world, &["a"], "3").await
 }
 

@@ -8,7 +8,7 @@ use serde_json::Value;
 use similar::TextDiff;
 
 use crate::managers::LAST_APPLIED;
-use crate::rollout::appliers::{Applied, PAUSED};
+use crate::rollout::appliers::{Applied, PAUSED, handover_patch};
 use crate::rollout::{manifest, object};
 
 /// A revert comes first, because the class in the cluster can be made of several files.
@@ -16,10 +16,17 @@ pub(super) fn advice(tool: &str, class: &DynamicObject, spec: &Value) -> String 
     let name = class.name_any();
     let [now, restored] = [&class.data["spec"], spec].map(|spec| manifest(&name, spec));
     let difference = TextDiff::from_lines(&now, &restored).unified_diff().context_radius(3).to_string();
+    let handover = handover_patch(class).map(|patch| {
+        format!(
+            "\nOthers have written this class too. If {tool} no longer applies it, remove its field manager, and run the undo again:\n  \
+             kubectl patch namespaceclass {name} --type=json --patch='{patch}'"
+        )
+    });
     format!(
         "{tool} manages NamespaceClass {name}, so it was not changed. Revert the commit that made the edit, which can also be \
          in a patch for this cluster. The revert must change these lines:\n{difference}\
-         If you cannot revert, commit the manifest on standard output. It includes the patches of this cluster."
+         If you cannot revert, commit the manifest on standard output. It includes the patches of this cluster.{}",
+        handover.unwrap_or_default()
     )
 }
 

@@ -103,7 +103,8 @@ async fn c74_the_undo_of_an_included_class_needs_no_right_to_list_classes() -> R
     have_policy(&world, 1).await?;
     nsclass(cp, &["rollout", "status", &name]).await?;
 
-    says(&undo.exits_with(0).await?, &[&format!("NamespaceClass {} restored", world.name("base"))])?;
+    let restored = format!("NamespaceClass {} restored", world.name("base"));
+    says(&undo.exits_with(0).await?, &[&restored, "can also change other classes, which cannot be listed"])?;
     have_policy(&world, 0).await
 }
 
