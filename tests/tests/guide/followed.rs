@@ -27,7 +27,7 @@ write docker 'case $1 in
     buildx) [ ! -e no-buildx ] ;;
     build) [ "$DOCKER_BUILDKIT" = 1 ] && [ ! -e no-buildx ] && [ ! -e broken ] && echo "$*" >>calls ;;
 esac'
-write kind 'if [ $1 = get ]; then echo dev; else echo "$*" >>calls; fi'
+write kind 'if [ -e no-engine ]; then echo "the engine is down" >&2; exit 1; elif [ $1 = get ]; then echo dev; else echo "$*" >>calls; fi'
 write minikube 'if [ $1 = status ]; then [ $3 = minikube ]; else echo "$*" >>calls; fi'
 write helm "$(type -P helm)"' "${@/--wait/--no-hooks}"'
 "#;
@@ -103,6 +103,9 @@ async fn deploy_local_installs_a_new_image_each_time_and_only_in_kind_or_minikub
         let said = deploy(context).await?;
         ensure!(said.contains("is not a running cluster") && said.ends_with("refused\n"), "{said}");
     }
+    reader.run("touch no-engine").await?;
+    says(&deploy("kind-stopped").await?, &["the engine is down", "refused"])?;
+    reader.run("rm no-engine").await?;
     for (context, fault) in [("kind-dev", "no-buildx"), ("minikube", "broken")] {
         reader.run(&format!("touch {fault}")).await?;
         let said = deploy(context).await?;

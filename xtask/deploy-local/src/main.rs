@@ -1,6 +1,7 @@
 //! `cargo deploy-local`: builds the image of this checkout, and installs or upgrades the chart in kind or minikube.
 #![expect(clippy::print_stderr, reason = "it reports to the person at the terminal")]
 
+use std::io;
 use std::process::{Command, ExitCode};
 use std::time::UNIX_EPOCH;
 
@@ -18,11 +19,17 @@ fn deploy() -> Result<(), String> {
             which must be of kind or minikube"
             .to_owned());
     }
-    let context =
-        output(&["kubectl", "config", "current-context"]).ok_or("kubectl is missing, or has no current context")?;
-    let load = loader(&context).ok_or_else(|| {
-        format!("the context {context:?} is not a running cluster of kind or minikube; choose one with kubectl config use-context")
+    let context = output(&["kubectl", "config", "current-context"])?;
+    let load = loader(&context).map_err(|why| {
+        format!(
+            "the context {context:?} is not a running cluster of kind or minikube: {why}. \
+            Start that cluster, or choose another one with kubectl config use-context"
+        )
     })?;
+    // The build takes minutes, so look for Helm first.
+    for tool in [["docker", "--version"], ["helm", "version"]] {
+        output(&tool)?;
+    }
     // With the same tag, the pods would not restart.
     let tag = format!("dev-{}", UNIX_EPOCH.elapsed().unwrap_or_default().as_millis());
     let image = format!("nsclass:{tag}");
@@ -38,7 +45,7 @@ fn deploy() -> Result<(), String> {
 /// Adds to the error of a build what to install, if Docker has no `BuildKit`. That is not checked beforehand, because Docker before
 /// version 23 has `BuildKit` without the plugin.
 fn with_remedy(error: String) -> String {
-    if output(&["docker", "--version"]).is_none() || output(&["docker", "buildx", "version"]).is_some() {
+    if output(&["docker", "buildx", "version"]).is_ok() {
         return error;
     }
     format!(
@@ -48,20 +55,34 @@ fn with_remedy(error: String) -> String {
 }
 
 /// The command that loads an image into the cluster. The name of a context proves nothing, so the tool must know that cluster.
-fn loader(context: &str) -> Option<[&str; 5]> {
-    if let Some(name) = context.strip_prefix("kind-")
-        && output(&["kind", "get", "clusters"]).is_some_and(|clusters| clusters.lines().any(|cluster| cluster == name))
-    {
-        return Some(["kind", "load", "docker-image", "--name", name]);
+fn loader(context: &str) -> Result<[&str; 5], String> {
+    let minikube = || {
+        output(&["minikube", "status", "--profile", context])
+            .map(|_| ["minikube", "image", "load", "--profile", context])
+    };
+    let Some(name) = context.strip_prefix("kind-") else { return minikube() };
+    match output(&["kind", "get", "clusters"]) {
+        Ok(clusters) if clusters.lines().any(|cluster| cluster == name) => {
+            Ok(["kind", "load", "docker-image", "--name", name])
+        }
+        Ok(_) => minikube().map_err(|_| format!("kind has no cluster {name}")),
+        Err(error) => minikube().map_err(|_| error),
     }
-    output(&["minikube", "status", "--profile", context])?;
-    Some(["minikube", "image", "load", "--profile", context])
 }
 
-/// What a command prints, if it succeeds.
-fn output(words: &[&str]) -> Option<String> {
-    let output = Command::new(words[0]).args(&words[1..]).output().ok()?;
-    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
+/// What a command prints if it succeeds, or why it has failed.
+fn output(words: &[&str]) -> Result<String, String> {
+    let output = Command::new(words[0]).args(&words[1..]).output().map_err(|error| cannot_run(words[0], &error))?;
+    let [printed, errors] = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).trim().to_owned());
+    if output.status.success() { Ok(printed) } else { Err(format!("{} failed ({printed}{errors})", words.join(" "))) }
+}
+
+fn cannot_run(program: &str, error: &io::Error) -> String {
+    if error.kind() == io::ErrorKind::NotFound {
+        format!("{program} is not installed, or not in PATH")
+    } else {
+        format!("cannot run {program}: {error}")
+    }
 }
 
 fn run(words: &[&str]) -> Result<(), String> {
@@ -71,6 +92,6 @@ fn run(words: &[&str]) -> Result<(), String> {
     command.args(&words[1..]).env("DOCKER_BUILDKIT", "1");
     // That variable would send Helm to another server than that of the context.
     command.env_remove("HELM_KUBEAPISERVER");
-    let status = command.status().map_err(|error| format!("cannot run {}: {error}", words[0]))?;
+    let status = command.status().map_err(|error| cannot_run(words[0], &error))?;
     if status.success() { Ok(()) } else { Err(format!("{} failed ({status})", words[0])) }
 }
