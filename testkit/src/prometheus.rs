@@ -104,7 +104,8 @@ pub async fn check_metrics(exposition: &str) -> Result<()> {
         std::io::Write::write_all(&mut child.stdin.take().context("no stdin")?, text.as_bytes())?;
         Ok::<_, anyhow::Error>(child.wait_with_output()?)
     })
-    .await??;
+    .await?
+    .context("promtool check metrics")?;
     let said = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
     ensure!(output.status.success() && said.trim().is_empty(), "promtool check metrics: {said}");
     Ok(())

@@ -1,10 +1,4 @@
-//! Any files can be evaluated. The same checks run in the tests of the crate. The seeds are the example folders as
-//! text, and the first command writes them. In `manifests/`:
-//!
-//! ```sh
-//! NSCLASS_RECORD=1 cargo test --test integration folder_seeds
-//! cargo +nightly fuzz run scan fuzz/corpus/scan fuzz/seeds_scan
-//! ```
+//! Any files can be evaluated. The same checks run in the tests of the crate. CONTRIBUTING.md says how to write the seeds.
 #![no_main]
 
 #[path = "../../tests/integration/folder_laws/mod.rs"]
