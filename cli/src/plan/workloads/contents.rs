@@ -103,6 +103,9 @@ pub(super) struct Status {
     used: Map<String, Value>,
     /// Of a pod.
     phase: String,
+    /// Of a workload.
+    replicas: u32,
+    updated_replicas: u32,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -176,6 +179,8 @@ pub(super) struct Contents {
     counted: BTreeMap<BTreeSet<Scope>, Amounts>,
     /// By kind and name.
     pub(super) workloads: BTreeMap<(&'static str, String), Workload>,
+    /// The Deployments that have pods of an earlier template. Such a pod is replaced from that template.
+    unfinished: BTreeSet<String>,
     pub(super) pods: Vec<Listed<Pod, Status>>,
     pub(super) claims: Vec<Listed<Claim>>,
     /// What the objects use that no scope selects.
@@ -190,6 +195,17 @@ impl Contents {
             *used = amount.max(*used);
         }
         self.limits.quotas.insert(metadata.name, spec);
+    }
+
+    pub(super) fn add_workload(
+        &mut self,
+        kind: &'static str,
+        Listed { metadata, spec, status }: Listed<Workload, Status>,
+    ) {
+        if kind == "Deployment" && status.updated_replicas < status.replicas {
+            self.unfinished.insert(metadata.name.clone());
+        }
+        self.workloads.insert((kind, metadata.name), spec);
     }
 
     pub(super) fn add_service(&mut self, Service { r#type, ports }: &Service) {
@@ -221,7 +237,7 @@ impl Contents {
         running.map(|pod| pod.as_written().with_defaults(defaults.iter()).usage(false)).collect()
     }
 
-    /// What to try, by kind and name: each workload, each running pod that none of them owns, and each volume claim.
+    /// What to try, by kind and name: each workload, each running pod that can differ from their templates, and each volume claim.
     pub(super) fn candidates(&self) -> BTreeMap<(&str, &str), Next> {
         let mut all = BTreeMap::new();
         for ((kind, name), workload) in &self.workloads {
@@ -237,6 +253,11 @@ impl Contents {
             };
             if self.workloads[&(owner.0, owner.1.to_owned())].strategy.stops_first(owner.0) {
                 next.replaces.push(pod.spec.usage(false));
+            }
+            if owner.0 == "Deployment" && self.unfinished.contains(owner.1) {
+                let next =
+                    Next { pod: Some(pod.as_written()), replaces: vec![pod.spec.usage(false)], claims: Vec::new() };
+                all.insert(("Pod", &pod.metadata.name), next);
             }
         }
         for claim in self.claims.iter().filter(|claim| claim.metadata.deletion_timestamp.is_none()) {

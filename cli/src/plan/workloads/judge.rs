@@ -42,15 +42,16 @@ impl LimitChange {
     /// What the namespace can have afterwards. A quota is applied also if the LimitRange with its defaults is not, and the other
     /// changes do not wait for a paced deletion.
     fn outcomes(&self, before: &Limits) -> serde_json::Result<Vec<Limits>> {
-        let whole = self.applied_to(before)?;
-        let is_blocked = |object: &ObjectIdentity| {
-            let is_taken = self.only_if_absent.contains(object) && before.ranges.contains_key(&object.name);
-            object.kind == RANGE && (is_taken || whole.ranges.get(&object.name).is_some_and(|range| !range.is_valid()))
-        };
-        let mut partial = before.clone();
-        let mut is_whole = true;
+        let wanted = self.applied_to(before)?;
+        let (mut whole, mut partial, mut is_whole) = (before.clone(), before.clone(), true);
         for (object, manifest) in &self.objects {
-            if is_blocked(object) || (manifest.is_none() && self.paced.is_some()) {
+            let is_range = object.kind == RANGE;
+            if is_range && wanted.ranges.get(&object.name).is_some_and(|range| !range.is_valid()) {
+                continue;
+            }
+            whole.set(&object.kind, &object.name, manifest.as_deref())?;
+            let is_taken = is_range && self.only_if_absent.contains(object) && before.ranges.contains_key(&object.name);
+            if is_taken || (manifest.is_none() && self.paced.is_some()) {
                 is_whole = false;
             } else {
                 partial.set(&object.kind, &object.name, manifest.as_deref())?;

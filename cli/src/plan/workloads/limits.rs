@@ -6,7 +6,7 @@ use nsclass_shared::claims::{self, Amounts};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::pod::{Resources, Usage, amount, amounts, fill};
+use super::pod::{MOST, Resources, Usage, amount, amounts, fill};
 
 pub(super) const QUOTA: &str = "ResourceQuota";
 pub(super) const RANGE: &str = "LimitRange";
@@ -156,7 +156,8 @@ impl Range {
         let is_valid = |Bounds { of, min, max, default, default_request, .. }: &Bounds| {
             let rising = [min, default_request, default, max];
             let rises = |resource: &String| rising.iter().filter_map(|amounts| amounts.get(resource)).is_sorted();
-            rising.iter().flat_map(|amounts| amounts.keys()).all(rises)
+            // What is no quantity was read as the largest amount.
+            rising.iter().copied().flatten().all(|(resource, amount)| rises(resource) && *amount < MOST)
                 && (of != "Pod" || (default.is_empty() && default_request.is_empty()))
         };
         types.len() == self.limits.len() && self.limits.iter().all(is_valid)

@@ -14,7 +14,7 @@ pub(super) const ONE: i128 = 1_000_000_000;
 /// The API server rounds amounts up to thousandths.
 pub(super) const MILLI: i128 = ONE / 1000;
 /// The API server caps amounts at this.
-const MOST: i128 = i64::MAX as i128 * ONE;
+pub(super) const MOST: i128 = i64::MAX as i128 * ONE;
 
 /// Reads a map of quantities. One that is too large to read counts as the largest, so that it hides no other object of a list.
 pub(super) fn amounts<'de, D: Deserializer<'de>>(map: D) -> Result<Amounts, D::Error> {

@@ -73,10 +73,7 @@ impl Lister<'_> {
                     ("DaemonSet", of::<DaemonSet>()),
                     ("CronJob", of::<CronJob>()),
                 ] {
-                    let add = |to: &mut Contents, listed: Listed<_>| {
-                        to.workloads.insert((kind, listed.metadata.name), listed.spec);
-                    };
-                    self.list(&resource, add).await?;
+                    self.list(&resource, |to, workload| to.add_workload(kind, workload)).await?;
                 }
                 self.list(&of::<Pod>(), |to, pod| to.pods.push(pod)).await
             }

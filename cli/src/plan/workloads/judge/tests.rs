@@ -197,9 +197,29 @@ fn c127_a_quota_is_also_judged_without_a_limit_range_that_may_not_be_applied() {
     let mut valid = with(json!({ "defaultRequest": { "cpu": "1" } }));
     assert_eq!(said(&valid, &live), "");
     valid.only_if_absent.insert(valid.objects[1].0.clone());
-    for change in [valid, with(json!({ "min": { "cpu": "1" }, "default": { "cpu": "2" }, "max": { "cpu": "1500m" } }))]
-    {
-        assert!(said(&change, &live).contains("Deployment web states no requests.cpu"), "{change:?}");
+    let invalid =
+        [json!({ "default": { "cpu": "8" }, "max": { "cpu": "5" } }), json!({ "default": { "cpu": "2 cores" } })];
+    for change in invalid.map(with).into_iter().chain([valid]) {
+        assert_eq!(
+            said(&change, &live),
+            "Deployment web states no requests.cpu, which the new quota demands",
+            "{change:?}"
+        );
+    }
+}
+
+#[test]
+fn c127_the_pods_of_a_deployment_are_judged_until_its_rollout_has_finished() {
+    for (updated, expected) in [(0, "Pod old asks for 2 CPUs, but the LimitRange would allow 1"), (1, "")] {
+        let mut live = namespace(&json!({}), &json!({}));
+        let [old, new] = ["2", "1"].map(|cpu| pod(&json!({ "limits": { "cpu": cpu } })));
+        let status = json!({ "replicas": 1, "updatedReplicas": updated });
+        let web = json!({ "metadata": { "name": "web" }, "spec": { "template": { "spec": new } }, "status": status });
+        live.add_workload("Deployment", from_value(web).unwrap());
+        let owners = json!([{ "apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web-5d7", "controller": true }]);
+        let metadata = json!({ "name": "old", "labels": { "pod-template-hash": "5d7" }, "ownerReferences": owners });
+        live.pods.push(from_value(json!({ "metadata": metadata, "spec": old })).unwrap());
+        assert_eq!(said(&change(&[(RANGE, "l", range(json!({ "max": { "cpu": "1" } })))]), &live), expected);
     }
 }
 
