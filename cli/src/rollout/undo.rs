@@ -198,15 +198,10 @@ pub(super) async fn run(
         if restored.is_empty() { "; it has that already, so nothing was changed" } else { mark(&undo.params) };
     out.line(format!("NamespaceClass {own}: revision {}{unchanged}", title(target)))?;
     // During a rollout, namespaces can have each of the edits that are taken back.
-    let had = undo
-        .undone
-        .iter()
-        .take(if status.rollout.is_some() { usize::MAX } else { 1 })
-        .cloned()
-        .chain([before.specs(own)]);
-    let had: Vec<Value> = had.flat_map(BTreeMap::into_values).collect();
+    let had = undo.undone.iter().take(if status.rollout.is_some() { usize::MAX } else { 1 });
+    let had: Vec<_> = had.cloned().chain([before.specs(own)]).collect();
     if !restored.is_empty() {
-        for line in guardrails::describe(&had, &after.specs(own).into_values().collect::<Vec<_>>()) {
+        for line in guardrails::describe(own, &had, &after.specs(own)) {
             out.line(one_line(&line))?;
         }
     }

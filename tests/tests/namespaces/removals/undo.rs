@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
-use nsclass_shared::names::OBJECT_CLASS_LABEL;
+use nsclass_shared::names::{OBJECT_CLASS_LABEL, ON_DELETE_ANNOTATION};
 use nsclass_testkit::webhook::{ServingFiles, Webhook, ask_about_classes};
 use nsclass_testkit::{ControlPlane, Identity, Operator, Program, World, eventually, nsclass};
 use serde_json::{Value, json};
@@ -69,6 +69,43 @@ async fn c47_c74_c75_an_undo_lifts_the_pace_once_also_in_an_including_class_that
     says(&rollout("status").await?, &["2 namespaces wait", "is due at", &format!("nsclass allow-removals {name}")])?;
     allow_removals(cp, &world, "std").await?;
     have_policy(&world, 0).await
+}
+
+#[tokio::test]
+async fn c51_c74_an_undo_names_the_guardrails_that_it_removes_and_those_that_orphan_keeps() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let world = World::new(cp, "c51-undo");
+    let name = world.name("std");
+    let edit = async |own: &[Value], included: &[Value], policies| {
+        world.class("base", json!({ "onDelete": "Orphan", "resources": included })).await?;
+        world.class("std", json!({ "onDelete": "Orphan", "includes": [world.name("base")], "resources": own })).await?;
+        have_policy(&world, policies).await?;
+        nsclass(cp, &["rollout", "status", &name]).await
+    };
+    let policy = |name: &str, on_delete: Option<&str>| {
+        let mut policy = with_policy(class(&[]))["resources"][0].take();
+        let annotations: Value = on_delete.into_iter().map(|rule| (ON_DELETE_ANNOTATION, rule)).collect();
+        policy["metadata"] = json!({ "name": name, "annotations": annotations });
+        policy
+    };
+    edit(&[policy("first", None)], &[policy("old", None)], 0).await?;
+    fill(&world, 1).await?;
+    nsclass(cp, &["rollout", "status", &name]).await?;
+    let included = [policy("old", None), policy("included", None), policy("included-delete", Some("Delete"))];
+    edit(&[policy("first", None), policy("own", None), policy("own-orphan", Some("Orphan"))], &included, 6).await?;
+
+    says(
+        &nsclass(cp, &["rollout", "undo", &name, "--to-revision", "1"]).await?,
+        &[
+            "removes these guardrails: NetworkPolicy included-delete, NetworkPolicy own\n",
+            "leaves these guardrails in effect: NetworkPolicy included, NetworkPolicy own-orphan. ",
+        ],
+    )?;
+    have_policy(&world, 2).await?;
+    let left = Api::<NetworkPolicy>::namespaced(world.client(), &world.name("n0")).list(&ListParams::default()).await?;
+    let left: Vec<String> = left.iter().map(ResourceExt::name_any).collect();
+    ensure!(left == ["first", "included", "old", "own-orphan"], "{left:?}");
+    Ok(())
 }
 
 /// The kubeconfig of a user who may edit classes, but may neither list them nor delete config maps.
