@@ -86,7 +86,7 @@ pub(super) async fn hand_back(client: &Client, before: &DynamicObject, is_dry_ru
     let names: Vec<_> = appliers.iter().filter_map(|entry| entry.manager.as_deref()).collect();
     let (class, names) = (before.name_any(), names.join(" and "));
     let reminder = |name| {
-        format!("{name} applies NamespaceClass {class}. Correct its file, or a later apply brings the edit back")
+        format!("{name} applies NamespaceClass {class}. Correct its file, or a later apply can bring the edit back")
     };
     match appliers[..] {
         // Helm can also apply on the client side, which meets no conflict.

@@ -23,7 +23,7 @@ fn deploy() -> Result<(), String> {
     let load = loader(&context).map_err(|why| {
         format!(
             "the context {context:?} is not a running cluster of kind or minikube: {why}. \
-            Start that cluster, or choose another one with kubectl config use-context"
+            If you meant another cluster, choose it with kubectl config use-context"
         )
     })?;
     // The build takes minutes, so look for Helm first.
