@@ -27,7 +27,7 @@ fn gitops_tool_of(entry: &ManagedFieldsEntry) -> Option<&'static Tool> {
     Tool::of_manager(entry.manager.as_deref()?).filter(|tool| tool.is_gitops)
 }
 
-/// A field manager outlasts its tool. If others have written the spec too, this is the patch that removes the managers of GitOps tools.
+/// A field manager outlasts its tool. If others have written the spec too, this is the patch that removes those of Flux and Argo CD.
 pub(super) fn handover_patch(class: &DynamicObject) -> Option<Value> {
     let entries = class.managed_fields().iter().enumerate().rev();
     let (of_tools, others): (Vec<_>, Vec<_>) = entries.partition(|(_, entry)| gitops_tool_of(entry).is_some());
