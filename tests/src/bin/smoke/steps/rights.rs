@@ -1,9 +1,11 @@
 //! The controller and the webhook use all permissions that the chart grants, and need no others.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
+use nsclass_testkit::audit::Requests;
 use nsclass_testkit::audit::grants::{Grant, granted, unused};
 use serde_json::Value;
 
+use crate::components::NAMESPACE;
 use crate::outside::TAG;
 use crate::stage::Stage;
 use crate::steps::install;
@@ -66,6 +68,13 @@ impl Exception {
     }
 }
 
+/// The requests until `helm uninstall` deletes the Deployments. Helm deletes the roles next, and does not wait for the pods to end.
+fn while_installed(requests: &Requests) -> Result<Requests> {
+    let deletions = requests.verb("delete").on("deployments.apps").in_namespace(NAMESPACE);
+    let end = deletions.iter().map(|request| request.received).min().context("Helm has deleted no Deployment")?;
+    Ok(requests.filter(|request| request.answered < end))
+}
+
 pub async fn play(stage: &Stage<'_>) -> Result<()> {
     stage.screen.step("Rights", "Compares the API server's audit log of all steps with the chart's roles.");
     let rendered = stage.helm_template(&install::values(TAG)).await?;
@@ -73,7 +82,8 @@ pub async fn play(stage: &Stage<'_>) -> Result<()> {
     let grants = granted(&documents)?;
     let mut users: Vec<&str> = grants.iter().map(|grant| &*grant.user).collect();
     users.dedup();
-    let requests = stage.plane().audit().since(stage.before).await?.filter(|request| users.contains(&&*request.user));
+    let all = stage.plane().audit().since(stage.before).await?;
+    let requests = while_installed(&all)?.filter(|request| users.contains(&&*request.user));
     let check = format!("none of {} requests of {} accounts lacked a right", requests.len(), users.len());
     let enough = async || {
         ensure!(!requests.is_empty(), "the log has no requests of the operator");
