@@ -14,11 +14,18 @@ pub(super) enum Progress {
 }
 
 /// The progress, and the sentence that explains it. An edit of an included class changes only the `revision`, and not the generation.
-pub(super) fn of(status: &ClassStatus, generation: Option<i64>, revision: Option<Revision>) -> (Progress, &str) {
+/// The end of a suspension changes neither.
+pub(super) fn of(
+    status: &ClassStatus,
+    generation: Option<i64>,
+    revision: Option<Revision>,
+    may_be_suspended: bool,
+) -> (Progress, &str) {
     let condition = |kind| get_condition(&status.conditions, kind);
     let is_behind = revision.zip(status.revision).is_some_and(|(last, stored)| last != stored);
     let is_stopped = |reason: &str| [Remark::NotAccepted, Remark::Suspended].iter().any(|it| reason == it.as_str());
     let ready = condition(conditions::READY).filter(|ready| !is_behind || is_stopped(&ready.reason));
+    let ready = ready.filter(|ready| may_be_suspended || ready.reason != Remark::Suspended.as_str());
     let Some(ready) = ready.filter(|_| status.observed_generation == generation) else {
         return (Progress::Underway, "the controller has not processed the last edit yet");
     };

@@ -112,9 +112,10 @@ impl Standing {
     fn of(known: &Known, name: &str) -> Option<Self> {
         let (class, specs) = (known.get(name)?, known.specs(name));
         let status = FullClassStatus::of(&class).unwrap_or_default();
-        let with_includes =
-            (specs.len() > 1 && specs.len() == known.included_in(name).len()).then(|| known.revision(name));
-        let (progress, message) = progress::of(&status, class.metadata.generation, with_includes);
+        let knows_all = specs.len() == known.included_in(name).len();
+        let with_includes = (specs.len() > 1 && knows_all).then(|| known.revision(name));
+        let may_be_suspended = !knows_all || known.suspended_part(name).is_some();
+        let (progress, message) = progress::of(&status, class.metadata.generation, with_includes, may_be_suspended);
         let counts =
             progress::counts(&status).filter(|counts| progress == Progress::Underway && !message.contains(counts));
         let left = Some(super::left_scope(&status)).filter(|left| !message.contains(left)).unwrap_or_default();
@@ -158,5 +159,19 @@ mod tests {
         assert_eq!(stranded.progress, Progress::Failed);
         assert!(stranded.line.ends_with("run nsclass rollout promote std --revision 0000000b"), "{}", stranded.line);
         assert_eq!(standing(json!(null)).progress, Progress::Complete);
+    }
+
+    #[test]
+    fn c75_a_class_that_was_just_resumed_is_waited_for() {
+        let progress = |annotations: serde_json::Value, includes: &[&str]| {
+            let ready = json!({ "type": "Ready", "status": "False", "reason": "Suspended", "message": "", "lastTransitionTime": "2027-01-01T00:00:00Z" });
+            let metadata = json!({ "name": "std", "annotations": annotations });
+            let class =
+                json!({ "metadata": metadata, "spec": { "includes": includes }, "status": { "conditions": [ready] } });
+            Standing::of(&[serde_json::from_value(class).unwrap()].into_iter().collect(), "std").unwrap().progress
+        };
+        assert_eq!(progress(json!({}), &[]), Progress::Underway);
+        assert_eq!(progress(json!({ "nsclass.io/suspend": "true" }), &[]), Progress::Failed);
+        assert_eq!(progress(json!({}), &["unreadable"]), Progress::Failed);
     }
 }
