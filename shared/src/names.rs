@@ -134,6 +134,8 @@ pub const CHECKPOINT_ANNOTATION: &str = "nsclass.io/rollout";
 pub const FIRST_NUMBER_ANNOTATION: &str = "nsclass.io/first-number";
 /// Annotation of a class that an undo has changed: the hash of the revision that it restored.
 pub const RESTORED_ANNOTATION: &str = "nsclass.io/restored";
+/// Annotation of such a class: the numbers and hashes of the revisions that undos have taken back (class.md C74).
+pub const TAKEN_BACK_ANNOTATION: &str = "nsclass.io/taken-back";
 /// Annotation of such a class: which change of its spec does not wait for the pace of removals (class.md C47).
 pub const UNDO_ANNOTATION: &str = "nsclass.io/undo";
 /// On a revision whose rollout has not taken its last step; its value is always `"true"` (class.md C74).

@@ -4,7 +4,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntr
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use nsclass_manifests::appliers::{HELM, Tool};
-use nsclass_shared::names::UNDO_ANNOTATION;
 use serde_json::{Value, json};
 
 use super::classes;
@@ -101,18 +100,15 @@ pub(super) async fn hand_back(client: &Client, before: &DynamicObject, is_dry_ru
 async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> kube::Result<()> {
     let api = classes(client);
     let write = async |class: DynamicObject| {
-        let is_merged = |entry: &ManagedFieldsEntry| {
-            entry.manager.as_deref() == Some(UNDO_MANAGER)
-                || (&entry.manager, &entry.operation) == (&applier.manager, &applier.operation)
-        };
-        let (merged, mut entries): (Vec<_>, Vec<_>) = class.managed_fields().iter().cloned().partition(is_merged);
-        let mut all = json!({});
-        for entry in &merged {
-            add(&mut all, fields(entry));
-        }
-        // Otherwise applying the corrected file would remove the mark while the undo is still on its way.
-        if let Some(annotations) = all.pointer_mut("/f:metadata/f:annotations").and_then(Value::as_object_mut) {
-            annotations.remove(&format!("f:{UNDO_ANNOTATION}"));
+        let is_applier =
+            |entry: &ManagedFieldsEntry| (&entry.manager, &entry.operation) == (&applier.manager, &applier.operation);
+        let (own, mut entries): (Vec<_>, Vec<_>) = class.managed_fields().iter().cloned().partition(is_applier);
+        let mut all = own.first().map_or_else(|| json!({}), |entry| fields(entry).clone());
+        // The undo keeps its annotations, or the next apply would remove them.
+        for entry in entries.iter_mut().filter(|entry| entry.manager.as_deref() == Some(UNDO_MANAGER)) {
+            if let Some(spec) = entry.fields_v1.as_mut().and_then(|it| it.0.as_object_mut()?.remove("f:spec")) {
+                add(&mut all, &json!({ "f:spec": spec }));
+            }
         }
         entries.push(ManagedFieldsEntry { fields_v1: Some(FieldsV1(all)), ..applier.clone() });
         let metadata = json!({ "resourceVersion": class.resource_version(), "managedFields": entries });

@@ -4,8 +4,9 @@ use std::fmt;
 
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt;
+use kube::api::DynamicObject;
 use nsclass_shared::api::Revision;
-use nsclass_shared::names::{FIRST_NUMBER_ANNOTATION, UNFINISHED_ANNOTATION};
+use nsclass_shared::names::{FIRST_NUMBER_ANNOTATION, TAKEN_BACK_ANNOTATION, UNFINISHED_ANNOTATION};
 
 /// A revision as a flag names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,6 +73,18 @@ pub(super) fn was_taken_back(
     later.any(|other| first_number(other) < first_number(revision))
 }
 
+/// The value of `nsclass.io/taken-back` for an undo that restores `target`. The history alone is not enough: it lacks the undo if
+/// the class is edited before a controller has stored it. A revision that comes back gets a new number, and so is no longer listed.
+pub(super) fn list_taken_back(target: &ControllerRevision, all: &[ControllerRevision]) -> String {
+    let others = all.iter().filter(|stored| stored.revision != target.revision);
+    others.filter(|stored| was_taken_back(stored, all, hash(target))).map(title).collect::<Vec<_>>().join(", ")
+}
+
+/// Whether the last undo that changed this class has listed the revision as taken back.
+pub(super) fn is_listed_as_taken_back(revision: &ControllerRevision, class: &DynamicObject) -> bool {
+    class.annotations().get(TAKEN_BACK_ANNOTATION).is_some_and(|list| list.split(", ").any(|it| it == title(revision)))
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -110,6 +123,28 @@ mod tests {
                 expected,
                 "{target} of {versions:?}"
             );
+        }
+    }
+
+    #[test]
+    fn c74_an_undo_lists_what_it_takes_back_until_that_comes_back() {
+        let find = |all: &[ControllerRevision], version: u8| {
+            Named::parse(&format!("{version:08}")).unwrap().find(all).unwrap().clone()
+        };
+        for (before, target, later, expected) in [
+            (&[1, 2, 3][..], 1, &[4][..], &[2, 3][..]),
+            (&[1, 2, 3], 1, &[1, 2], &[3]),
+            (&[1, 2, 1, 3], 1, &[], &[2, 3]),
+            // To bring a revision back does not take back the earlier one that the class had meanwhile.
+            (&[1, 2, 1], 2, &[], &[]),
+        ] {
+            let list = list_taken_back(&find(&history(before), target), &history(before));
+            let metadata = json!({ "annotations": { TAKEN_BACK_ANNOTATION: list } });
+            let class = serde_json::from_value(json!({ "metadata": metadata })).unwrap();
+            let versions = [before, later].concat();
+            let is_listed =
+                |it: &u8| versions.contains(it) && is_listed_as_taken_back(&find(&history(&versions), *it), &class);
+            assert_eq!((1..=4).filter(is_listed).collect::<Vec<_>>(), expected, "{versions:?}");
         }
     }
 

@@ -11,7 +11,7 @@ use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::api::{DynamicObject, PostParams};
 use kube::{Client, ResourceExt};
 use nsclass_shared::api::{ClassStatus, FullClassStatus, Revision};
-use nsclass_shared::names::{RESTORED_ANNOTATION, SUSPEND_ANNOTATION, UNDO_ANNOTATION};
+use nsclass_shared::names::{RESTORED_ANNOTATION, SUSPEND_ANNOTATION, TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION};
 use nsclass_shared::rollout::promote_command;
 use nsclass_shared::rollout::undo::{UndoMark, revision_to_restore};
 use nsclass_shared::runtime::sentence;
@@ -20,7 +20,7 @@ use serde_json::Value;
 
 use super::appliers::{Applied, UNDO_MANAGER, gitops_tool, hand_back};
 use super::including::Known;
-use super::revision::{Named, hash, is_finished, title, was_taken_back};
+use super::revision::{Named, hash, is_finished, is_listed_as_taken_back, list_taken_back, title, was_taken_back};
 use super::{Class, classes, object, revisions, specs};
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
@@ -143,7 +143,7 @@ pub(super) async fn run(
     let unchanged = before.all().into_iter().map(|class| DynamicObject::clone(&class));
     let after: Known = unchanged.chain(restored.values().cloned()).collect();
     if named.is_none() && resumed.is_none() {
-        refuse_unfinished(client, operator_namespace, target, &before, &after).await?;
+        refuse_unwanted(client, operator_namespace, target, &before, &after).await?;
     }
 
     let is_to_commit = restored.values().any(|class| gitops_tool(class).is_some());
@@ -161,8 +161,11 @@ pub(super) async fn run(
         target,
         classes: &before,
         undone: all.iter().rev().filter(is_undone).map(specs).collect(),
+        taken_back: list_taken_back(target, &all),
         is_redo: resumed.is_none()
-            && (!is_finished(target) || was_taken_back(target, &all, Some(before.revision(own)))),
+            && (!is_finished(target)
+                || was_taken_back(target, &all, Some(before.revision(own)))
+                || live.values().flatten().any(|class| is_listed_as_taken_back(target, class))),
         params: PostParams { dry_run, field_manager: Some(UNDO_MANAGER.to_owned()) },
     };
     let (mut manifests, mut paced) = (Vec::new(), BTreeSet::new());
@@ -213,8 +216,9 @@ pub(super) async fn run(
     Ok(ExitCode::from(u8::from(is_to_commit)))
 }
 
-/// Each revision of a class without `rollout` counts as finished, also if a class that includes it has stopped that edit at its canaries.
-async fn refuse_unfinished(
+/// No class that the undo concerns may get a revision that is unfinished or was taken back. The history of one class does not tell:
+/// without `rollout`, each of its revisions counts as finished, also if a class that includes it has stopped that edit at its canaries.
+async fn refuse_unwanted(
     client: &Client,
     operator_namespace: &str,
     target: &ControllerRevision,
@@ -227,14 +231,22 @@ async fn refuse_unfinished(
             continue;
         }
         let stored = revisions(client, operator_namespace, &name).await?;
-        if let Some(unfinished) = Named::Hash(revision).find(&stored).filter(|stored| !is_finished(stored)) {
-            bail!(
-                "NamespaceClass {name} would get revision {}, whose rollout did not finish, so nothing was changed. \
-                 Run nsclass rollout undo {name}, or add --to-revision {} to restore it anyway.",
-                title(unfinished),
-                target.revision
-            );
-        }
+        let Some(next) = Named::Hash(revision).find(&stored) else { continue };
+        ensure!(
+            is_finished(next),
+            "NamespaceClass {name} would get revision {}, whose rollout did not finish, so nothing was changed. \
+             Run nsclass rollout undo {name}, or add --to-revision {} to restore it anyway.",
+            title(next),
+            target.revision
+        );
+        let mut parts = after.included_in(&name).into_iter().filter_map(|part| before.get(&part));
+        ensure!(
+            !parts.any(|part| is_listed_as_taken_back(next, &part)),
+            "NamespaceClass {name} would get revision {}, which was taken back, so nothing was changed. \
+             To bring it back, add --to-revision {}.",
+            title(next),
+            target.revision
+        );
     }
     Ok(())
 }
@@ -319,6 +331,8 @@ struct Undo<'a> {
     classes: &'a Known,
     /// The specs of the revisions after the target, the latest first.
     undone: Vec<BTreeMap<String, Value>>,
+    /// The value of `nsclass.io/taken-back`.
+    taken_back: String,
     /// Whether the target was taken back or did not finish. It may be the very mistake that the pace protects from.
     is_redo: bool,
     params: PostParams,
@@ -388,6 +402,7 @@ impl Undo<'_> {
             (class.data["spec"], class.metadata.managed_fields) = (spec.clone(), None);
             let annotations = class.annotations_mut();
             annotations.extend(hash(self.target).map(|hash| (RESTORED_ANNOTATION.to_owned(), hash.to_string())));
+            annotations.insert(TAKEN_BACK_ANNOTATION.to_owned(), self.taken_back.clone());
             annotations.extend(mark.map(|mark| (UNDO_ANNOTATION.to_owned(), mark.to_string())));
             api.replace(&name, &self.params, &class).await.map(drop)
         };

@@ -360,11 +360,49 @@ async fn c74_after_an_edit_during_an_undo_the_next_undo_restores_the_same_revisi
         let (code, said) = rollout(&world, "undo").await?;
         ensure!(code == 0 && !said.contains("does not lift the pace"), "{said}");
         have(&world, &["canary"], "1").await?;
-        let patch = Patch::Merge(json!({ "spec": spec(edit, &[], &canary) }));
-        world.classes().patch(&name, &PatchParams::default(), &patch).await?;
+        world.class("std", spec(edit, &[], &canary)).await?;
         have(&world, &["canary"], edit).await?;
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn c74_an_edit_stays_taken_back_if_the_history_of_the_class_lacks_its_undo() -> Result<()> {
+    let steps = json!({ "pause": "0s" });
+    let world = open("c74-unseen", &steps).await?;
+    let (name, kubeconfig) = (world.name("std"), world.cp.kubeconfig("c74-unseen", &Identity::Admin)?);
+    let run = async |line: String, code| {
+        Program::named("nsclass").args(line.split(' ')).env("KUBECONFIG", &kubeconfig).exits_with(code).await
+    };
+    world.class("std", spec("broken", &[], &steps)).await?;
+    run(format!("rollout status {name}"), 0).await?;
+
+    // The controller stores no revision of a suspended class that has a rollout.
+    run(format!("suspend {name}"), 0).await?;
+    health(&world, ["False", "False", "False"]).await?;
+    run(format!("rollout undo {name}"), 0).await?;
+    for edit in ["other", "third"] {
+        world.class("std", spec(edit, &[], &steps)).await?;
+    }
+    run(format!("resume {name}"), 0).await?;
+    run(format!("rollout status {name}"), 0).await?;
+    says(&run(format!("rollout undo {name}"), 2).await?, &["was taken back", "--to-revision 2"])?;
+    says(&run(format!("rollout undo {name} --to-revision 2"), 0).await?, &["does not lift the pace"])?;
+    have(&world, &SHORTS, "broken").await?;
+
+    // For the including class, the undo of an included one can make a revision that it has never had.
+    let base =
+        async |value| world.class("base", json!({ "resources": [config_map("base", &json!({ "v": value }))] })).await;
+    let included = base("good").await?.name_any();
+    run(format!("rollout status {included}"), 0).await?;
+    base("bad").await?;
+    let mut including = spec("4", &[], &steps);
+    including["includes"] = json!([included]);
+    world.class("std", including).await?;
+    run(format!("rollout status {included}"), 0).await?;
+    run(format!("rollout undo {included}"), 0).await?;
+    run(format!("rollout status {included}"), 0).await?;
+    says(&run(format!("rollout undo {name}"), 2).await?, &[&included, "was taken back"])
 }
 
 #[tokio::test]

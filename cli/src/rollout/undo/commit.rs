@@ -3,7 +3,7 @@
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use nsclass_manifests::appliers::{TOOLS, Tool};
-use nsclass_shared::names::{RESTORED_ANNOTATION, UNDO_ANNOTATION};
+use nsclass_shared::names::{RESTORED_ANNOTATION, TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION};
 use serde_json::Value;
 use similar::TextDiff;
 
@@ -34,7 +34,7 @@ pub(super) fn advice(tool: &str, class: &DynamicObject, spec: &Value) -> String 
 pub(super) fn manifest_for_git(class: &DynamicObject, applied: &Applied, spec: &Value) -> Value {
     let mut manifest = object(&class.name_any(), spec);
     let is_added = |key: &str| {
-        [LAST_APPLIED, RESTORED_ANNOTATION, UNDO_ANNOTATION].contains(&key)
+        [LAST_APPLIED, RESTORED_ANNOTATION, TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION].contains(&key)
             || applied.tool.adds(key)
             || TOOLS.iter().flat_map(Tool::own_keys).any(|(_, own)| *own == key)
     };
