@@ -35,7 +35,7 @@ groups:
       summary: No replica of the admission webhook is scraped.
       description: >-
         No replica of the admission webhook has been scraped for five minutes. If it is down and failurePolicy is Fail,
-        classes cannot be created or changed. Everything else works.
+        classes cannot be created, changed or deleted. Namespaces still get their objects.
       runbook: >-
         Check the webhook's pods: kubectl get pods -A -l app.kubernetes.io/name=nsclass,app.kubernetes.io/component=webhook.
         If they wait for the serving certificate, which /readyz?verbose shows, see NsclassCertificatesNotInOrder. If they are
