@@ -13,6 +13,8 @@ use crate::managers::{HAND_MANAGER, LAST_APPLIED};
 
 /// The field manager of an undo.
 pub(super) const UNDO_MANAGER: &str = "nsclass-undo";
+/// The API server allows 256 KiB for all annotations of an object.
+const MAX_RECORD_BYTES: usize = 250 * 1024;
 
 /// The field that `pause` and `resume` set.
 pub(super) const PAUSED: [&str; 3] = ["spec", "rollout", "paused"];
@@ -120,6 +122,24 @@ async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> 
     write_while_unchanged(read().await?, read, |class| class.metadata.generation, write).await
 }
 
+/// The new record of a client-side `kubectl apply`, with the fields that an undo to `spec` changes. That apply removes only the fields
+/// in its record, so it could never remove one that the undo has brought back.
+pub(super) fn last_applied_after_undo(class: &DynamicObject, spec: &Value) -> Option<String> {
+    let mut record: Value = serde_json::from_str(class.annotations().get(LAST_APPLIED)?).ok()?;
+    copy_changes(&class.data["spec"], spec, record.get_mut("spec")?);
+    // The undo must not fail because its annotations are too large.
+    Some(format!("{record}\n")).filter(|text| text.len() <= MAX_RECORD_BYTES)
+}
+
+/// Makes the change from `old` to `new` in `record` too.
+fn copy_changes(old: &Value, new: &Value, record: &mut Value) {
+    let (Some(new), Some(record)) = (new.as_object(), record.as_object_mut()) else { return new.clone_into(record) };
+    record.retain(|field, _| new.contains_key(field) || old.get(field).is_none());
+    for (field, value) in new.iter().filter(|(field, value)| old[field.as_str()] != **value) {
+        copy_changes(&old[field.as_str()], value, record.entry(field).or_insert_with(|| json!({})));
+    }
+}
+
 fn writes_spec(entry: &ManagedFieldsEntry) -> bool {
     fields(entry)["f:spec"].is_object()
 }
@@ -141,6 +161,19 @@ fn add(all: &mut Value, more: &Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn c74_the_record_of_kubectl_gets_what_an_undo_changes_and_no_field_of_others() {
+        let record = |spec: Value| format!("{}\n", json!({ "spec": spec }));
+        let applied = record(json!({ "adoption": "Adopt", "values": { "a": "1", "b": "2" } }));
+        let live = json!({ "adoption": "Adopt", "drift": "Report", "values": { "a": "1", "b": "2", "own": "x" } });
+        let class = json!({ "metadata": { "annotations": { LAST_APPLIED: applied } }, "spec": live });
+        let class = serde_json::from_value(class).unwrap();
+        let restored = json!({ "drift": "Report", "includes": ["base"], "values": { "a": "1", "c": "3", "own": "x" } });
+        let recorded = last_applied_after_undo(&class, &restored).map(|text| serde_json::from_str(&text).unwrap());
+        assert_eq!(recorded, Some(json!({ "spec": { "includes": ["base"], "values": { "a": "1", "c": "3" } } })));
+        assert_eq!(last_applied_after_undo(&class, &json!({ "values": { "a": "x".repeat(256 * 1024) } })), None);
+    }
 
     #[test]
     fn c74_only_flux_and_argo_cd_would_take_an_undo_back() {

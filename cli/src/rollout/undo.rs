@@ -18,13 +18,14 @@ use nsclass_shared::runtime::sentence;
 use nsclass_shared::wanted::{Catalog, spec_of_revision};
 use serde_json::Value;
 
-use super::appliers::{Applied, UNDO_MANAGER, gitops_tool, hand_back};
+use super::appliers::{Applied, UNDO_MANAGER, gitops_tool, hand_back, last_applied_after_undo};
 use super::including::Known;
 use super::revision::{Named, hash, is_finished, is_listed_as_taken_back, list_taken_back, title, was_taken_back};
 use super::{Class, classes, object, revisions, specs};
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
 use crate::escape::one_line;
+use crate::managers::LAST_APPLIED;
 use crate::output::{Output, Style};
 use crate::pages::{self, ignore_not_found};
 
@@ -399,10 +400,12 @@ impl Undo<'_> {
             let undone =
                 [&class.data["spec"]].into_iter().chain(self.undone.iter().filter_map(|specs| specs.get(&name)));
             let mark = lifts_pace.then(|| UndoMark::new(&class, undone.map(hash_of), hash_of(spec)));
+            let record = last_applied_after_undo(&class, spec);
             (class.data["spec"], class.metadata.managed_fields) = (spec.clone(), None);
             let annotations = class.annotations_mut();
             annotations.extend(hash(self.target).map(|hash| (RESTORED_ANNOTATION.to_owned(), hash.to_string())));
             annotations.insert(TAKEN_BACK_ANNOTATION.to_owned(), self.taken_back.clone());
+            annotations.extend(record.map(|record| (LAST_APPLIED.to_owned(), record)));
             annotations.extend(mark.map(|mark| (UNDO_ANNOTATION.to_owned(), mark.to_string())));
             api.replace(&name, &self.params, &class).await.map(drop)
         };

@@ -8,7 +8,7 @@ use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
 use nsclass_shared::api::{ClassStatus, get_condition};
 use nsclass_shared::names::{REVISION_LABEL, SUSPEND_ANNOTATION};
-use nsclass_testkit::{GENEROUS, Identity, OPERATOR_NAMESPACE, Program, eventually, holds_for};
+use nsclass_testkit::{GENEROUS, Identity, OPERATOR_NAMESPACE, Program, ScratchDir, assets, eventually, holds_for};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, maps, says};
@@ -403,6 +403,34 @@ async fn c74_an_edit_stays_taken_back_if_the_history_of_the_class_lacks_its_undo
     run(format!("rollout undo {included}"), 0).await?;
     run(format!("rollout status {included}"), 0).await?;
     says(&run(format!("rollout undo {name}"), 2).await?, &[&included, "was taken back"])
+}
+
+#[tokio::test]
+async fn c74_a_client_side_apply_can_remove_a_field_that_an_undo_has_brought_back() -> Result<()> {
+    let world = Stage::open("c74-client").await?;
+    let (name, kubeconfig) = (world.name("std"), world.cp.kubeconfig("c74-client", &Identity::Admin)?);
+    let (dir, kubectl) = (ScratchDir::new("nsclass-c74-")?, assets::find(&assets::KUBECTL)?.join("kubectl"));
+    let apply = async |spec: Value| {
+        let class = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": name }, "spec": spec });
+        std::fs::write(dir.path().join("class.json"), class.to_string())?;
+        let mut command = tokio::process::Command::new(&kubectl);
+        command.args(["apply", "-f", "class.json"]).current_dir(dir.path());
+        let output = command.env("KUBECONFIG", &kubeconfig).env("HOME", dir.path()).output().await?;
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let (code, said) = rollout(&world, "status").await?;
+        ensure!(code == 0, "{said}");
+        Ok(())
+    };
+    let includes = async || anyhow::Ok(world.classes().get(&name).await?.data["spec"]["includes"].clone());
+    let base = world.class("base", json!({ "resources": [config_map("base", &json!({}))] })).await?.name_any();
+    let edited = json!({ "resources": [config_map("one", &json!({}))] });
+    apply(json!({ "includes": [base], "resources": edited["resources"] })).await?;
+    apply(edited.clone()).await?;
+    let (code, said) = rollout(&world, "undo").await?;
+    ensure!(code == 0 && includes().await? == json!([base]), "{said}");
+    apply(edited).await?;
+    ensure!(includes().await?.is_null(), "the class still includes {base}");
+    Ok(())
 }
 
 #[tokio::test]
