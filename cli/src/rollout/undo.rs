@@ -163,10 +163,7 @@ pub(super) async fn run(
         classes: &before,
         undone: all.iter().rev().filter(is_undone).map(specs).collect(),
         taken_back: list_taken_back(target, &all),
-        is_redo: resumed.is_none()
-            && (!is_finished(target)
-                || was_taken_back(target, &all, Some(before.revision(own)))
-                || live.values().flatten().any(|class| is_listed_as_taken_back(target, class))),
+        is_redo: resumed.is_none() && is_redo(target, &all, before.revision(own), &live),
         params: PostParams { dry_run, field_manager: Some(UNDO_MANAGER.to_owned()) },
     };
     let (mut manifests, mut paced) = (Vec::new(), BTreeSet::new());
@@ -215,6 +212,13 @@ pub(super) async fn run(
         out.manifests(&manifests)?;
     }
     Ok(ExitCode::from(u8::from(is_to_commit)))
+}
+
+/// Whether the target did not finish its rollout, or was taken back.
+fn is_redo(target: &ControllerRevision, all: &[ControllerRevision], current: Revision, live: &Live) -> bool {
+    !is_finished(target)
+        || was_taken_back(target, all, Some(current))
+        || live.values().flatten().any(|class| is_listed_as_taken_back(target, class))
 }
 
 /// No class that the undo concerns may get a revision that is unfinished or was taken back. The history of one class does not tell:
