@@ -4,6 +4,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntr
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use nsclass_manifests::appliers::{HELM, Tool};
+use nsclass_shared::class::budget::MAX_CLIENT_SIDE_BYTES;
+use nsclass_shared::plan::fields::merge_patch;
 use serde_json::{Value, json};
 
 use super::classes;
@@ -13,8 +15,8 @@ use crate::managers::{HAND_MANAGER, LAST_APPLIED};
 
 /// The field manager of an undo.
 pub(super) const UNDO_MANAGER: &str = "nsclass-undo";
-/// The API server allows 256 KiB for all annotations of an object.
-const MAX_RECORD_BYTES: usize = 250 * 1024;
+/// The longest record of `kubectl apply` that an undo writes. It leaves room for the other annotations.
+const MAX_RECORD_BYTES: usize = MAX_CLIENT_SIDE_BYTES - 6 * 1024;
 
 /// The field that `pause` and `resume` set.
 pub(super) const PAUSED: [&str; 3] = ["spec", "rollout", "paused"];
@@ -126,17 +128,21 @@ async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> 
 /// in its record, so it could never remove one that the undo has brought back.
 pub(super) fn last_applied_after_undo(class: &DynamicObject, spec: &Value) -> Option<String> {
     let mut record: Value = serde_json::from_str(class.annotations().get(LAST_APPLIED)?).ok()?;
-    copy_changes(&class.data["spec"], spec, record.get_mut("spec")?);
+    apply_merge_patch(record.get_mut("spec")?, &merge_patch(&class.data["spec"], spec)?);
     // The undo must not fail because its annotations are too large.
     Some(format!("{record}\n")).filter(|text| text.len() <= MAX_RECORD_BYTES)
 }
 
-/// Makes the change from `old` to `new` in `record` too.
-fn copy_changes(old: &Value, new: &Value, record: &mut Value) {
-    let (Some(new), Some(record)) = (new.as_object(), record.as_object_mut()) else { return new.clone_into(record) };
-    record.retain(|field, _| new.contains_key(field) || old.get(field).is_none());
-    for (field, value) in new.iter().filter(|(field, value)| old[field.as_str()] != **value) {
-        copy_changes(&old[field.as_str()], value, record.entry(field).or_insert_with(|| json!({})));
+fn apply_merge_patch(target: &mut Value, patch: &Value) {
+    let (Some(changes), Some(fields)) = (patch.as_object(), target.as_object_mut()) else {
+        return patch.clone_into(target);
+    };
+    for (field, change) in changes {
+        if change.is_null() {
+            fields.remove(field);
+        } else {
+            apply_merge_patch(fields.entry(field).or_insert_with(|| json!({})), change);
+        }
     }
 }
 
