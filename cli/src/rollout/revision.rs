@@ -149,6 +149,12 @@ mod tests {
     }
 
     #[test]
+    fn c74_the_list_keeps_the_form_in_which_classes_store_it() {
+        let all = history(&[1, 2, 3]);
+        assert_eq!(list_taken_back(&all[0], &all), "2 (00000002), 3 (00000003)");
+    }
+
+    #[test]
     fn c74_eight_characters_are_a_hash() {
         assert_eq!(Named::parse("12"), Ok(Named::Number(12)));
         assert!(matches!(Named::parse("00000012"), Ok(Named::Hash(_))) && Named::parse("5f0c").is_err());
