@@ -12,10 +12,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -38,10 +38,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -66,10 +66,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -90,10 +90,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -114,10 +114,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -128,10 +128,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -142,10 +142,10 @@ metadata:
   name: nsclass-config
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 data:
   nsclass.yaml: |
@@ -204,10 +204,10 @@ metadata:
   name: nsclass-webhook-configuration
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 data:
   webhook-configuration.yaml: |
@@ -404,8 +404,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: clusterwatchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -670,8 +670,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: gitproviders.nsclass.io
 spec:
   group: nsclass.io
@@ -927,8 +927,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: gittargets.nsclass.io
 spec:
   group: nsclass.io
@@ -1286,8 +1286,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: namespaceclaims.nsclass.io
 spec:
   group: nsclass.io
@@ -1461,8 +1461,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: namespaceclassbindings.nsclass.io
 spec:
   group: nsclass.io
@@ -1690,8 +1690,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: namespaceclasses.nsclass.io
 spec:
   group: nsclass.io
@@ -2432,8 +2432,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: watchrules.nsclass.io
 spec:
   group: nsclass.io
@@ -2688,10 +2688,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 aggregationRule:
   clusterRoleSelectors:
@@ -2706,10 +2706,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch, patch] }
@@ -2730,10 +2730,10 @@ kind: ClusterRole
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [''], resources: [namespaces], verbs: [get, list, watch] }
@@ -2748,10 +2748,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-kinds
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
@@ -2764,10 +2764,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-controller
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
@@ -2780,10 +2780,10 @@ kind: ClusterRoleBinding
 metadata:
   name: nsclass-default-webhook
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
@@ -2797,10 +2797,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
@@ -2823,10 +2823,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
@@ -2840,10 +2840,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
@@ -2856,10 +2856,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
@@ -2873,10 +2873,10 @@ metadata:
   name: nsclass-default-events
   namespace: default
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
@@ -2890,10 +2890,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
@@ -2908,10 +2908,10 @@ metadata:
   name: nsclass-controller-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
     nsclass.io/metrics: "true"
@@ -2934,10 +2934,10 @@ metadata:
   name: nsclass-webhook-metrics
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
     nsclass.io/metrics: "true"
@@ -2960,10 +2960,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -2983,10 +2983,10 @@ metadata:
   name: nsclass-controller
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: controller
 spec:
@@ -3038,7 +3038,7 @@ spec:
       
       containers:
       - name: controller
-        image: nsclass:0.7.0
+        image: nsclass:0.8.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-controller]
         args:
@@ -3083,10 +3083,10 @@ metadata:
   name: nsclass-webhook
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/component: webhook
 spec:
@@ -3136,7 +3136,7 @@ spec:
       
       containers:
       - name: webhook
-        image: nsclass:0.7.0
+        image: nsclass:0.8.0
         imagePullPolicy: IfNotPresent
         command: [/nsclass-webhook]
         args:
@@ -3188,10 +3188,10 @@ kind: FlowSchema
 metadata:
   name: nsclass-default-lease
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   # Both are those of Kubernetes' own schema for leader election by service accounts.
@@ -3218,10 +3218,10 @@ metadata:
   name: nsclass-controller-default
   namespace: nsclass-system
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 
 ---
@@ -3233,8 +3233,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-bindings
 spec:
   failurePolicy: Fail
@@ -3278,8 +3278,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-git-secrets
 spec:
   failurePolicy: Fail
@@ -3316,8 +3316,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-marks
 spec:
   failurePolicy: Fail
@@ -3444,8 +3444,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-namespace-class
 spec:
   failurePolicy: Fail
@@ -3499,8 +3499,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-namespace-keys
 spec:
   failurePolicy: Fail
@@ -3674,8 +3674,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-rule-authors
 spec:
   failurePolicy: Fail
@@ -3718,8 +3718,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-lock
 spec:
   failurePolicy: Fail
@@ -3810,10 +3810,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -3850,8 +3850,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-bindings
 spec:
   policyName: nsclass-bindings
@@ -3867,8 +3867,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-git-secrets
 spec:
   policyName: nsclass-git-secrets
@@ -3884,8 +3884,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-marks
 spec:
   policyName: nsclass-marks
@@ -3901,8 +3901,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-namespace-class
 spec:
   policyName: nsclass-namespace-class
@@ -3918,8 +3918,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-namespace-keys
 spec:
   policyName: nsclass-namespace-keys
@@ -3935,8 +3935,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-rule-authors
 spec:
   policyName: nsclass-rule-authors
@@ -3952,8 +3952,8 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nsclass
-    app.kubernetes.io/version: 0.7.0
-    helm.sh/chart: nsclass-0.7.0
+    app.kubernetes.io/version: 0.8.0
+    helm.sh/chart: nsclass-0.8.0
   name: nsclass-lock
 spec:
   matchResources:
@@ -4022,10 +4022,10 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: nsclass-default-own-webhook
   labels:
-    helm.sh/chart: nsclass-0.7.0
+    helm.sh/chart: nsclass-0.8.0
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: nsclass-default-own-webhook

@@ -24,6 +24,7 @@ const EXCEPTIONS: &str = "field v1alpha1/NamespaceClassBinding status.exceptions
 const VALUES: &str = "field v1alpha1/NamespaceClass spec.values";
 const INPUTS: &str = "field v1alpha1/NamespaceClass spec.inputs";
 const UNDO_MARKS: &str = "key nsclass.io/restored";
+const TAKEN_BACK: &str = "key nsclass.io/taken-back";
 
 /// The texts of `config.yaml` and `export.json`. `names` tells which features the release has.
 pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String>) -> Result<(String, String)> {
@@ -68,6 +69,9 @@ pub(crate) async fn play(source: &Path, programs: &Path, names: &BTreeSet<String
         let managed = json!({ "key": "unmanaged", "operator": "DoesNotExist" });
         config["scope"] = json!({ "namespaceSelector": { "matchExpressions": [managed] } });
         cp.apply_yaml(include_str!("undo.yaml")).await?;
+    }
+    if names.contains(TAKEN_BACK) {
+        cp.apply_yaml(include_str!("optional.yaml")).await?;
     }
     fs::create_dir(&clones)?;
     fs::write(&file, config.to_string())?;
@@ -127,6 +131,9 @@ async fn make_changes(cp: &ControlPlane, cli: &Path, names: &BTreeSet<String>) -
     if names.contains(UNDO_MARKS) {
         undo(cp, cli).await?;
         leave_scope(cp).await?;
+    }
+    if names.contains(TAKEN_BACK) {
+        until(cp, CLASS, "optional", |status| is_ready(status) && status["namespaces"]["ready"] == 2).await?;
     }
     Ok(())
 }
