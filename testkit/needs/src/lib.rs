@@ -9,10 +9,15 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// Enough for all tests at once. macOS allows no more.
 const OPEN_FILES: u64 = 10_240;
 
+/// Whether `NSCLASS_STRICT` is set. A test then fails for what the harness would otherwise only mention.
+pub fn is_strict() -> bool {
+    env::var_os("NSCLASS_STRICT").is_some_and(|value| !value.is_empty())
+}
+
 /// Says that this machine cannot run the current test, or a part of it. With `NSCLASS_STRICT`, the test fails.
 pub fn not_checked(reason: impl Display) {
     let line = format!("NOT CHECKED: {}: {reason:#}\n", thread::current().name().unwrap_or("a test"));
-    assert!(env::var_os("NSCLASS_STRICT").is_none_or(|value| value.is_empty()), "{line}");
+    assert!(!is_strict(), "{line}");
     // Unlike `eprint!`, this is shown also for a test that passes.
     let _ = io::stderr().write_all(line.as_bytes());
 }

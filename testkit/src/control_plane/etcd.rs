@@ -10,8 +10,10 @@ use base64::engine::general_purpose::STANDARD;
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Resource, ResourceExt};
 use serde_json::{Value, json};
+use tokio::time::timeout;
 
 use super::ControlPlane;
+use crate::GENEROUS;
 use crate::http::http_send;
 use crate::process::ScratchDir;
 
@@ -19,8 +21,20 @@ use crate::process::ScratchDir;
 #[derive(Debug)]
 pub struct Snapshot(ScratchDir);
 
-/// The keys of all objects, each with its value in base64.
-pub(super) type Contents = BTreeMap<String, String>;
+/// All objects, by their keys.
+pub(super) type Contents = BTreeMap<String, Stored>;
+
+/// An object in etcd.
+#[derive(Debug)]
+pub(super) struct Stored {
+    /// The revision of the last write.
+    revision: String,
+    /// In base64.
+    value: String,
+}
+
+/// etcd 3.4 sends no answer of more than 4 MiB. So keys are read in pages, and values one at a time.
+const KEYS_IN_A_PAGE: u32 = 200;
 
 /// What the control plane needs for itself, and writes at times of its own. A token ends with its account.
 const OF_THE_CONTROL_PLANE: [&str; 2] = ["/registry/leases/kube-system/", "/registry/serviceaccounts/kube-system/"];
@@ -85,13 +99,10 @@ impl ControlPlane {
 
     /// What etcd has now, for [`Self::put_back`].
     pub(super) async fn contents(&self) -> Result<Contents> {
-        let range = json!({ "key": STANDARD.encode("/registry/"), "range_end": STANDARD.encode("/registry0") });
-        let answer = self.call("/v3/kv/range", &range).await?;
         let mut contents = Contents::new();
-        for entry in answer["kvs"].as_array().context("etcd has no keys")? {
-            let key = String::from_utf8(STANDARD.decode(entry["key"].as_str().context("no key")?)?)?;
-            if !OF_THE_CONTROL_PLANE.iter().any(|prefix| key.starts_with(prefix)) {
-                contents.insert(key, entry["value"].as_str().unwrap_or_default().to_owned());
+        for (key, revision) in self.revisions_by_key().await? {
+            if let Some(value) = self.value_of(&key).await? {
+                contents.insert(key, Stored { revision, value });
             }
         }
         Ok(contents)
@@ -100,17 +111,53 @@ impl ControlPlane {
     /// Undoes all writes since `earlier`, while the control plane runs. Each key takes a request, because watches expect one revision
     /// for each event.
     pub(super) async fn put_back(&self, earlier: &Contents) -> Result<()> {
-        let now = self.contents().await?;
+        let now = self.revisions_by_key().await?;
         let mut added: Vec<&String> = now.keys().filter(|key| !earlier.contains_key(*key)).collect();
         // Namespaces go first, or Kubernetes would fill them again. CRDs go after their objects.
         added.sort_by_key(|key| (!key.starts_with("/registry/namespaces/"), key.starts_with("/registry/api")));
         for key in added {
             self.call("/v3/kv/deleterange", &json!({ "key": STANDARD.encode(key) })).await?;
         }
-        for (key, value) in earlier.iter().filter(|(key, value)| now.get(*key) != Some(value)) {
-            self.call("/v3/kv/put", &json!({ "key": STANDARD.encode(key), "value": value })).await?;
+        for (key, stored) in earlier {
+            let was_written = now.get(key) != Some(&stored.revision);
+            if was_written && self.value_of(key).await?.as_ref() != Some(&stored.value) {
+                self.call("/v3/kv/put", &json!({ "key": STANDARD.encode(key), "value": stored.value })).await?;
+            }
         }
         Ok(())
+    }
+
+    /// The keys of all objects, each with the revision of its last write.
+    async fn revisions_by_key(&self) -> Result<BTreeMap<String, String>> {
+        let mut revisions = BTreeMap::new();
+        let mut start = "/registry/".to_owned();
+        loop {
+            let range = json!({
+                "key": STANDARD.encode(&start),
+                "range_end": STANDARD.encode("/registry0"),
+                "keys_only": true,
+                "limit": KEYS_IN_A_PAGE,
+            });
+            let page = self.call("/v3/kv/range", &range).await?;
+            for entry in page["kvs"].as_array().into_iter().flatten() {
+                let key = String::from_utf8(STANDARD.decode(entry["key"].as_str().context("no key")?)?)?;
+                let revision = entry["mod_revision"].as_str().context("no revision")?;
+                // The smallest key after this one.
+                start = format!("{key}\0");
+                if !OF_THE_CONTROL_PLANE.iter().any(|prefix| key.starts_with(prefix)) {
+                    revisions.insert(key, revision.to_owned());
+                }
+            }
+            if page["more"] != true {
+                return Ok(revisions);
+            }
+        }
+    }
+
+    /// The value of a key in base64, if the key exists.
+    async fn value_of(&self, key: &str) -> Result<Option<String>> {
+        let answer = self.call("/v3/kv/range", &json!({ "key": STANDARD.encode(key) })).await?;
+        Ok(answer["kvs"].get(0).map(|entry| entry["value"].as_str().unwrap_or_default().to_owned()))
     }
 
     /// Returns the new revision.
@@ -122,7 +169,9 @@ impl ControlPlane {
 
     async fn call(&self, path: &str, body: &Value) -> Result<Value> {
         let host = self.components.etcd_url().replace("http://", "");
-        let (status, answer) = http_send(host.parse()?, &host, "POST", path, &body.to_string()).await?;
+        let body = body.to_string();
+        let request = http_send(host.parse()?, &host, "POST", path, &body);
+        let (status, answer) = timeout(GENEROUS, request).await.context("etcd does not answer")??;
         ensure!(status == 200, "etcd answered {status}: {answer}");
         Ok(answer.parse()?)
     }

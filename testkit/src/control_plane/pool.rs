@@ -16,7 +16,7 @@ use nsclass_shared::mutex::lock;
 use super::etcd::Contents;
 use super::{ControlPlane, Options};
 use crate::process::Process;
-use crate::{eventually, until_rule_denies};
+use crate::{eventually, progress, until_rule_denies};
 
 /// The control planes that no test uses now.
 static IDLE: Mutex<Vec<Pooled>> = Mutex::new(Vec::new());
@@ -43,7 +43,7 @@ spec: { policyName: nsclass-tests-reset, validationActions: [Deny] }
 #[derive(Debug)]
 pub struct Exclusive {
     plane: &'static ControlPlane,
-    /// `None` only during the drop.
+    /// `None` only during a reset and the drop.
     pooled: Option<Pooled>,
 }
 
@@ -72,7 +72,7 @@ impl ControlPlane {
     /// The test can write anything to it.
     ///
     /// # Errors
-    /// As [`ControlPlane::start`], or when the reset fails.
+    /// As [`ControlPlane::start`]. With `NSCLASS_STRICT`, also when the reset fails.
     pub async fn exclusive() -> Result<Exclusive> {
         take(true).await
     }
@@ -88,10 +88,7 @@ impl ControlPlane {
 
 async fn take(wants_crds: bool) -> Result<Exclusive> {
     let mut pooled = match take_idle(wants_crds) {
-        Some(mut pooled) => {
-            pooled.reset(wants_crds).await.context("the control plane of an earlier test cannot be reset")?;
-            pooled
-        }
+        Some(pooled) => pooled.reset_or_replace(wants_crds, nsclass_needs::is_strict()).await?,
         None => Pooled::start().await?,
     };
     if wants_crds && pooled.with_crds.is_none() {
@@ -115,6 +112,21 @@ impl Pooled {
     async fn start() -> Result<Self> {
         let plane = Box::leak(Box::new(ControlPlane::start(Options::default()).await?));
         Ok(Self { plane, empty: State::of(plane).await?, with_crds: None, had_crds: false, resets: 0 })
+    }
+
+    /// If the reset fails, this control plane is ended, and a new one takes its place. A strict run gets the error.
+    async fn reset_or_replace(mut self, wants_crds: bool, is_strict: bool) -> Result<Self> {
+        let reset = self.reset(wants_crds).await.context("the control plane of an earlier test cannot be reset");
+        let Err(error) = reset else { return Ok(self) };
+        for process in self.plane.processes() {
+            process.kill()?;
+        }
+        if is_strict {
+            return Err(error);
+        }
+        let cause = format!("{error:#}");
+        progress::say(&format!("starting another control plane, because {}", cause.lines().next().unwrap_or_default()));
+        Self::start().await
     }
 
     async fn reset(&mut self, wants_crds: bool) -> Result<()> {
@@ -164,9 +176,12 @@ impl Exclusive {
     /// Does now what [`ControlPlane::exclusive_without_crds`] does before the next test.
     ///
     /// # Errors
-    /// When the reset fails.
-    pub async fn reset_without_crds(&mut self) -> Result<()> {
-        self.pooled.as_mut().context("it is dropped")?.reset(false).await
+    /// When the reset fails and `is_strict` is set, or no other control plane starts.
+    pub async fn reset_without_crds(mut self, is_strict: bool) -> Result<Self> {
+        let pooled = self.pooled.take().context("it is dropped")?.reset_or_replace(false, is_strict).await?;
+        self.plane = pooled.plane;
+        self.pooled = Some(pooled);
+        Ok(self)
     }
 
     /// The control plane, for those who stop using it before this is dropped.

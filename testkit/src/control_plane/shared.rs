@@ -27,18 +27,17 @@ type Once<T> = OnceCell<Result<T, String>>;
 pub(super) type Fixtures = Mutex<BTreeMap<&'static str, Arc<Once<Arc<dyn Any + Send + Sync>>>>>;
 
 /// The control plane of a suite.
-type Suite = Once<Arc<Exclusive>>;
+type Suite = OnceCell<Exclusive>;
 
 impl ControlPlane {
     /// The control plane that all tests of a suite share; it is empty for the first caller. The suite keeps it at least until the calling thread ends, and
     /// each test has a thread of its own. So do not keep it in a static, and use [`ControlPlane::once`] for what belongs to it.
     ///
     /// # Errors
-    /// As [`ControlPlane::exclusive`]; every caller gets the first one's error.
+    /// As [`ControlPlane::exclusive`]. Only this caller gets the error, and the next caller tries again.
     pub async fn shared(suite: &'static str) -> Result<&'static Self> {
         let suite = hold(suite)?;
-        let take = async || Ok(Arc::new(Self::exclusive_without_crds().await?));
-        Ok(get_or_make(&suite, take).await?.leaked())
+        Ok(suite.get_or_try_init(Self::exclusive_without_crds).await?.leaked())
     }
 
     /// Sets something up once for each `name`, such as an operator. The result is kept as long as the suite has the control plane.

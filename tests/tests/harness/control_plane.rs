@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, ServiceAccount};
 use k8s_openapi::api::rbac::v1::ClusterRole;
-use kube::api::{ObjectMeta, PostParams};
+use kube::api::{ListParams, ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
-use nsclass_testkit::{ControlPlane, Options, World, eventually, eventually_within, until_rule_denies};
+use nsclass_testkit::{ControlPlane, Options, World, eventually, eventually_within, says, until_rule_denies};
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::harness::ps;
 
@@ -151,19 +152,61 @@ webhooks:
 
 #[tokio::test]
 async fn the_next_test_finds_nothing_of_the_previous_one() -> Result<()> {
-    let mut cp = ControlPlane::exclusive().await?;
+    let cp = ControlPlane::exclusive().await?;
     let (maps, roles) = (Api::<ConfigMap>::namespaced(cp.admin(), "default"), Api::<ClusterRole>::all(cp.admin()));
     let metadata = ObjectMeta { generate_name: Some("new-".to_owned()), ..ObjectMeta::default() };
     let (map, how) = (ConfigMap { metadata, ..ConfigMap::default() }, PostParams::default());
     cp.apply_yaml(LEFT_BEHIND).await?;
     until_rule_denies("left behind", async || maps.create(&how, &map).await).await?;
 
-    cp.reset_without_crds().await?;
+    let cp = cp.reset_without_crds(true).await?;
     ensure!(cp.audit().all().await?.named("left").is_empty(), "the audit log has earlier requests");
     maps.create(&how, &map).await?;
     ensure!(Api::<Namespace>::all(cp.admin()).get_opt("left").await?.is_none());
     ensure!(Api::<ConfigMap>::namespaced(cp.admin(), "left").get_opt("left").await?.is_none());
     ensure!(!roles.get("view").await?.labels().contains_key("left"));
     ensure!(!cp.admin().list_api_groups().await?.groups.iter().any(|group| group.name == "nsclass.io"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_reset_removes_ten_megabytes() -> Result<()> {
+    let cp = ControlPlane::exclusive_without_crds().await?;
+    let maps = Api::<ConfigMap>::namespaced(cp.admin(), "default");
+    let map = ConfigMap {
+        metadata: ObjectMeta { generate_name: Some("large-".to_owned()), ..ObjectMeta::default() },
+        data: Some([("text".to_owned(), "x".repeat(40_000))].into()),
+        ..ConfigMap::default()
+    };
+    // The keys of these objects also need more than one page.
+    for _ in 0..250 {
+        maps.create(&PostParams::default(), &map).await?;
+    }
+
+    let _cp = cp.reset_without_crds(true).await?;
+    let left: Vec<String> =
+        maps.list_metadata(&ListParams::default()).await?.iter().map(ResourceExt::name_any).collect();
+    ensure!(left == ["kube-root-ca.crt"], "{left:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_failed_reset_ends_the_control_plane_and_is_an_error_only_in_a_strict_run() -> Result<()> {
+    let kill_etcd = |cp: &ControlPlane| {
+        let etcd = cp.pids().pop().context("no process runs")?;
+        anyhow::Ok(kill_process(Pid::from_raw(etcd.try_into()?).context("no process id")?, Signal::KILL)?)
+    };
+    let first = ControlPlane::exclusive_without_crds().await?;
+    let mut pids = first.pids();
+    kill_etcd(&first)?;
+    let second = first.reset_without_crds(false).await?;
+    Api::<Namespace>::all(second.admin()).get("default").await?;
+
+    pids.extend(second.pids());
+    kill_etcd(&second)?;
+    let Err(error) = second.reset_without_crds(true).await else { bail!("a strict run got no error") };
+    says(&error.to_string(), &["cannot be reset"])?;
+    let left = ps::still_running(&pids)?;
+    ensure!(left.is_empty(), "still running: {left:?}");
     Ok(())
 }
