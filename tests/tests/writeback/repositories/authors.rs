@@ -15,7 +15,7 @@ use nsclass_manifests::live;
 use nsclass_shared::mutex::lock;
 use nsclass_shared::runtime::watch_cluster;
 use nsclass_testkit::git_server::Origin;
-use nsclass_testkit::{ControlPlane, Options, eventually};
+use nsclass_testkit::{ControlPlane, Options, eventually, lacks};
 use nsclass_writeback::audit::{Audit, Receiver, serve};
 use nsclass_writeback::change::{Change, Message, What};
 use nsclass_writeback::metrics::WritebackMetrics;
@@ -271,6 +271,11 @@ async fn f52_audit_events_need_the_token() -> Result<()> {
 
 #[tokio::test]
 async fn f52_idle_connections_do_not_block_audit_events() -> Result<()> {
+    // The idle connections come from another address than the events. On macOS, loopback has only 127.0.0.1 by default.
+    let other_client = SocketAddr::from((Ipv4Addr::new(127, 0, 0, 2), 0));
+    if lacks(TcpSocket::new_v4()?.bind(other_client).context("loopback lacks the address 127.0.0.2")) {
+        return Ok(());
+    }
     let shutdown = CancellationToken::new();
     let audit = Arc::new(Audit::new(Duration::from_millis(100)));
     let (address, cert) = receiver(&audit, "right", &shutdown).await?;
@@ -284,7 +289,7 @@ async fn f52_idle_connections_do_not_block_audit_events() -> Result<()> {
     let mut connections = Vec::new();
     for _ in 0..64 {
         let socket = TcpSocket::new_v4()?;
-        socket.bind((Ipv4Addr::new(127, 0, 0, 2), 0).into())?;
+        socket.bind(other_client)?;
         connections.push(connector.connect(name.clone(), socket.connect(address).await?).await?);
     }
 

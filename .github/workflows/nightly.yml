@@ -1,0 +1,37 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  random-seeds:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6.0.2
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      # Both print their seed.
+      - run: PROPTEST_RNG_SEED=$SRANDOM .ci/run long
+      - run: cargo soak
+
+  # The two commands of the README, with only the compilers and no cache.
+  new-user-on-macos:
+    runs-on: macos-15
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6.4.0
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: cargo demo
+      - run: cargo test --workspace --no-fail-fast
