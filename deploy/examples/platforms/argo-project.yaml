@@ -2,8 +2,9 @@
 #
 # The account has an effect only with impersonation. That is one switch for all of Argo CD, and a project without an account can then no longer sync.
 #
-# 1. Give every existing project an entry in destinationServiceAccounts, also the project default.
-# 2. Set application.sync.impersonation.enabled: "true" in the ConfigMap argocd-cm.
+# 1. Give every existing project, also default, an entry in destinationServiceAccounts for each cluster. The account must have its rights in that cluster.
+# 2. Let argocd-server impersonate those accounts in its own cluster. docs/gitops.md has the entries and the commands.
+# 3. Set application.sync.impersonation.enabled: "true" in the ConfigMap argocd-cm.
 #
 # Until then, Argo CD deploys as cluster admin. The limits of the project alone do not confine a team.
 #
@@ -42,6 +43,11 @@ spec:
       metadata: { name: argo-cd }
       roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: argo-tenant }
       subjects: [{ kind: ServiceAccount, name: argo-cd, namespace: '{{ .Namespace.Name }}' }]
+    - apiVersion: rbac.authorization.k8s.io/v1
+      kind: RoleBinding
+      metadata: { name: argocd-server }
+      roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: argo-impersonate-tenant }
+      subjects: [{ kind: ServiceAccount, name: argocd-server, namespace: argocd }]
     - apiVersion: argoproj.io/v1alpha1
       kind: AppProject
       metadata:
@@ -65,7 +71,9 @@ spec:
         roles:
           - name: developer
             groups: ['sso:{{ .Inputs.groups | each }}']
-            policies: ['p, proj:team-{{ .Namespace.Name }}:developer, applications, *, team-{{ .Namespace.Name }}/*, allow']
+            policies:
+              - 'p, proj:team-{{ .Namespace.Name }}:developer, applications, *, team-{{ .Namespace.Name }}/*, allow'
+              - 'p, proj:team-{{ .Namespace.Name }}:developer, logs, get, team-{{ .Namespace.Name }}/*, allow'
 ---
 # What the team's repositories can contain. Do not use the roles edit or admin, which can change network policies and, with admin, role
 # bindings. Add no guardrails, roles or role bindings either.
@@ -84,3 +92,14 @@ rules:
   - apiGroups: ["", apps]
     resources: [events, pods, pods/log, replicasets]
     verbs: [get, list, watch]
+---
+# From Argo CD 3.5, argocd-server shows logs and live manifests, and deletes objects, as the account of the team.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: argo-impersonate-tenant
+rules:
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: [argo-cd]
+    verbs: [impersonate]

@@ -5,12 +5,14 @@
 use std::{env, ffi::OsString, fs, os::unix::fs::symlink, path::PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::authorization::v1::SubjectAccessReview;
+use kube::{Api, api::PostParams};
 use nsclass_testkit::{
     ControlPlane, Identity, OPERATOR_NAMESPACE, Operator, Program, ScratchDir, assets, eventually,
     install::{STAND_INS, ensure_accepted, ensure_namespace},
     program, says,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::process::Command;
 
 use super::{ROOT, pages};
@@ -57,6 +59,53 @@ async fn the_commands_of_the_guide_work_from_the_installation_to_the_removal() -
     ] {
         reader.follow(page, heading).await?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_installation_can_be_repeated_and_keeps_its_values() -> Result<()> {
+    let cp = ControlPlane::exclusive_without_crds().await?;
+    let reader = Reader::at(&cp).await?;
+    let page = fs::read_to_string(PathBuf::from(ROOT).join("docs/install.md"))?;
+    let commands: Vec<&str> = page.lines().filter(|line| line.starts_with("helm ")).collect();
+    let [install, add_login] = commands[..] else { anyhow::bail!("{commands:#?}") };
+    // The pod of the first hook does not start, as after a failed pull.
+    let with_hooks = format!("command {} --timeout 2s", install.replace("REGISTRY", "localhost/mistyped"));
+    says(&reader.run(&format!("{with_hooks} 2>&1 || true")).await?, &["failed pre-install"])?;
+    reader.run(add_login).await?;
+    reader.run(&install.replace("REGISTRY", "localhost")).await?;
+    let webhook = reader.run("kubectl get deploy/nsclass-webhook -n nsclass-system -o yaml").await?;
+    says(&webhook, &["image: localhost/nsclass:", "- name: registry-login"])
+}
+
+#[tokio::test]
+async fn the_recipe_for_argo_cd_lets_its_server_impersonate_the_account_of_a_project() -> Result<()> {
+    let (cp, _) = Operator::shared().await?;
+    ensure_namespace(&cp.admin(), "argocd").await?;
+    Reader::at(cp).await?.follow("gitops.md", "### Deploy as an account of the team").await?;
+    ensure_argocd_server_impersonates_only(cp, "argocd", "argocd-application-controller").await
+}
+
+/// Waits until `argocd-server` may impersonate this account, and checks that it may not impersonate the default one.
+pub(crate) async fn ensure_argocd_server_impersonates_only(
+    cp: &ControlPlane,
+    namespace: &str,
+    account: &str,
+) -> Result<()> {
+    let may_impersonate = async |name: &str| {
+        let asked =
+            json!({ "namespace": namespace, "resource": "serviceaccounts", "name": name, "verb": "impersonate" });
+        let spec = json!({ "user": "system:serviceaccount:argocd:argocd-server", "resourceAttributes": asked });
+        let review: SubjectAccessReview = serde_json::from_value(json!({ "spec": spec }))?;
+        let answer = Api::all(cp.admin()).create(&PostParams::default(), &review).await?;
+        anyhow::Ok(answer.status.is_some_and(|status| status.allowed))
+    };
+    eventually(format!("argocd-server may impersonate {account}"), async || {
+        ensure!(may_impersonate(account).await?);
+        Ok(())
+    })
+    .await?;
+    ensure!(!may_impersonate("default").await?, "argocd-server may impersonate other accounts");
     Ok(())
 }
 

@@ -11,6 +11,7 @@ use nsclass_testkit::{ControlPlane, Operator, OperatorOptions, World, eventually
 use serde_json::{Value, json};
 
 use super::life::annotate;
+use crate::guide::followed::ensure_argocd_server_impersonates_only;
 use crate::namespaces::classes::stage::follows;
 
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/examples/platforms");
@@ -85,6 +86,7 @@ async fn c26_c27_c28_the_examples_give_a_namespace_its_objects_in_other_products
             .await?;
         }
     }
+    ensure_argocd_server_impersonates_only(&cp, &name, "argo-cd").await?;
     for (key, value) in [("repos", ""), ("hosts", "a,b"), ("other-names", "example.org")] {
         annotate(&world, "pay", &format!("var.nsclass.io/{key}"), value).await?;
     }
