@@ -11,6 +11,7 @@
 mod keys;
 
 use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
 
 use tokio::{
     sync::Notify,
@@ -20,6 +21,9 @@ use tokio::{
 use nsclass_shared::mutex::lock;
 
 pub use keys::Keys;
+
+/// How long a key waits if it is added for a time that has passed.
+const PAUSE_IF_OVERDUE: Duration = Duration::from_secs(1);
 
 /// [`Keys`] that workers can wait for.
 #[derive(Debug, Default)]
@@ -46,8 +50,11 @@ impl WorkQueue {
         self.changed.notify_one();
     }
 
-    /// See [`Keys::add_at`].
+    /// See [`Keys::add_at`]. If the time has passed, the key waits a second. Otherwise a reconcile that always asks for
+    /// the same time would run without a pause (class.md C31).
     pub fn add_at(&self, key: &str, at: Instant) {
+        let now = Instant::now();
+        let at = if at > now { at } else { now + PAUSE_IF_OVERDUE };
         self.keys().add_at(key, at);
         self.changed.notify_one();
     }
@@ -118,6 +125,16 @@ impl WorkQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn c31_a_turn_in_the_past_waits_a_second() {
+        let queue = WorkQueue::default();
+        queue.open();
+        let past = Instant::now();
+        queue.add_at("pay", past);
+        assert_eq!(queue.keys().take(past + Duration::from_millis(999)), None);
+        assert_eq!(queue.keys().take(Instant::now() + Duration::from_secs(1)).as_deref(), Some("pay"));
+    }
 
     #[tokio::test]
     async fn every_key_reaches_a_worker() {

@@ -11,7 +11,7 @@ const WITHOUT_PAUSE: u32 = 4;
 const PAUSES: Backoff = Backoff { first: Duration::from_secs(2), longest: Duration::from_secs(60) };
 /// The pauses for guardrails and grants. They are short, because access may be too wide until the repair.
 const GUARDRAIL_PAUSES: Backoff = Backoff { longest: Duration::from_secs(4), ..PAUSES };
-/// How long an object must stay unchanged until the count starts again.
+/// How long after the last repair the count starts again.
 const OVER_AFTER: Duration = Duration::from_secs(60);
 
 /// The repairs of one object.
@@ -20,8 +20,6 @@ pub(super) struct Conflict {
     repairs: u32,
     pauses: Backoff,
     repaired: Instant,
-    /// When the object last differed.
-    seen: Instant,
     what: String,
 }
 
@@ -29,7 +27,7 @@ impl Conflict {
     /// Records the first repair of an object.
     pub(super) fn new(what: &str, is_exact: bool, now: Instant) -> Self {
         let pauses = if is_exact { GUARDRAIL_PAUSES } else { PAUSES };
-        Self { repairs: 1, pauses, repaired: now, seen: now, what: what.to_owned() }
+        Self { repairs: 1, pauses, repaired: now, what: what.to_owned() }
     }
 
     /// Records another repair.
@@ -40,11 +38,6 @@ impl Conflict {
         }
         self.repairs = self.repairs.saturating_add(1);
         self.repaired = now;
-    }
-
-    /// Records that the object differed again.
-    pub(super) fn seen(&mut self, now: Instant) {
-        self.seen = now;
     }
 
     /// Whether another client changed the object again after a repair.
@@ -62,9 +55,9 @@ impl Conflict {
         self.repaired + self.pauses.after(self.repairs.saturating_sub(WITHOUT_PAUSE))
     }
 
-    /// When the conflict counts as over, if the object stays unchanged.
+    /// When the conflict is over, unless there is another repair. Changes that are not repaired do not prolong it.
     pub(super) fn over(&self) -> Instant {
-        self.repaired.max(self.seen) + OVER_AFTER
+        self.repaired + OVER_AFTER
     }
 }
 
@@ -77,7 +70,6 @@ mod tests {
         let begin = Instant::now();
         let (mut now, mut conflict, mut repairs) = (begin, Conflict::new("a", is_exact, begin), vec![Duration::ZERO]);
         while now < begin + Duration::from_secs(3600) {
-            conflict.seen(now + Duration::from_millis(100));
             now = conflict.due().max(now + Duration::from_millis(100));
             assert!(now <= conflict.over(), "it counts as over although it continues");
             conflict.again("b", now);
@@ -102,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn c35_a_conflict_is_over_after_a_minute_without_changes() {
+    fn c35_a_conflict_is_over_after_a_minute_without_repairs() {
         let now = Instant::now();
         let mut conflict = Conflict::new("a", false, now);
         assert!(!conflict.is_contested(), "the first repair ends it");

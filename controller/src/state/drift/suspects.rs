@@ -48,6 +48,7 @@ impl Suspects {
         let here = self.namespaces.entry(namespace.to_owned()).or_default();
         here.deferred.get_or_insert_default();
         let suspects = &here.suspects;
+        // The longest pause ends together with the conflict. If this reconcile repairs the suspect, the conflict goes on.
         here.conflicts.retain(|object, conflict| conflict.over() > now || suspects.contains_key(object));
         let mut drift = PossibleDrift::default();
         for (object, noted) in &mut here.suspects {
@@ -98,6 +99,11 @@ impl Suspects {
             }
             conflict.again(&repair.what, now);
         }
+        if here.conflicts.values().any(|conflict| conflict.is_contested() && conflict.over() <= now) {
+            // The binding may still report this conflict.
+            wake = Some(Wake::Now);
+        }
+        here.conflicts.retain(|_, conflict| conflict.over() > now);
         for (object, states) in here.deferred.take().unwrap_or_default() {
             if let Some(entry) = inventory.iter().find(|entry| entry.is(&object)) {
                 for state in states {
@@ -168,14 +174,10 @@ impl Namespace {
             return None;
         }
         let failed = known.is_some_and(|noted| noted.failed);
-        self.suspects.insert(object.clone(), Noted { seen: Some(state), is_being_checked: false, failed });
-        if differs && let Some(conflict) = self.conflicts.get_mut(object) {
-            if conflict.over() <= now {
-                self.conflicts.remove(object);
-            } else {
-                conflict.seen(now);
-            }
+        if known.is_none() && self.conflicts.get(object).is_some_and(|conflict| conflict.over() <= now) {
+            self.conflicts.remove(object);
         }
+        self.suspects.insert(object.clone(), Noted { seen: Some(state), is_being_checked: false, failed });
         if failed {
             return None;
         }

@@ -5,9 +5,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use super::{report, set, waiting};
 use crate::api::conditions::{ACCESS_REMAINS, IN_SCOPE, MISTYPED_KEYS, READY};
 use crate::api::{
-    Assessment, BindingSpec, BindingStatus, FieldEntry, NamespaceClassBinding, OnDelete, Revision, get_condition,
+    Assessment, BindingSpec, BindingStatus, Drift, FieldEntry, NamespaceClassBinding, OnDelete, Revision, get_condition,
 };
 use crate::class::keys::Slip;
+use crate::identity::ObjectIdentity;
 use crate::plan::access::condition::{self, Remaining};
 use crate::plan::input::intent::departure;
 use crate::plan::record::Records;
@@ -153,9 +154,9 @@ fn note_scope(observed: &Observed, status: &mut BindingStatus) {
 }
 
 fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end: End<'_>) {
-    let End { progress: Progress { report, .. }, records, .. } = end;
+    let End { progress: Progress { report, intent, .. }, records, .. } = end;
     let mut failures: Vec<Failure> =
-        report.failures.iter().cloned().chain(seen(observed, records, &report.failures)).collect();
+        report.failures.iter().cloned().chain(seen(observed, intent, records, &report.failures)).collect();
     // No failure hides that the namespace is about to lose its objects.
     let verdict = quiet_verdict(end.progress, class).filter(|it| failures.is_empty() || it.0 == Reason::OptingOut);
     let mut ready = if let Some((reason, cause)) = verdict {
@@ -229,13 +230,19 @@ pub(crate) fn only_repeats(stored: &NamespaceClassBinding, settled: &NamespaceCl
 /// Failures that the watches found: objects that are changed repeatedly, and objects whose kind cannot be watched.
 fn seen<'a>(
     observed: &'a Observed,
+    intent: &'a Intent,
     records: &'a Records,
     failures: &'a [Failure],
 ) -> impl Iterator<Item = Failure> + 'a {
     let is_reported = |failure: &Failure| {
         failures.iter().any(|other| other.object == failure.object || other.phrase() == failure.phrase())
     };
-    let contested = observed.contested.iter().filter(|(object, _)| records.object(object).is_some());
+    let is_still_repaired = move |object: &ObjectIdentity| {
+        let mut desired = intent.rendering().into_iter().flat_map(|rendering| &rendering.desired);
+        let is_left_alone = desired.any(|item| item.identity == *object && item.settings.drift != Drift::Repair);
+        records.object(object).is_some() && observed.suspended.is_none() && !is_left_alone
+    };
+    let contested = observed.contested.iter().filter(move |(object, _)| is_still_repaired(object));
     let contested = contested.map(|(object, what)| {
         Failure::of(object, Reason::Drifted, format!("{what} repeatedly; it is repaired each time"))
     });

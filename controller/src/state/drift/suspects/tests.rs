@@ -113,6 +113,41 @@ fn c35_a_conflict_is_reported_immediately_and_its_repairs_are_delayed() {
 }
 
 #[test]
+fn c35_a_conflict_ends_when_repairs_stop_although_the_changes_go_on() {
+    let mut all = Suspects::default();
+    let start = Instant::now();
+    let inventory = [entry("a")];
+    let mut change_and_reconcile = |second: u64, repaired: &[&str]| {
+        let now = start + Duration::from_secs(second);
+        all.note("pay", &object("a"), changed(second), &entry("a"), now);
+        let is_reported = !all.begin("pay", now).contested.is_empty();
+        (is_reported, all.end("pay", Some(&report(repaired, repaired, &[])), &inventory, now))
+    };
+    change_and_reconcile(0, &["a"]);
+    change_and_reconcile(1, &["a"]);
+    assert_eq!(change_and_reconcile(30, &[]), (true, Some(Wake::At(start + Duration::from_secs(61)))));
+    assert_eq!(change_and_reconcile(61, &[]), (true, Some(Wake::Now)));
+    assert_eq!(change_and_reconcile(62, &[]), (false, None));
+}
+
+#[test]
+fn c35_a_repair_after_the_longest_pause_continues_its_conflict() {
+    let mut all = Suspects::default();
+    let mut now = Instant::now();
+    let mut pause = Duration::ZERO;
+    for round in 0..12 {
+        if let Some(Wake::At(due)) = all.note("pay", &object("a"), changed(round), &entry("a"), now) {
+            pause = due - now;
+            // The queue is a second late.
+            now = due + Duration::from_secs(1);
+        }
+        assert_eq!(all.begin("pay", now).contested.is_empty(), round < 2, "round {round}");
+        all.end("pay", Some(&report(&["a"], &["a"], &[])), &[entry("a")], now);
+    }
+    assert_eq!(pause, OVER_AFTER);
+}
+
+#[test]
 fn c36_a_failed_repair_is_retried_with_the_backoff_of_its_namespace() {
     let (mut all, now, inventory) = (Suspects::default(), Instant::now(), [entry("a")]);
     all.note("pay", &object("a"), changed(1), &entry("a"), now);
