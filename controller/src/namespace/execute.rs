@@ -2,6 +2,7 @@
 
 mod calico;
 mod content;
+mod pod_account;
 mod record;
 mod secrets;
 
@@ -131,14 +132,15 @@ async fn apply(
         let message = format!("the API server does not serve {}", object.gvk());
         return Outcome::Refused(Refusal { reason: Reason::KindNotFound, message });
     };
+    let depends_on_live = has_pull_secrets(&object.identity) || pod_account::can_stay(&object.identity, manifest);
     let mut body = match precondition {
-        _ if !has_pull_secrets(&object.identity) => Value::clone(manifest),
-        Precondition::Absent => with_pull_secrets(manifest, None),
-        Precondition::Uid(_) => match content::read(context, owner, object).await {
-            Ok(found) => found.manifest_for(object, manifest).into_owned(),
+        Precondition::Absent if has_pull_secrets(&object.identity) => with_pull_secrets(manifest, None),
+        Precondition::Uid(_) if depends_on_live => match content::read(context, owner, object).await {
+            Ok(found) => found.manifest_for_update(object, manifest),
             Err(Outcome::Read(None)) => return Outcome::PreconditionFailed,
             Err(outcome) => return outcome,
         },
+        _ => Value::clone(manifest),
     };
     match precondition {
         // With a resourceVersion, an apply creates the object, and fails with a conflict if it exists, also if forced.

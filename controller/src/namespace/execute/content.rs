@@ -29,7 +29,7 @@ use nsclass_shared::{
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::calico;
+use super::{calico, pod_account};
 use crate::{api::api_errors, api::requests, api::seen::Seen, state::context::Context, state::ranges};
 
 /// Reads the object and compares it with its manifest.
@@ -159,8 +159,15 @@ pub(super) async fn read(context: &Context, owner: &str, object: &ObjectRef) -> 
 }
 
 impl Found {
+    /// The manifest, with what must stay of this object, and with what removes the old account of its pods.
+    pub(super) fn manifest_for_update(&self, object: &ObjectRef, manifest: &Value) -> Value {
+        let mut manifest = self.manifest_for(object, manifest).into_owned();
+        pod_account::replace_old(&object.identity, &mut manifest, &self.whole, &self.seen.live.own.read());
+        manifest
+    }
+
     /// The manifest, with what must stay of this object.
-    pub(super) fn manifest_for<'m>(&self, object: &ObjectRef, manifest: &'m Value) -> Cow<'m, Value> {
+    fn manifest_for<'m>(&self, object: &ObjectRef, manifest: &'m Value) -> Cow<'m, Value> {
         if has_pull_secrets(&object.identity) {
             return Cow::Owned(with_pull_secrets(manifest, Some((&self.seen.live, &self.whole))));
         }
