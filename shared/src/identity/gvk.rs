@@ -43,6 +43,15 @@ impl GroupKind {
         self.kind == kind && text::same(&self.group, group)
     }
 
+    pub(crate) fn is_stateful_set(&self) -> bool {
+        self.is("apps", "StatefulSet")
+    }
+
+    /// Whether such an object holds data, or can own volume claims, which would be deleted with it (class.md C37).
+    pub(crate) fn holds_or_owns_data(&self) -> bool {
+        self.holds_data() || self.is_stateful_set()
+    }
+
     /// Whether deleting such an object loses what a manifest cannot restore: data, or other objects (class.md C48).
     pub fn holds_data(&self) -> bool {
         matches!(

@@ -9,3 +9,4 @@ pub mod marks;
 pub(crate) mod object;
 pub(crate) mod pull_secrets;
 pub(crate) mod role_binding;
+pub(crate) mod stateful_set;

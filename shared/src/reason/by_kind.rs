@@ -9,14 +9,18 @@ struct Kinds(&'static str, fn(&GroupKind) -> bool);
 
 const VOLUME_CLAIMS: Kinds = Kinds("a volume claim", |kind| kind.is("", "PersistentVolumeClaim"));
 const JOBS: Kinds = Kinds("a Job", |kind| kind.is("batch", "Job"));
+const STATEFUL_SETS: Kinds = Kinds("a StatefulSet", GroupKind::is_stateful_set);
+const SCALED: Kinds =
+    Kinds("a Deployment or StatefulSet", |kind| kind.is("apps", "Deployment") || kind.is_stateful_set());
+const BUILT_IN: Kinds = Kinds("another built-in kind", |kind| is_built_in(&kind.group));
 const CUSTOM: Kinds = Kinds("a custom kind", |kind| !is_built_in(&kind.group));
-const WITHOUT_DATA: Kinds = Kinds("a kind that holds no data", |kind| !kind.holds_data());
+const WITHOUT_DATA: Kinds = Kinds("a kind that holds no data", |kind| !kind.holds_or_owns_data());
 
 const GROWN: &str = "if the volume has grown, set at least its size in the class; otherwise correct the item, or add the claim to the \
                      namespace's annotation nsclass.io/except";
 
 /// The first row that fits counts.
-const REMEDIES: [(Reason, Kinds, &str); 11] = [
+const REMEDIES: [(Reason, Kinds, &str); 14] = [
     (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
     (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),
     (Reason::Drifted, VOLUME_CLAIMS, GROWN),
@@ -26,11 +30,37 @@ const REMEDIES: [(Reason, Kinds, &str); 11] = [
         JOBS,
         "remove ttlSecondsAfterFinished from the item, stop the other client, or set drift: Ignore on the class",
     ),
-    (Reason::InvalidManifest, CUSTOM, "correct the item, or upgrade the CRD of its kind"),
+    (
+        Reason::Drifted,
+        SCALED,
+        "if an autoscaler changes replicas, remove that field from the item, but a workload without an autoscaler then \
+         falls to one replica; otherwise stop the other client, undo its change, or set drift: Ignore on the class",
+    ),
+    (
+        Reason::InvalidManifest,
+        CUSTOM,
+        "correct the item, or upgrade the CRD of its kind; if the cause is a field that only the existing object has, \
+         add that field to the old item first, and then repeat the edit without it",
+    ),
+    (
+        Reason::InvalidManifest,
+        BUILT_IN,
+        "correct the item, or the keys that it reads; if the cause is a field that only the existing object has, add \
+         that field to the old item first, and then repeat the edit without it",
+    ),
+    (
+        Reason::ImmutableField,
+        STATEFUL_SETS,
+        "take the edit back, and set whenDeleted and whenScaled of persistentVolumeClaimRetentionPolicy to Retain, in an \
+         edit of its own. Check that no volume claim has the StatefulSet in its ownerReferences. Then repeat the edit with \
+         immutable: Recreate, which also deletes what the StatefulSet owns, such as its pods. If the selector stays, you \
+         can keep the pods with kubectl delete --cascade=orphan in place of Recreate. Existing claims keep their size",
+    ),
     (
         Reason::ImmutableField,
         WITHOUT_DATA,
-        "delete the object, or set immutable: Recreate on the class to let the operator recreate it",
+        "delete the object, or set immutable: Recreate on the class to let the operator recreate it; either way, \
+         what the object owns is deleted too",
     ),
     (
         Reason::NotOwned,
@@ -98,5 +128,16 @@ mod tests {
         assert!(Reason::ImmutableField.remedy_for(&claim).contains("set at least its size in the class"));
         assert!(Reason::ImmutableField.remedy_for(&service).contains("immutable: Recreate"));
         assert!(Reason::InvalidManifest.remedy_for(&widget).contains("upgrade the CRD"));
+    }
+
+    #[test]
+    fn c37_a_remedy_deletes_a_stateful_set_only_after_retain_and_says_what_recreate_deletes() {
+        for reason in Reason::ALL {
+            let before_retain = reason.remedy_for(&kind("apps", "StatefulSet")).split("Retain").next().unwrap();
+            assert!(!before_retain.contains("delete ") && !before_retain.contains("Recreate"), "{before_retain}");
+            for (_, remedy) in reason.remedies_by_kind() {
+                assert!(!remedy.contains("Recreate") || remedy.contains(" owns"), "{remedy}");
+            }
+        }
     }
 }

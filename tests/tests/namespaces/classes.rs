@@ -19,6 +19,7 @@ mod namespace_metadata;
 mod own_control_plane;
 mod ownership;
 mod policy;
+mod remedies;
 mod rendering;
 mod rest;
 mod selection;

@@ -80,7 +80,7 @@ pub(super) async fn read_one(
 
 /// Whether the result of a read of this object must have [`LiveObject::whole`]. That of an object in another namespace must too.
 pub fn is_read_whole(object: &ObjectIdentity) -> bool {
-    Host::of(object).is_some() || is_quota(object) || is_role_binding(object)
+    Host::of(object).is_some() || is_quota(object) || is_role_binding(object) || object.group_kind().is_stateful_set()
 }
 
 pub(super) fn is_quota(object: &ObjectIdentity) -> bool {

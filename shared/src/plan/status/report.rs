@@ -115,7 +115,7 @@ pub(crate) fn ready(failures: &[Failure], kept: &[String], objects: usize, class
     let parts = [&[causes(failures)], kept].concat();
     // A remedy for one object must not look like one for a volume claim that fails beside it.
     let holds_data =
-        |failure: &&Failure| failure.object.as_ref().is_some_and(|object| object.group_kind().holds_data());
+        |failure: &&Failure| failure.object.as_ref().is_some_and(|object| object.group_kind().holds_or_owns_data());
     let remedy = failures.iter().filter(holds_data).find(|it| it.reason == first.reason).unwrap_or(first).remedy();
     let mut message = with_remedy(&parts.join("; "), remedy);
     let mut remedies = BTreeSet::from([remedy]);

@@ -12,7 +12,7 @@ use crate::names::{ADOPT_FOR_ANNOTATION, OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOT
 use crate::plan::access::condition::Holders;
 use crate::plan::input::exceptions::{names_object, released};
 use crate::plan::live::role_binding::is_role_binding;
-use crate::plan::live::{drift, fields};
+use crate::plan::live::{drift, fields, stateful_set};
 use crate::plan::pass::{Pass, Stop, binding};
 use crate::plan::record::object::State;
 use crate::plan::{Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
@@ -115,7 +115,7 @@ pub(super) async fn apply(
         (State::New, _) if !was_exception => Attempt::Create,
         (State::Applied { uid, hashes }, _) if hashes.manifest != desired.hash => Attempt::Update(uid.clone()),
         (State::Applied { .. }, None) => return Ok((Ok(Applied::Unchanged), Findings::default())),
-        (State::Applied { .. }, Some(suspect)) if suspect.waits => {
+        (State::Applied { .. }, Some(suspect)) if suspect.waits && desired.settings.drift == Drift::Repair => {
             return Ok((Ok(Applied::NotRepaired), Findings::default()));
         }
         (State::Applied { .. }, Some(_)) => Attempt::Inspect,
@@ -330,6 +330,12 @@ impl<C: Cluster> Object<'_, '_, C> {
                     "it differs in an immutable field, and adoption never deletes an object".into(),
                 )
             });
+        }
+        if self.desired.identity.group_kind().is_stateful_set()
+            && let Some(danger) = stateful_set::danger_to_claims(&live.whole, &self.desired.manifest)
+        {
+            let message = format!("it differs in an immutable field, and is not recreated, because {danger}");
+            return Err(fail(Reason::ImmutableField, message));
         }
         Err(self.delete(&live).await?)
     }
