@@ -116,8 +116,8 @@ webhook:
   shutdownDelaySeconds: 5
   # Recommended if you run the API server yourself: a ConfigMap in the operator's namespace whose `ca.crt` has the CAs
   # of the API server's client certificate. Without it, every pod that can reach the port can send requests to the
-  # webhook, and find out from the responses which permissions users have. The API server needs an admission kubeconfig
-  # for this; see "Who may call the webhook" in docs/certificates.md. In a managed cluster, use
+  # webhook, and find out from the responses which permissions users have. Give the API server its certificate first,
+  # or no class can be written; see "Who may call the webhook" in docs/certificates.md. In a managed cluster, use
   # networkPolicy.admissionFrom instead.
   clientCAConfigMap: ""
   log: ""

@@ -82,6 +82,16 @@ async fn c75_c105_the_views_say_when_the_operator_is_down_and_count_suspended_an
     drop(operator);
     webhook_endpoint(&cp, false).await?;
     dashboard.says("/", &["no controller leads", "has no ready endpoint"]).await?;
+    let by_url = json!({
+        "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
+        "metadata": { "name": "nsclass", "labels": { nsclass_shared::names::INSTANCE_LABEL: "default" } },
+        "webhooks": [{
+            "name": "namespaceclasses.nsclass.io", "admissionReviewVersions": ["v1"], "sideEffects": "None",
+            "clientConfig": { "url": "https://127.0.0.1:1" },
+        }],
+    });
+    cp.apply_yaml(&by_url.to_string()).await?;
+    dashboard.says("/", &["unknown: the API server calls it by a URL"]).await?;
     for (arguments, code) in
         [(["rollout", "status", &class, "--watch=false"], 1), (["explain", &world.name("slip"), "-o", "text"], 0)]
     {

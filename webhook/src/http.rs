@@ -105,9 +105,11 @@ impl App {
             Ok(json) => Response::new(Body::from(json)),
             Err(failure) => self.error(&failure),
         };
+        // The API server reuses its connections, so only a new one can reach a replica that works (admission.md A13).
+        let must_close = response.status().is_server_error() || self.stopping.is_cancelled();
         let headers = response.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        if self.stopping.is_cancelled() {
+        if must_close {
             headers.insert(CONNECTION, HeaderValue::from_static("close"));
         }
         response

@@ -1,4 +1,4 @@
-//! Warns about the slips and bad values that a write of a namespace introduces (admission.md A29).
+//! Warns about the unknown class, the slips and the bad values that a write of a namespace introduces (admission.md A29).
 //!
 //! This is not a [`Validator`](crate::validator::Validator), because it must be unable to deny a request.
 
@@ -105,6 +105,12 @@ impl NamespaceWarnings {
         let Some(class) = new.labels.get(CLASS_LABEL).filter(|_| !settings.is_reserved(name)) else {
             return Vec::new();
         };
+        let sets_class = old.as_ref().is_none_or(|old| old.labels.get(CLASS_LABEL) != Some(class));
+        if sets_class && !class.is_empty() && self.classes.lacks(class) {
+            // It suggests no other class, because any pod may call the webhook.
+            let problem = format!("the label {CLASS_LABEL} names the class {class:?}, which does not exist");
+            return warnings(name, &[Mistake::BadValue(problem)]);
+        }
         let classes = self.classes.keys();
         let catalog: KeyCatalog<'_> = classes.iter().map(Arc::as_ref).collect();
         let mistakes = |Keys { labels, annotations }: &Keys| -> Vec<Mistake> {

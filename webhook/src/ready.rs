@@ -9,7 +9,6 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     classes::{ItemChecks, StoredClasses},
     self_check::SelfCheck,
-    tls::Tls,
 };
 
 /// The state that `/readyz` reports.
@@ -26,8 +25,6 @@ pub struct Ready {
     pub pair: Arc<ServingPair>,
     /// Whether the admission port responds.
     pub self_check: SelfCheck,
-    /// Whether the API server has presented a client certificate.
-    pub tls: Tls,
     /// Cancelled after SIGTERM.
     pub stopping: CancellationToken,
     /// Whether the configuration file is valid.
@@ -46,7 +43,6 @@ impl Readiness for Ready {
             ("revisions", unless(!self.items.revisions.was_tried(), "the list of revisions is not complete yet")),
             ("serving certificate", self.pair.is_valid(Timestamp::now())),
             ("admission port", self.self_check.is_reachable()),
-            ("client certificate", self.tls.is_verified()),
         ]
     }
 

@@ -84,7 +84,6 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         items: items.clone(),
         pair: pair.clone(),
         self_check: self_check.clone(),
-        tls: tls.clone(),
         stopping: stopping.clone(),
         reloads: metrics.reloads.clone(),
     };

@@ -78,7 +78,8 @@ impl Tls {
         }
     }
 
-    /// Whether the API server has presented a client certificate, if one is required (admission.md A17).
+    /// Whether the API server has presented a client certificate, if one is required. Readiness does not wait for that,
+    /// because the API server need not call a new replica while an old one answers (admission.md A17).
     ///
     /// # Errors
     /// When it has not yet.

@@ -51,16 +51,27 @@ impl Subject<'_> {
             Ok(message) => {
                 Ok(Outcome::Passed(format!("the webhook rejects an invalid class: {}", shortened(&message))))
             }
-            Err(seen) => Err(Failure::error(
-                seen,
-                format!(
-                    "run kubectl get pods -n {} -l app.kubernetes.io/component=webhook; /readyz?verbose of a pod shows why it is \
-                     not ready. If the pods are ready, let the API server through the firewall, or set the value webhook.port or \
-                     webhook.hostNetwork (docs/platforms.md)",
-                    self.installation.operator_namespace
-                ),
-            )),
+            Err(seen) => Err(Failure::error(seen, self.remedy_for_unreachable_webhook().await)),
         }
+    }
+
+    async fn remedy_for_unreachable_webhook(&self) -> String {
+        let namespace = &self.installation.operator_namespace;
+        let look_at_pods = format!(
+            "run kubectl get pods -n {namespace} -l app.kubernetes.io/component=webhook; /readyz?verbose of a pod shows why it is \
+             not ready. If the pods are ready, let the API server through the firewall, or set the value webhook.port or \
+             webhook.hostNetwork (docs/platforms.md)"
+        );
+        let configuration = self.installation.configuration(&self.client).await.ok().flatten();
+        let Some(client_ca) = configuration.and_then(|(config, _)| config.webhook.client_ca) else {
+            return look_at_pods;
+        };
+        format!(
+            "the webhook accepts only client certificates of the CA in {}, from the value webhook.clientCAConfigMap. Give \
+             the API server such a certificate (docs/certificates.md), or unset the CA: helm upgrade RELEASE CHART -n \
+             {namespace} --reset-then-reuse-values --set webhook.clientCAConfigMap=\"\". If the CA is right, {look_at_pods}",
+            client_ca.display()
+        )
     }
 
     pub(super) async fn certificate_is_trusted(

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::api::ListParams;
-use kube::{Api, ResourceExt};
+use kube::{Api, Client, ResourceExt};
 use nsclass_shared::config::Settings;
-use nsclass_shared::names::{RELEASED_ANNOTATION, controller_lease};
+use nsclass_shared::names::{INSTANCE_LABEL, RELEASED_ANNOTATION, controller_lease};
 use nsclass_shared::runtime::sentence;
 
 use crate::preview::reader::{Operator, Reader};
@@ -60,10 +61,19 @@ impl Probe {
         let config = settings.as_ref().map_or_else(|| installation.defaults(), |settings| settings.config.clone());
         let service = config.certificates.service;
         let of_service = ListParams::default().labels(&format!("kubernetes.io/service-name={service}"));
-        let webhook = match in_time(Api::namespaced(reader.client, home).list(&of_service)).await {
+        let mut webhook = match in_time(Api::namespaced(reader.client.clone(), home).list(&of_service)).await {
             Ok(slices) => endpoints(&service, &slices.items),
             Err(error) => Health::Unknown(sentence(error.as_ref())),
         };
+        if let Health::Down(cause) = &webhook {
+            match is_called_by_url(reader.client, &installation.instance).await {
+                Ok(false) => {}
+                Ok(true) => {
+                    webhook = Health::Unknown("the API server calls it by a URL; nsclass check tests that".to_owned());
+                }
+                Err(error) => webhook = Health::Unknown(format!("{cause}, and {}", sentence(error.as_ref()))),
+            }
+        }
         (Processes { controller, webhook }, settings)
     }
 
@@ -102,6 +112,14 @@ fn endpoints(service: &str, slices: &[EndpointSlice]) -> Health {
     } else {
         Health::Down(format!("Service {service} has no ready endpoint"))
     }
+}
+
+/// With the chart value `webhook.url`, the webhook can work although its Service has no endpoint.
+async fn is_called_by_url(client: Client, instance: &str) -> Result<bool> {
+    let ours = ListParams::default().labels(&format!("{INSTANCE_LABEL}={instance}"));
+    let configurations = in_time(Api::<ValidatingWebhookConfiguration>::all(client).list(&ours)).await?;
+    let mut webhooks = configurations.into_iter().flat_map(|configuration| configuration.webhooks.unwrap_or_default());
+    Ok(webhooks.any(|webhook| webhook.client_config.url.is_some()))
 }
 
 async fn in_time<T>(request: impl Future<Output = Result<T, impl Into<anyhow::Error>>>) -> Result<T> {

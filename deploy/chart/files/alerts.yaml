@@ -87,7 +87,8 @@ groups:
       summary: A replica has had no response from the API server for minutes.
       description: >-
         The API server last responded to the watch of namespaces of {{ or $labels.pod $labels.instance }} {{ $value |
-        humanizeDuration }} ago. The replica continues with its last known state. Nothing is deleted because of this.
+        humanizeDuration }} ago. The replica continues with its last known state. Nothing is deleted because of this. A
+        webhook replica that cannot reach the API server cannot check authors, so the writes of classes that it gets fail.
       runbook: >-
         Check the log of the pod for errors of the watch of namespaces, and nsclass_scope_watch_errors_total. If all replicas
         are affected, check the API server and the network to it. If only one is affected, the cause is the network of its

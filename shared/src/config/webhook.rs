@@ -17,9 +17,8 @@ pub struct WebhookConfig {
     /// The directory with the serving certificate, `tls.crt` and `tls.key`. Changes are picked up within a second.
     pub certificate_directory: PathBuf,
     /// A PEM file with the CAs of the API server's client certificate. If set, only clients with such a certificate can
-    /// connect, and the process is ready after the first such connection. API servers present a certificate only if
-    /// they have an admission kubeconfig, which is not possible in most managed clusters. These CAs must not issue
-    /// certificates for other clients, and the Service must publish addresses that are not ready.
+    /// connect. API servers present a certificate only if they have an admission kubeconfig, which is not possible in
+    /// most managed clusters. These CAs must not issue certificates for other clients.
     #[serde(rename = "clientCA", skip_serializing_if = "Option::is_none")]
     pub client_ca: Option<PathBuf>,
     /// Whether users need the permissions that their classes use (admission.md A01). Without this check, anybody who

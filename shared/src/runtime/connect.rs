@@ -14,7 +14,8 @@ pub use transport::{tcp, transport};
 
 /// The oldest supported minor version of Kubernetes 1.
 const OLDEST_MINOR: u32 = 33;
-/// The longest duration of a watch request, in seconds. A server that stopped responding is detected after this time.
+/// The longest duration of a watch request, in seconds. A silently dropped connection is noticed soon after that.
+/// The next request can get a dropped connection too, so a change can arrive about 90 seconds late.
 pub const WATCH_SECONDS: u32 = 60;
 /// The error if a client cannot be created.
 pub const UNUSABLE: &str = "the address or credentials of the cluster are invalid";

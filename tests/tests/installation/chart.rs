@@ -3,6 +3,7 @@
 mod argo;
 mod audit;
 mod check;
+mod client_ca;
 mod extras;
 mod gitops;
 mod installed;

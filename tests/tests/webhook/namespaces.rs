@@ -53,6 +53,8 @@ async fn a29_a_write_gets_warnings_about_the_slips_and_bad_values_that_it_introd
 
     let said = write(json!({ "labels": { "nsclass.io/name": stage.name("base") } })).await?;
     says(&said, &[slip, "var.nsclass.io/tier cannot be"])?;
+    let said = write(json!({ "labels": { "nsclass.io/name": stage.name("taem") } })).await?;
+    says(&said, &["which does not exist; see nsclass explain"])?;
     assert_eq!(write(json!({ "labels": { "nsclass.io/name": null } })).await?, "");
     Ok(())
 }

@@ -54,17 +54,11 @@ async fn a18_after_sigterm_it_serves_for_five_more_seconds() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a17_with_client_cas_it_waits_for_the_api_servers_certificate() -> Result<()> {
+async fn a17_with_client_cas_it_is_ready_before_the_first_review() -> Result<()> {
     let (cp, files) = (ControlPlane::shared("webhook").await?, ServingFiles::new()?);
     let authorities = files.dir().join("tls.crt");
     let config = format!("webhook: {{ clientCA: {} }}", authorities.display());
-    let webhook = Webhook::start_unready(cp, &files, &config).await?;
-    eventually("everything but the API server is ready", async || {
-        let (status, body) = webhook.get("/readyz").await?;
-        ensure!(status == 503 && body.matches("[-]").count() == 1, "{body}");
-        says(&body, &["[-] client certificate: the API server has not presented a client certificate yet"])
-    })
-    .await?;
+    let webhook = Webhook::start(cp, &files, &config).await?;
     let unauthenticated = webhook.metric("nsclass_admission_connections_total{event=\"handshake_failed\"}").await?;
     ensure!(unauthenticated.is_none(), "{unauthenticated:?}");
     Ok(())

@@ -42,6 +42,11 @@ impl StoredClasses {
         lock(&self.0).as_ref().map(inspect)
     }
 
+    /// Whether the classes are listed, and none has this name.
+    pub(crate) fn lacks(&self, name: &str) -> bool {
+        self.read(|graph| !graph.0.contains_key(name)).unwrap_or(false)
+    }
+
     /// What each class reads of its namespaces. The caller compares keys without holding the lock.
     pub(crate) fn keys(&self) -> Vec<Arc<ClassKeys>> {
         self.read(|graph| graph.0.values().filter_map(|class| class.keys.clone()).collect()).unwrap_or_default()

@@ -76,9 +76,22 @@ async fn a29_a_bad_value_is_new_after_a_change_of_the_value_the_class_or_the_sco
     ] {
         assert_eq!(allowed_with(&old, &bad).await, [warning], "{old}");
     }
-    for new in [bad.clone(), namespace("theirs", "team", "x"), namespace("ours", "missing", "x")] {
+    for new in [bad.clone(), namespace("theirs", "team", "x")] {
         assert!(allowed_with(&bad, &new).await.is_empty(), "{new}");
     }
+}
+
+#[tokio::test]
+async fn a29_only_the_write_that_sets_an_unknown_class_gets_a_warning_and_it_names_no_other_class() {
+    let mistyped = namespace("ours", "taem", "qa");
+    let warning = r#"the label nsclass.io/name names the class "taem", which does not exist; see nsclass explain shop"#;
+    for old in [Value::Null, namespace("ours", "team", "dev")] {
+        assert_eq!(allowed_with(&old, &mistyped).await, [warning], "{old}");
+    }
+    for new in [namespace("ours", "taem", "dev"), namespace("ours", "", "dev"), namespace("theirs", "other", "dev")] {
+        assert!(allowed_with(&mistyped, &new).await.is_empty(), "{new}");
+    }
+    assert!(!StoredClasses::default().lacks("team"), "before the first list, no class is known to be missing");
 }
 
 #[tokio::test]

@@ -66,11 +66,17 @@ async fn a03_every_review_passes_the_gate_before_its_validator() {
 }
 
 #[tokio::test]
-async fn a13_failures_and_panics_are_http_errors_and_later_requests_work() {
+async fn a13_failures_and_panics_are_http_errors_that_close_the_connection_and_a_denial_keeps_it() {
     let port = Port::open().await;
+    for (name, status) in [("no-api", 503), ("panics", 500)] {
+        let mut connection = Connection::open(&port).await;
+        let got = connection.post(MAPS, &create("ours", name)).await;
+        assert!(got.decides_nothing().status == status && got.closes(), "{got:?}");
+        connection.until_closed().await;
+    }
     let mut connection = Connection::open(&port).await;
-    assert_eq!(connection.post(MAPS, &create("ours", "no-api")).await.decides_nothing().status, 503);
-    assert_eq!(connection.post(MAPS, &create("ours", "panics")).await.decides_nothing().status, 500);
+    let denial = connection.post(MAPS, &create("ours", "denied")).await;
+    assert!(denial.body.contains(r#""allowed":false"#) && !denial.closes(), "{denial:?}");
     assert_eq!(connection.post(MAPS, &create("ours", "a")).await.status, 200);
     assert_eq!((port.failures("panicked"), port.failures("api_server")), (1, 1));
     assert_eq!(port.metrics.in_flight.get(), 0);

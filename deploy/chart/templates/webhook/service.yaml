@@ -11,7 +11,3 @@ spec:
   ports:
   - { name: admission, port: 443, targetPort: admission }
   selector: {{- include "nsclass.selector" (list . "webhook") | nindent 4 }}
-  {{- if .Values.webhook.clientCAConfigMap }}
-  # A pod becomes ready after a handshake with the API server, so it must be reachable before that.
-  publishNotReadyAddresses: true
-  {{- end }}
