@@ -13,7 +13,7 @@ use nsclass_shared::class::finding::{Finding, Reason};
 use nsclass_shared::class::render::Rendered;
 use nsclass_shared::class::schema::{add_mistakes, as_warnings, nearest};
 use nsclass_shared::class::selection::{Choice, Selecting};
-use nsclass_shared::class::{CompiledClass, ReadClass};
+use nsclass_shared::class::{CompiledClass, CompiledItem, ReadClass};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::names::{CLASS_LABEL, GUARDED_PREFIX};
@@ -138,6 +138,7 @@ impl<'a> Run<'a> {
         let Self { settings, kinds, .. } = *self;
         let mut findings = class.validate(&settings.policy, &|gvk: &Gvk| scope(kinds, gvk), &settings.guarded);
         add_mistakes(&mut findings, mistakes(&class, kinds));
+        findings.extend(class.compiled.items().iter().flat_map(CompiledItem::check_optional_lists));
         let name = class.compiled.name();
         for finding in &findings {
             let author = author(&class.compiled, finding);

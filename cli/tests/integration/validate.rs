@@ -176,3 +176,54 @@ fn c124_every_example_and_every_class_of_the_guide_is_valid() {
         assert_eq!(code, 0, "{name}: {said}");
     }
 }
+
+#[test]
+fn c124_a_list_with_only_optional_elements_gets_a_warning_if_the_item_can_fail_without_them() {
+    const ON: &str = "nsclass.io/when: .Inputs.debug=true";
+    let validate = |items: &str| {
+        let class = format!(
+            "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceClass\nmetadata: {{ name: team }}\nspec:\n  \
+             inputs: {{ debug: {{ type: boolean, default: true }} }}\n  resources: [{items}]\n"
+        );
+        nsclass(&[("c.yaml", &class)], "validate -f c.yaml")
+    };
+    let pod = |annotations: &str, containers: &str| {
+        format!(
+            "{{ apiVersion: v1, kind: Pod, metadata: {{ name: a, annotations: {{ {annotations} }} }}, \
+             spec: {{ containers: [{containers}] }} }}"
+        )
+    };
+    let with_env = |more: &str| format!("{{ name: a, env: [{{ {ON}, name: A }}{more}] }}");
+
+    for more in ["", ", { nsclass.io/when: var.nsclass.io/stage!=prod, name: B }"] {
+        let (code, said) = validate(&pod("", &with_env(more)));
+        assert_eq!((code, said.lines().count()), (1, 1), "{said}");
+        for words in
+            ["c.yaml:6", "spec.containers[0].env ", "add an element without a condition, or write a whole item"]
+        {
+            assert!(said.contains(words), "{said}");
+        }
+    }
+    for harmless in [
+        // The two remedies.
+        pod("", &with_env(", { name: B }")),
+        [pod(ON, "{ name: a, env: [{ name: A }] }"), pod("", "{ name: a }")].join(", "),
+        // No namespace gets the list without an element.
+        pod("", &with_env(", { nsclass.io/when: .Inputs.debug=false, name: B }")),
+        pod(ON, &with_env("")),
+        pod("", &format!("{{ name: a }}, {{ {ON}, name: b, env: [{{ {ON}, name: A }}] }}")),
+        // The rule goes with its last port.
+        format!(
+            "{{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {{ name: a }}, \
+             spec: {{ egress: [{{ ports: [{{ {ON}, port: 25 }}] }}] }} }}"
+        ),
+    ] {
+        assert_eq!(validate(&harmless), (0, String::new()), "{harmless}");
+    }
+
+    let remedy = "nsclass.io/allow-empty: spec.containers[0].env";
+    let custom = |annotations: &str| pod(annotations, &with_env("")).replace("v1", "example.com/v1");
+    assert!(validate(&custom("")).1.contains(remedy));
+    let (_, said) = validate(&custom("nsclass.io/allow-empty: 'spec.containers[0].env'"));
+    assert!(!said.contains("every element") && !said.contains("error"), "{said}");
+}

@@ -97,6 +97,24 @@ impl Condition {
         self.operands().flat_map(Operand::variables)
     }
 
+    /// Each label that the condition reads, with values that give all its results. An input counts as its label.
+    pub(super) fn sample_labels(&self) -> Vec<(&str, &str)> {
+        /// Stands for the values that the condition does not name. It is valid as text, integer and quantity.
+        const OTHER: &str = "987654321";
+        let mut samples = Vec::new();
+        for (key, compared) in self.selector.comparisons() {
+            let Some(operand) = self.operands.get(key) else { continue };
+            let Some(label) = operand.variables().last().and_then(Variable::key) else { continue };
+            let values: Vec<&str> = match operand.input() {
+                Some(input) if !input.choices.is_empty() => input.choices.iter().map(String::as_str).collect(),
+                Some(input) if input.kind == InputType::Boolean => vec!["false", "true"],
+                _ => compared.into_iter().flatten().map(String::as_str).chain([OTHER]).collect(),
+            };
+            samples.extend(values.into_iter().map(|value| (label, value)));
+        }
+        samples
+    }
+
     /// A tenant's label cannot keep an item away, so a condition that reads one always holds. Its item has an error.
     pub(super) fn holds(&self, variables: &Variables<'_>, guarded: &GuardedKeys) -> Holds {
         if self.variables().any(|variable| !guarded.trusts(variable)) { Holds::Yes } else { self.matches(variables) }

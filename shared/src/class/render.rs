@@ -13,6 +13,7 @@ mod fallback;
 mod left_out;
 mod lists;
 mod object;
+mod only_optional;
 mod unnamed;
 
 use std::collections::{BTreeMap, BTreeSet};

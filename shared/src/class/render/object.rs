@@ -279,8 +279,7 @@ impl Filler<'_> {
         let old = if item.gvk().group == RBAC_GROUP { "" } else { "; its old elements are still in effect" };
         let message =
             format!("the list would be empty, which can mean everything, because {key} gives no element{old}");
-        let is_guardrail = Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Restriction;
-        let remedy = if schema::is_built_in(&item.gvk().group) || is_guardrail {
+        let remedy = if needs_fixed_element(item) {
             "set it on the namespace, or add a fixed element".to_owned()
         } else {
             format!("set it on the namespace, or annotate the item with {ALLOW_EMPTY_ANNOTATION}: {list}")
@@ -313,6 +312,12 @@ fn remove_limits_without_amounts(item: &CompiledItem<'_>, manifest: &mut Value) 
     {
         limits.retain(|limit| limit.as_object().is_none_or(|fields| fields.keys().any(|field| field != "type")));
     }
+}
+
+/// Whether `nsclass.io/allow-empty` is no remedy for an empty list of this item, because it is refused or unsafe.
+pub(super) fn needs_fixed_element(item: &CompiledItem<'_>) -> bool {
+    let Gvk { group, kind, .. } = item.gvk();
+    schema::is_built_in(group) || Rank::of(group, kind) == Rank::Restriction
 }
 
 fn may_be_empty(item: &CompiledItem<'_>, repeat: &Repeat) -> bool {
