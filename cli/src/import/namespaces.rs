@@ -13,6 +13,7 @@ mod inputs;
 mod item;
 mod keys;
 mod kinds;
+mod omissions;
 mod peers;
 mod platform;
 mod proof;
@@ -44,6 +45,7 @@ Examples:
   nsclass import namespaces > move.yaml                        # from the cluster
   nsclass import namespaces -l stage=prod --name prod --kind configmap > move.yaml
   nsclass import namespaces -R -f namespaces/ > move.yaml      # from files, without a cluster
+  kustomize build | nsclass import namespaces -f - > move.yaml
   nsclass import namespaces --cluster -R -f namespaces/ --write > class.yaml
 
 The class and a patch for each Namespace are printed to standard output, and a report to standard

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use super::inputs::{MAX_INPUTS, declarations};
 use super::item::{Item, When};
 use super::keys::{Keys, reference};
-use super::peers::admits_outsider;
+use super::peers::may_admit_team;
 use super::platform::{Member, Place, Platform};
 use super::votes::{is_common, spellings, tally};
 use crate::applier::{Applier, apply_commands, has_options};
@@ -93,7 +93,7 @@ pub(super) fn items<'p>(
             continue;
         }
         names = with_keys;
-        let is_usual = if admits_outsider(&kind, &item.manifest) {
+        let is_usual = if may_admit_team(&kind, &item.manifest) {
             is_common(item.members.len(), selected)
         } else {
             item.members.len() * 2 > selected

@@ -21,7 +21,7 @@ const OF_SHAPE: [&str; 8] = ["type", "kind", "apiGroup", "protocol", "operator",
 /// The longest value of a key.
 const LONGEST_VALUE: usize = 1024;
 /// Parts of the labels and annotations by which other tools track their objects. Files have no field managers to tell.
-const OF_TOOLS: [&str; 14] = [
+pub(super) const OF_TOOLS: [&str; 14] = [
     "fluxcd.io/",
     "kapp.k14s.io/",
     "tanka.dev/",
@@ -128,7 +128,8 @@ impl<'p> Item<'p> {
                     // With at most half of the namespaces, only those with a label get the item.
                     let count = members.len();
                     let is_shared = count * 2 <= selected || (is_common(count, selected) && count >= FEWEST_FOR_FIXED);
-                    Rule::List { even_if_equal: peers::is_outsider(peer) && !is_shared }
+                    let rules = if path.starts_with(&["spec", "egress"]) { "egress" } else { "ingress" };
+                    Rule::List { even_if_equal: peers::may_be_of_team(rules, peer) && !is_shared }
                 }
                 _ if peers::has_addresses(kind)
                     && !path.starts_with(&["metadata"])

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use super::item::{Item, When};
 use super::kinds::{Kind, kinds};
+use super::omissions;
 use super::peers::admits_outsider;
 use super::platform::{Member, Place, Platform};
 use super::proof::Import;
@@ -125,6 +126,8 @@ impl Report {
             left_out.entry("that the class has nothing for").or_default().push(place.name.clone());
         }
         let mut notes: Vec<String> = import.refused.iter().map(|why| format!("No item for {why}")).collect();
+        notes.extend(omissions::subjects_and_peers(items));
+        notes.extend(omissions::labels(places));
         let homeless = counted(platform.homeless, "object");
         notes.extend((platform.homeless > 0).then(|| format!("Ignored: {homeless} without a Namespace in the input.")));
         let handover = handover(platform, import);

@@ -96,6 +96,11 @@ fn fixed(lists: &[(&[Value], &str)], end: fn(&[Value]) -> Option<&Value>) -> Opt
     (count == lists.len() && (count >= FEWEST_FOR_FIXED || is_system || subject.contains(NAME))).then_some(parsed)
 }
 
+/// The names in the value of a key.
+pub(super) fn names_in(value: &str) -> Vec<String> {
+    serde_json::from_str(value).unwrap_or_else(|_| value.split(',').map(str::to_owned).collect())
+}
+
 /// The value of the key for these names.
 fn written(names: &[&str]) -> Option<String> {
     let is_plain =

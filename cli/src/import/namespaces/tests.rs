@@ -476,6 +476,50 @@ fn c93_a_new_namespace_admits_nobody_of_one_team() {
 }
 
 #[test]
+fn c93_few_namespaces_give_a_new_one_their_egress_to_dns_and_no_other_peer() {
+    let named = |name: &str| json!({ "matchLabels": { "kubernetes.io/metadata.name": name } });
+    let one_of =
+        |names: [&str; 2]| json!({ "matchExpressions": [{ "key": "name", "operator": "In", "values": names }] });
+    for ([rules, peers], selector, stays) in [
+        (["egress", "to"], named("kube-system"), true),
+        (["egress", "to"], named("openshift-dns"), true),
+        (["egress", "to"], one_of(["kube-system", "openshift-dns"]), true),
+        (["egress", "to"], one_of(["kube-system", "pilot"]), false),
+        (["egress", "to"], named("pilot"), false),
+        (["ingress", "from"], named("kube-system"), false),
+    ] {
+        let peer = json!({ "namespaceSelector": selector, "podSelector": { "matchLabels": { "k8s-app": "dns" } } });
+        let fields = json!({ "spec": { "podSelector": {}, rules: [{ peers: [peer] }] } });
+        // All of the namespaces have the policy, or most of them.
+        for names in [&["a", "b", "c"][..], &["a", "b", "c", "d"]] {
+            let mut all: Vec<_> = names.iter().map(|name| namespace(name, &json!({}))).collect();
+            all.extend(
+                ["a", "b", "c"].map(|name| object("networking.k8s.io/v1", "NetworkPolicy", name, "p", fields.clone())),
+            );
+            let Imported { class, object, text, .. } = import(&all);
+            assert_eq!(for_new_namespace(&object).contains("k8s-app"), stays, "{class}");
+            assert_eq!(text.contains("a pilot team would reach every later namespace"), !stays, "{text}");
+        }
+    }
+}
+
+#[test]
+fn c93_the_report_names_the_shared_subjects_and_labels_that_a_new_namespace_lacks() {
+    let mut all = Vec::new();
+    for name in ["a", "b", "c"] {
+        let labels = json!({
+            "pod-security.kubernetes.io/enforce": "restricted", "mesh": "on", "team": name,
+            "kustomize.toolkit.fluxcd.io/name": "teams",
+        });
+        let own = format!("Group org{name}");
+        all.extend([namespace(name, &labels), binding(name, "admins", "admin", &[&own, "Group on-call"])]);
+    }
+    let text = import(&all).text;
+    assert!(text.contains("Shared, but left in an input: on-call (in admins-groups). "), "{text}");
+    assert!(text.contains("the class lacks: pod-security.kubernetes.io/enforce=restricted, mesh=on. "), "{text}");
+}
+
+#[test]
 fn c94_an_unknown_tool_is_named_and_its_marks_are_not_copied() {
     let mut all = Vec::new();
     for name in ["a", "b"] {
