@@ -16,6 +16,7 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args as ClapArgs;
 use kube::api::DynamicObject;
+use nsclass_shared::class::schema::Schemas;
 
 use crate::cluster::block_on;
 use crate::connection::connect;
@@ -130,7 +131,8 @@ async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
     if let Some(class) = explanation.class_name.as_ref().filter(|_| explanation.has_wrong_item()) {
         let parts = stored.iter().filter(|(name, _)| classes.has_part(class, &[(*name).clone()].into()));
         let parts = parts.map(|(name, class)| (name.clone(), class.clone())).collect();
-        items::check(&reader.client, &*environment.kinds, &parts, &parts, &mut explanation.notes).await;
+        items::check(&reader.client, &*environment.kinds, &parts, &parts, &Schemas::default(), &mut explanation.notes)
+            .await;
     }
     print::print(&explanation, out)?;
     out.data(&explanation.data(is_complete))?;

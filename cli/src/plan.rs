@@ -20,6 +20,7 @@ mod manifests;
 mod print;
 mod report;
 mod rights;
+mod steps;
 mod summary;
 mod timing;
 mod workloads;
@@ -142,7 +143,7 @@ enum Format {
 enum FailOn {
     /// An object cannot be applied
     Blocked,
-    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, a namespace loses its Pod Security level, a subject loses a role that it gets back later, or an edit of a class takes the last subject from a role binding or empties a repeated list
+    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, --check finds that an object is deleted and created again, a namespace loses its Pod Security level, a subject loses a role that it gets back later, or an edit of a class takes the last subject from a role binding or empties a repeated list
     Removals,
     /// A quota or a LimitRange would refuse the next pod of a workload, a new or lower limit is reached by what is in use, or a pod violates a new Pod Security level, which needs --check
     Workloads,
@@ -239,8 +240,15 @@ async fn plan(command: &Plan) -> Result<Report> {
     let (mut report, next) = compare(&cluster, &edit, &environment, &existing).map_err(|error| files.locate(error))?;
     report.wrong_orders = timing::wrong_orders(&cluster, &edit, &environment, &report, &next);
     timing::on_resume(&cluster, &edit, &environment, &mut report);
-    report.blocked_items =
-        items::check(&server.client, &*environment.kinds, &cluster.classes, &edit.changed, &mut report.notes).await;
+    report.blocked_items = items::check(
+        &server.client,
+        &*environment.kinds,
+        &cluster.classes,
+        &edit.changed,
+        &files.schemas,
+        &mut report.notes,
+    )
+    .await;
     report.blocked_items.extend(items::missing_roles(&environment.roles, &edit.changed));
     if command.adopt {
         report.adoption = Some(report.adoption());
@@ -258,6 +266,8 @@ async fn plan(command: &Plan) -> Result<Report> {
         report.notes.extend(files.dry_run(&server.client, &report.blocked_items).await?);
         check::ask(&mut report, check, &server, &cluster, &edit, &next).await;
         check_rights(command, &mut report, &server, &edit, &next).await;
+    } else {
+        report.notes.extend(check::unchecked_recreations(&report));
     }
     let restrictions = std::mem::take(&mut report.restrictions);
     let found = workloads::check(restrictions, &server.client, command.check.is_some(), &server.new_namespaces).await;
@@ -457,9 +467,10 @@ fn compare<'a>(
     report.expired = timing::ending([&before, &after], [&now, &next]);
     let classes: BTreeSet<&str> = report.groups.iter().map(|group| group.effect.class.as_str()).collect();
     for class in &classes {
-        report
-            .notes
-            .extend(timing::delay(class, [&now, &next]).or_else(|| timing::skipped_rollout(class, [&now, &next])));
+        let note = timing::still_suspended(class, [&now, &next])
+            .or_else(|| steps::note(class, cluster, edit, [&now, &next]))
+            .or_else(|| timing::skipped_rollout(class, [&now, &next]));
+        report.notes.extend(note);
     }
     report.notes.extend(edit.changed.keys().filter_map(|class| timing::unfinished(&*next.catalog.get(class)?)));
     let change = canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items };

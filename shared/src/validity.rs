@@ -51,7 +51,7 @@ pub fn is_label_value(text: &str) -> bool {
 }
 
 /// Whether the API server reads it as a quantity: a decimal number, and a unit or an exponent.
-pub(crate) fn is_quantity(text: &str) -> bool {
+pub fn is_quantity(text: &str) -> bool {
     const UNITS: [&str; 16] = ["", "n", "u", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
     let digits = |letter: char| letter.is_ascii_digit();
     let text = text.trim();

@@ -1,7 +1,7 @@
-//! Sends the writes of a simulation to the API server as dry runs (`--check`), so that it finds conflicts, quotas and
-//! admission policies.
+//! Sends the writes of a simulation to the API server as dry runs (`--check`), so that it finds conflicts, quotas,
+//! admission policies and immutable fields.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap};
 
 use futures::{StreamExt, stream};
 use kube::api::{DynamicObject, Patch, PatchParams, ValidationDirective};
@@ -9,6 +9,7 @@ use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::Host;
 use nsclass_shared::api_error::{Action, ApiError, Asked};
+use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::{FIELD_MANAGER, SOURCE_VERSION_ANNOTATION};
 use nsclass_shared::plan::{LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, is_role_binding};
@@ -19,7 +20,7 @@ use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::first_few;
 use serde_json::{Value, json};
 
-use super::effect::Effect;
+use super::effect::{Effect, is_always_replaced};
 use super::report::{self, Group, Report};
 use super::rights::Controller;
 use super::{CHECKED_AT_ONCE, Check, Cluster, Edit};
@@ -39,7 +40,39 @@ pub(super) struct Server {
     pub(super) new_namespaces: BTreeSet<String>,
 }
 
-/// Adds what the API server refuses to the groups, and splits those whose namespaces differ in that.
+/// What the dry runs have found in one namespace.
+struct DryRuns {
+    problems: Vec<String>,
+    /// The objects that are deleted and created again.
+    recreated: Vec<ObjectIdentity>,
+}
+
+impl DryRuns {
+    fn added_to(self, effect: &Effect, namespace: &WatchedNamespace) -> Effect {
+        let mut effect = Effect { problems: self.problems, ..effect.clone() };
+        for change in &mut effect.changes {
+            change.recreated = self.recreated.iter().any(|object| change.is_of(object, namespace));
+        }
+        effect
+    }
+}
+
+/// The note for a plan without dry runs, which cannot know which fields are immutable.
+pub(super) fn unchecked_recreations(report: &Report) -> Option<String> {
+    let changes = report.groups.iter().flat_map(|group| &group.effect.changes);
+    let objects: BTreeSet<&str> =
+        changes.filter(|change| change.may_be_recreated).map(|change| &*change.object).collect();
+    if objects.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "with immutable: Recreate, an object is deleted and created again if an immutable field changes. To see \
+         whether that happens to {}, add --check",
+        first_few(objects, ", ")
+    ))
+}
+
+/// Adds the results of dry runs to the groups, and splits those whose namespaces differ in them.
 pub(super) async fn ask(
     report: &mut Report,
     check: Check,
@@ -50,12 +83,12 @@ pub(super) async fn ask(
 ) {
     let namespaces: HashMap<String, &WatchedNamespace> =
         cluster.namespaces.iter().map(|namespace| (namespace.name_any(), namespace)).collect();
-    let problems = async |name: String| {
+    let dry_runs = async |name: String| {
         let namespace = namespaces[&name];
         let relabelled = edit.relabel(namespace);
         let labelled = next.labelled(relabelled.as_ref().unwrap_or(namespace));
-        let problems = server.problems(next.simulation(&labelled, cluster.bindings.get(&name))).await;
-        (name, problems)
+        let answer = server.dry_runs(next.simulation(&labelled, cluster.bindings.get(&name))).await;
+        (name, answer)
     };
     let is_new = |name: &String| server.new_namespaces.contains(name);
     // A namespace that exists says more about its group.
@@ -69,29 +102,33 @@ pub(super) async fn ask(
             .notes
             .push(format!("the API server cannot check the objects in a namespace that does not exist yet: {names}"));
     }
-    let mut pending = stream::iter(asked.iter().cloned().map(&problems)).buffer_unordered(CHECKED_AT_ONCE);
+    let mut pending = stream::iter(asked.iter().cloned().map(&dry_runs)).buffer_unordered(CHECKED_AT_ONCE);
     let mut answers = HashMap::new();
-    while let Some((name, problems)) = pending.next().await {
-        answers.insert(name, problems);
+    while let Some((name, answer)) = pending.next().await {
+        answers.insert(name, answer);
         progress(&format!("asking the API server: namespace {} of {}", answers.len(), asked.len()));
     }
     progress("");
     let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
     report.check = Some(report::Asked { asked: asked.clone(), not_asked });
-    for Group { namespaces, effect } in std::mem::take(&mut report.groups) {
-        let mut by_problems: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
-        for name in namespaces {
-            by_problems.entry(answers.remove(&name).unwrap_or_else(|| effect.problems.clone())).or_default().push(name);
+    for Group { namespaces: names, mut effect } in std::mem::take(&mut report.groups) {
+        let mut by_effect: HashMap<Effect, Vec<String>> = HashMap::new();
+        for name in names {
+            let own = match answers.remove(&name) {
+                Some(answer) => answer.added_to(&effect, namespaces[&name]),
+                None => effect.clone(),
+            };
+            // The same fields change in the namespaces that were not asked, so the same objects are recreated.
+            effect.changes.clone_from(&own.changes);
+            by_effect.entry(own).or_default().push(name);
         }
-        let group = |(problems, namespaces)| Group { namespaces, effect: Effect { problems, ..effect.clone() } };
-        report.groups.extend(by_problems.into_iter().map(group));
+        report.groups.extend(by_effect.into_iter().map(|(effect, namespaces)| Group { namespaces, effect }));
     }
     report.sort();
 }
 
 impl Server {
-    /// What the API server refuses in a namespace.
-    pub(super) async fn problems(&self, mut simulation: Simulation<'_>) -> Vec<String> {
+    async fn dry_runs(&self, mut simulation: Simulation<'_>) -> DryRuns {
         let ask = async |step: &Step| match (step, step.as_patch()) {
             (Step::Apply { object, manifest, precondition, force }, _) => {
                 self.apply(object, manifest, precondition, *force).await
@@ -102,7 +139,11 @@ impl Server {
             (_, None) => None,
         };
         simulation.run_asking(&ExistingObjects::new(), ask).await;
-        simulation.problems()
+        let recreated = simulation
+            .changes
+            .iter()
+            .filter(|(object, change)| simulation.recreated.contains(object) && !is_always_replaced(object, change));
+        DryRuns { problems: simulation.problems(), recreated: recreated.map(|(object, _)| object.clone()).collect() }
     }
 
     fn lacks_namespace_of(&self, ObjectRef { identity, .. }: &ObjectRef) -> bool {
@@ -175,7 +216,9 @@ impl Server {
         };
         let read = async {
             let name = &object.identity.name;
-            let is_needed = Host::of(&object.identity).is_some() || is_role_binding(&object.identity);
+            let is_needed = Host::of(&object.identity).is_some()
+                || is_role_binding(&object.identity)
+                || object.identity.group_kind().is("apps", "StatefulSet");
             let whole = if is_needed { json!(api.get(name).await?) } else { Value::Null };
             Ok(LiveObject { whole, ..live(&with_managers(&self.client, &api, name).await?.metadata) })
         };

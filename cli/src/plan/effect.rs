@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use kube::ResourceExt;
 use nsclass_shared::api::conditions;
-use nsclass_shared::api::{Adoption, NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::api::{Adoption, Immutable, NamespaceClassBinding, Revision, get_condition};
+use nsclass_shared::class::CompiledItem;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{FROM_ANNOTATION, RENDERED_ANNOTATION};
 use nsclass_shared::plan::{ClassState, Decision, is_role_binding};
@@ -19,7 +20,7 @@ use similar::TextDiff;
 use super::access::{self, Orphan, Shift};
 use super::lists;
 use super::workloads::Restrictions;
-use crate::preview::classes::{Classes, General, class_of, with_variables};
+use crate::preview::classes::{Classes, General, class_of, with_variables, without_variables};
 use crate::preview::existing::ExistingObjects;
 use crate::preview::simulation::{self, Simulation};
 
@@ -95,6 +96,19 @@ pub(crate) struct Change {
     /// Why an object is deleted or released.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reason: Option<&'static str>,
+    /// Whether `--check` has found that the object is deleted and created again.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) recreated: bool,
+    /// Whether its class allows that, with `immutable: Recreate`.
+    #[serde(skip)]
+    pub(crate) may_be_recreated: bool,
+}
+
+impl Change {
+    /// Whether this is the change of that object of a namespace.
+    pub(super) fn is_of(&self, object: &ObjectIdentity, namespace: &WatchedNamespace) -> bool {
+        without_variables(&self.object, namespace) == title(object, None, &namespace.name_any())
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -255,9 +269,19 @@ impl Comparison<'_> {
         [old, new]: [&Version; 2],
         [before, after]: [&WatchedNamespace; 2],
     ) -> Vec<Change> {
+        let next = self.next;
+        let recreates = |item: &CompiledItem<'_>| item.settings().immutable == Immutable::Recreate;
+        let has_such_items = new.class().is_some_and(|class| class.items().iter().any(recreates));
+        let may_be_recreated = |object: &ObjectIdentity, change: &simulation::Change| {
+            has_such_items
+                && matches!(change, simulation::Change::Updated(_))
+                && !is_always_replaced(object, change)
+                && next.item(new, after, object).is_some_and(recreates)
+        };
         let (old, new) = (self.now.manifests([old, new], before), self.next.manifests([new, old], after));
         let describe = |(object, change)| Change {
             reason: simulation.decisions.get(object).filter(|it| it.fate().leaves()).map(|it| it.reason()),
+            may_be_recreated: may_be_recreated(object, change),
             ..self.describe(object, &after.name_any(), change, &old, &new)
         };
         changes.into_iter().map(describe).collect()
@@ -292,8 +316,21 @@ impl Comparison<'_> {
             }
             _ => Arc::default(),
         };
-        Change { object: title(object, new.or(old), home), action, diff, fields, reason: None }
+        Change {
+            object: title(object, new.or(old), home),
+            action,
+            diff,
+            fields,
+            reason: None,
+            recreated: false,
+            may_be_recreated: false,
+        }
     }
+}
+
+/// Role bindings and copies are replaced whatever their class says. Nothing is lost with them, so that is no removal.
+pub(super) fn is_always_replaced(object: &ObjectIdentity, change: &simulation::Change) -> bool {
+    is_role_binding(object) || change.is_copy()
 }
 
 /// Kind and name of an object, without variables of the namespace.

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use kube::api::{ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Api, Client};
 use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::class::schema::{Document as SchemaDocument, Schemas};
 use nsclass_shared::json::ApplyBody;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::url_segment;
@@ -23,6 +25,8 @@ pub(super) struct Files {
     namespaces: BTreeMap<String, Document>,
     /// Roles and role bindings.
     pub(super) rbac: Vec<Value>,
+    /// The schemas of the CRDs, also of those that are items of a class.
+    pub(super) schemas: Schemas,
     /// The number of other documents, by kind.
     pub(super) skipped: BTreeMap<String, usize>,
 }
@@ -43,7 +47,9 @@ impl Files {
     pub(super) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Self> {
         let (mut classes, mut rbac, mut errors) = (BTreeMap::new(), Vec::new(), Vec::new());
         let (mut namespaces, mut skipped) = (BTreeMap::new(), BTreeMap::new());
-        for document in input::read(paths, recursion)? {
+        let documents = input::read(paths, recursion)?;
+        let schemas = defined_schemas(&documents);
+        for document in documents {
             let Some(kind) = document.value["kind"].as_str().map(str::to_owned) else { continue };
             let name = document.value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
             let same_kind = if document.is_class() {
@@ -67,7 +73,7 @@ impl Files {
         ensure!(errors.is_empty(), "{}", errors.join("\nerror: "));
         let has_some = paths.is_empty() || !(classes.is_empty() && namespaces.is_empty());
         ensure!(has_some, "there is no NamespaceClass in {}, and no Namespace", input::all_shown(paths));
-        Ok(Self { classes, namespaces, rbac, skipped })
+        Ok(Self { classes, namespaces, rbac, schemas, skipped })
     }
 
     pub(super) fn namespaces(&self) -> Result<Vec<WatchedNamespace>> {
@@ -108,4 +114,12 @@ impl Files {
         }
         Ok(notes)
     }
+}
+
+fn defined_schemas(documents: &[Document]) -> Schemas {
+    let classes = documents.iter().filter(|document| document.is_class());
+    let items = classes.filter_map(|class| class.value["spec"]["resources"].as_array()).flatten();
+    let objects = documents.iter().map(|document| &document.value).chain(items);
+    let definitions = objects.filter(|object| object["kind"] == "CustomResourceDefinition");
+    definitions.map(|definition| Arc::new(SchemaDocument::of_definition(definition))).collect()
 }

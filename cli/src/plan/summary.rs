@@ -14,6 +14,7 @@ use crate::preview::grant::Grant;
 /// What happens to an object, after its name.
 pub(super) fn verb(change: &Change) -> &'static str {
     match change.action {
+        _ if change.recreated => "is deleted and created again",
         Action::Create => "is new",
         Action::Update => "changes",
         Action::Adopt if change.fields == Some(0) => "is taken over",
@@ -26,8 +27,9 @@ pub(super) fn verb(change: &Change) -> &'static str {
 /// What is blocked comes first, then what is deleted, then the rest by its number of namespaces.
 pub(super) fn by_object(report: &Report, text: fn(&str) -> String) -> Vec<String> {
     let (mut objects, mut blocked) = (BTreeMap::<_, Vec<&str>>::new(), Vec::new());
+    let stays = |change: &Change| change.action != Action::Delete && !change.recreated;
     for group in &report.groups {
-        let changes = group.effect.all_changes().map(|it| (it.action != Action::Delete, it.object.as_str(), verb(it)));
+        let changes = group.effect.all_changes().map(|change| (stays(change), change.object.as_str(), verb(change)));
         for change in changes.collect::<BTreeSet<_>>() {
             objects.entry(change).or_default().extend(group.namespaces.iter().map(String::as_str));
         }
@@ -60,7 +62,7 @@ pub(super) fn access(report: &Report, text: fn(&str) -> String) -> Vec<String> {
     all.into_iter().map(line).chain(left_behind).collect()
 }
 
-/// The deletions that no group shows.
+/// What counts as a removal, besides the objects that the groups show as deleted for good.
 pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
     let expired = (!report.expired.is_empty()).then(|| {
         let names = first_few(&report.expired, ", ");
@@ -103,12 +105,25 @@ pub(super) fn other_removals(report: &Report) -> impl Iterator<Item = String> {
     });
     expired
         .into_iter()
+        .chain(recreations(report))
         .chain(kept)
         .chain(emptied)
         .chain(lists)
         .chain(resumed)
         .chain(interrupted)
         .chain(report.wrong_orders.iter().map(order))
+}
+
+fn recreations(report: &Report) -> impl Iterator<Item = String> {
+    let mut objects = BTreeMap::<_, Vec<&String>>::new();
+    for Group { namespaces, effect } in &report.groups {
+        for change in effect.changes.iter().filter(|change| change.recreated) {
+            objects.entry(&change.object).or_default().extend(namespaces);
+        }
+    }
+    objects.into_iter().map(|(object, namespaces)| {
+        format!("{object} is deleted and created again in {}, because an immutable field changes", places(&namespaces))
+    })
 }
 
 fn role_of(Grant { subject, role }: &Grant) -> String {
@@ -119,10 +134,12 @@ fn role_of(Grant { subject, role }: &Grant) -> String {
 pub(super) fn totals(report: &Report) -> String {
     let sum =
         |count: &dyn Fn(&Group) -> usize| report.groups.iter().map(|it| count(it) * it.namespaces.len()).sum::<usize>();
-    let objects = |action| sum(&|group| group.effect.changes.iter().filter(|it| it.action == action).count());
+    let changes = |counts: &dyn Fn(&&Change) -> bool| sum(&|group| group.effect.changes.iter().filter(counts).count());
+    let objects = |action| changes(&|change| change.action == action && !change.recreated);
     let counts = [
         (objects(Action::Create), "object", "to create"),
         (objects(Action::Update), "object", "to change"),
+        (changes(&|change| change.recreated), "object", "to recreate"),
         (objects(Action::Adopt), "object", "to take over"),
         (objects(Action::Release), "object", "to release"),
         (objects(Action::Delete), "object", "to delete"),

@@ -525,7 +525,7 @@ fn c80_a_plan_shows_the_earlier_revision_of_a_namespace_that_joins_during_a_roll
 
     Note: an earlier revision is applied in joins until the rollout arrives there. To skip it, remove spec.rollout for this change
 
-    Note: a rollout delivers the change of NamespaceClass team in steps: 1, then all. Each must be ready for 10m
+    Note: a rollout delivers the change of NamespaceClass team in steps: 1 namespace, then the last 2. Each step must be ready for 10m
 
     Total for 3 namespaces: 2 objects to create, 2 objects to change, 2 objects to delete.
     ");
@@ -545,6 +545,7 @@ mod assumptions;
 mod canaries;
 mod keys;
 mod namespaces;
+mod refusals;
 mod waiting;
 
 fn with_wrong_orders(cluster: &Cluster, edit: &Edit) -> Report {
@@ -711,7 +712,7 @@ fn c80_a_plan_shows_new_content_without_secrets_and_the_steps_of_a_rollout() {
         +data:
         +  key: "***"
 
-    Note: a rollout delivers the change of NamespaceClass std in steps: 1, then 50%, then all. Each must be ready for 10m
+    Note: a rollout delivers the change of NamespaceClass std to 1 namespace all at once
 
     Total for 1 namespace: 2 objects to create.
     "#);

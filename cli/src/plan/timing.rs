@@ -11,7 +11,6 @@ use nsclass_shared::plan::is_suspended;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::{Catalog, suspension};
 use serde::Serialize;
-use serde_json::json;
 
 use super::{Cluster, Edit, Report, compare};
 use crate::preview::classes::{Classes, Environment, class_of};
@@ -141,25 +140,14 @@ fn expired(namespaces: &[WatchedNamespace], classes: &Classes<'_>) -> BTreeSet<S
     namespaces.iter().filter(is_expired).map(ResourceExt::name_any).collect()
 }
 
-/// Why a class does not reach all its namespaces at once, if it does not.
-pub(super) fn delay(class: &str, [now, next]: [&Classes<'_>; 2]) -> Option<String> {
-    let (old, new) = (now.catalog.get(class)?, next.catalog.get(class)?);
-    if let Some(part) = now.catalog.suspended_part(class).filter(|_| next.catalog.suspended_part(class).is_none()) {
-        return Some(format!(
-            "NamespaceClass {part} is suspended. Unless its file did that, it stays so until: nsclass resume {part}"
-        ));
+/// Warns if the file of a suspended class lacks the annotation, because an apply may not remove it.
+pub(super) fn still_suspended(class: &str, [now, next]: [&Classes<'_>; 2]) -> Option<String> {
+    let part = now.catalog.suspended_part(class)?;
+    if next.catalog.suspended_part(class).is_some() {
+        return None;
     }
-    let guarded = &next.rules().settings.guarded;
-    let (old, new) = (now.catalog.composed(&old, guarded), next.catalog.composed(&new, guarded));
-    let rollout = new.rollout.filter(|_| old.revision != new.revision)?;
-    let shares = rollout.steps.iter().map(|share| json!(share).to_string().replace('"', ""));
-    let steps: Vec<String> =
-        rollout.canary.iter().map(|_| "its canaries".to_owned()).chain(shares).chain(["all".to_owned()]).collect();
-    let pause =
-        if rollout.paused { "It is paused".to_owned() } else { format!("Each must be ready for {}", rollout.pause) };
     Some(format!(
-        "a rollout delivers the change of NamespaceClass {class} in steps: {}. {pause}",
-        steps.join(", then ")
+        "NamespaceClass {part} is suspended. Unless its file did that, it stays so until: nsclass resume {part}"
     ))
 }
 

@@ -34,7 +34,7 @@ use super::keys::{ReadKeys, ValueCheck};
 use super::roles::KnownRoles;
 use super::simulation::Simulation;
 use manifests::GeneralManifests;
-pub(crate) use manifests::{General, with_variables};
+pub(crate) use manifests::{General, with_variables, without_variables};
 
 /// The stored revisions of some classes.
 pub(crate) type Revisions = BTreeMap<String, BTreeMap<Revision, ParsedClass>>;

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use kube::Client;
 use kube::api::DynamicObject;
 use nsclass_shared::class::finding::Finding;
-use nsclass_shared::class::schema::is_built_in;
+use nsclass_shared::class::schema::{Schemas, is_built_in};
 use nsclass_shared::class::{CompiledItem, ReadClass};
 use nsclass_shared::kinds::{Kinds, Scope};
 use nsclass_shared::runtime::{SchemaReader, sentence};
 use serde::Serialize;
 
+use super::limit_range;
 use super::roles::KnownRoles;
 
 /// A mistake in a new or changed item.
@@ -30,11 +31,13 @@ impl BlockedItem {
 }
 
 /// The mistakes that the change brings in. Those in unchanged items, and those that can become right later, are notes.
+/// `new_schemas` are those of the CRDs that come with the change.
 pub(crate) async fn check(
     client: &Client,
     kinds: &dyn Kinds,
     stored: &BTreeMap<String, DynamicObject>,
     changed: &BTreeMap<String, DynamicObject>,
+    new_schemas: &Schemas,
     notes: &mut Vec<String>,
 ) -> Vec<BlockedItem> {
     let items: Vec<_> = changed.iter().map(|(name, class)| (name, items_of(name, class))).collect();
@@ -57,16 +60,33 @@ pub(crate) async fn check(
     for (name, items) in &items {
         let old = stored.get(*name).map(|class| items_of(name, class)).unwrap_or_default();
         for item in items {
-            for mistake in schemas.check(item, kinds.scope(item.gvk())) {
-                if mistake.is_error() && old.iter().all(|other| !other.is_same_as(item)) {
-                    blocked.push(BlockedItem::new(name, mistake));
-                } else {
+            let scope = kinds.scope(item.gvk());
+            let is_changed = old.iter().all(|other| !other.is_same_as(item));
+            let refusals = if is_changed { refusals(item, scope, &schemas, new_schemas) } else { Vec::new() };
+            for mistake in schemas.check(item, scope) {
+                if refusals.iter().all(|refusal| refusal.path != mistake.path) {
                     notes.push(format!("NamespaceClass {name}: {mistake}"));
                 }
             }
+            blocked.extend(refusals.into_iter().map(|refusal| BlockedItem::new(name, refusal)));
         }
     }
     blocked
+}
+
+/// Why the API server refuses an item in every namespace, both today and with the CRDs of the change.
+fn refusals(item: &CompiledItem<'_>, scope: Scope, served: &Schemas, new_schemas: &Schemas) -> Vec<Finding> {
+    let mut refusals = served.refusals(item, scope);
+    if new_schemas.has(item.gvk()) {
+        let afterwards = new_schemas.refusals(item, scope);
+        refusals.retain(|refusal| afterwards.iter().any(|other| other.path == refusal.path));
+    }
+    // A spec that differs by namespace is checked when it is rendered.
+    let has_variables = item.leaves().iter().any(|leaf| leaf.path.starts_with(&["spec"]));
+    if refusals.is_empty() && !has_variables && item.marked_elements().next().is_none() {
+        refusals.extend(limit_range::check(item, &item.manifest().to_value()));
+    }
+    refusals
 }
 
 /// The role bindings of the changed classes whose role does not exist.
@@ -82,4 +102,65 @@ pub(crate) fn missing_roles(roles: &KnownRoles, changed: &BTreeMap<String, Dynam
 fn items_of(name: &str, class: &DynamicObject) -> Vec<CompiledItem<'static>> {
     let class = ReadClass::of_value(name, class.data["spec"].clone());
     class.map(|class| class.compiled.items().to_vec()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use nsclass_shared::class::schema::Document;
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn routes(fields: &Value) -> Schemas {
+        let schema = json!({ "type": "object", "properties": { "spec": { "type": "object", "properties": fields } } });
+        let versions = json!([{ "name": "v1", "schema": { "openAPIV3Schema": schema } }]);
+        let spec = json!({ "group": "example.com", "names": { "kind": "Route" }, "versions": versions });
+        Schemas::from_iter([Arc::new(Document::of_definition(&json!({ "spec": spec })))])
+    }
+
+    fn refused([version, kind]: [&str; 2], spec: &Value, served: &Schemas, new_schemas: &Schemas) -> String {
+        let item = json!({ "apiVersion": version, "kind": kind, "metadata": { "name": "a" }, "spec": spec });
+        let spec = json!({ "inputs": { "number": { "type": "integer" } }, "resources": [item] });
+        let class = ReadClass::of_value("std", spec).unwrap();
+        let refusals = refusals(&class.compiled.items()[0], Scope::Namespaced, served, new_schemas);
+        refusals.into_iter().map(|refusal| refusal.message).collect()
+    }
+
+    const ROUTE: [&str; 2] = ["example.com/v1", "Route"];
+    const NEEDS_INT: &str = "needs | int, because the field refuses this input as text";
+
+    #[test]
+    fn c80_an_item_of_a_custom_kind_is_blocked_only_if_its_schema_refuses_it() {
+        let served = routes(&json!({ "code": { "type": "integer" }, "port": { "x-kubernetes-int-or-string": true } }));
+        for (spec, expected) in [
+            (json!({ "codes": 1 }), "unknown field (did you mean code?)"),
+            (json!({ "code": "1" }), "must be a number, not a string"),
+            (json!({ "code": "{{ .Inputs.number }}" }), NEEDS_INT),
+            (json!({ "code": "{{ .Namespace.Labels.code }}" }), NEEDS_INT),
+            (json!({ "code": "{{ .Inputs.number | int }}" }), ""),
+            (json!({ "port": "{{ .Inputs.number }}" }), ""),
+        ] {
+            assert_eq!(refused(ROUTE, &spec, &served, &Schemas::default()), expected, "{spec}");
+        }
+    }
+
+    #[test]
+    fn c80_a_crd_in_the_files_excuses_only_what_it_allows() {
+        let served = routes(&json!({ "code": { "type": "integer" } }));
+        let extended = routes(&json!({ "code": { "type": "integer" }, "scheme": { "type": "string" } }));
+        let spec = json!({ "scheme": "https" });
+        assert_eq!(refused(ROUTE, &spec, &served, &extended), "");
+        assert_eq!(refused(ROUTE, &spec, &served, &served), "unknown field");
+    }
+
+    #[test]
+    fn c80_a_built_in_port_is_blocked_if_it_gets_a_number_as_text() {
+        for (port, expected) in [("{{ .Inputs.number }}", NEEDS_INT), ("{{ .Namespace.Labels.port }}", "")] {
+            let spec = json!({ "egress": [{ "ports": [{ "port": port }] }] });
+            let kind = ["networking.k8s.io/v1", "NetworkPolicy"];
+            assert_eq!(refused(kind, &spec, &Schemas::compiled_in(), &Schemas::default()), expected);
+        }
+    }
 }

@@ -17,6 +17,8 @@ use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::first_few;
 use nsclass_shared::wanted::{Catalog, Target, Version};
 
+use super::limit_range;
+
 /// The type of a built-in field never changes, so these can judge values for every version of Kubernetes.
 pub(crate) static SCHEMAS: LazyLock<Schemas> = LazyLock::new(Schemas::compiled_in);
 
@@ -74,7 +76,8 @@ pub(crate) fn mistyped_class_label(namespace: &WatchedNamespace) -> Option<Strin
     Some(format!("it has the label {written}; did you mean {CLASS_LABEL}?"))
 }
 
-/// Refuses the writes of a simulation that have a bad value. The API server would too, but it cannot name the key.
+/// Refuses the writes of a simulation that have a bad value or an invalid LimitRange. The API server would too, but
+/// only `--check` asks it, and it cannot name the key.
 pub(crate) struct ValueCheck {
     pub(super) version: Version,
     pub(super) guarded: GuardedKeys,
@@ -85,11 +88,11 @@ impl ValueCheck {
         let class = self.version.class()?;
         let variables = variables(namespace, class);
         let errors = match step {
-            Step::Apply { object, manifest, .. } => SCHEMAS.check_rendered(
-                class.item_for(&object.identity, &variables, &self.guarded)?,
-                manifest,
-                &variables,
-            ),
+            Step::Apply { object, manifest, .. } => {
+                let item = class.item_for(&object.identity, &variables, &self.guarded)?;
+                let errors = SCHEMAS.check_rendered(item, manifest, &variables);
+                if errors.is_empty() { Vec::from_iter(limit_range::check(item, manifest)) } else { errors }
+            }
             Step::Replace { object, .. } if Host::of(&object.identity) == Some(Host::Namespace) => {
                 // A level that no key is behind is left to the API server, like a constant one.
                 let none = BTreeMap::new();

@@ -65,6 +65,8 @@ pub(crate) struct Simulation<'a> {
     pub(crate) decisions: BTreeMap<ObjectIdentity, Decision>,
     /// What happened so far.
     pub(crate) changes: BTreeMap<ObjectIdentity, Change>,
+    /// The objects that the pass has deleted in order to create them again.
+    pub(crate) recreated: BTreeSet<ObjectIdentity>,
     pub(crate) failures: Vec<Failure>,
     /// What the first grants wait for because of these.
     awaited: Option<String>,
@@ -91,6 +93,7 @@ impl<'a> Simulation<'a> {
             waiting: Vec::new(),
             decisions: BTreeMap::new(),
             changes: BTreeMap::new(),
+            recreated: BTreeSet::new(),
             failures: Vec::new(),
             awaited: None,
             paced: None,
@@ -274,6 +277,9 @@ impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
         // The API server still has an object that was deleted here in order to create it again.
         let was_deleted =
             step.object().is_some_and(|it| self.simulation.changes.get(&it.identity) == Some(&Change::Deleted));
+        if was_deleted && let Step::Apply { object, .. } = step {
+            self.simulation.recreated.insert(object.identity.clone());
+        }
         let answer = (self.ask)(step).await.filter(|it| !(was_deleted && *it == Outcome::PreconditionFailed));
         let outcome = answer.unwrap_or_else(|| self.simulation.assume(step, self.existing));
         self.simulation.record(step, outcome)

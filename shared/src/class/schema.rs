@@ -58,6 +58,18 @@ impl Schemas {
             (Some(document), _) => as_warnings(fields::check(item, document)),
         }
     }
+
+    /// The mistakes for which an API server with these schemas refuses every object of an item. All are errors, also
+    /// those in a custom kind and a missing `| int` or `| bool`, of which [`Self::check`] only warns.
+    pub fn refusals(&self, item: &CompiledItem<'_>, scope: Scope) -> Vec<Finding> {
+        let findings = match self.0.get(item.gvk()) {
+            Some(document) if scope != Scope::NotServed => {
+                [fields::refusals(item, document), super::roles::wrong_kinds(item)].concat()
+            }
+            _ => self.check(item, scope),
+        };
+        findings.into_iter().filter(Finding::is_error).collect()
+    }
 }
 
 /// The same findings, all as warnings.

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, class_says, config_map, follows, items, says};
 use super::plan::{nsclass, planned};
+use super::workloads::{class, plan};
 use crate::webhook::stage::denied;
 
 fn policy(selector: &str) -> Value {
@@ -65,6 +66,29 @@ async fn a19_c80_a_plan_has_blocked_items_also_without_namespaces() -> Result<()
     let (code, said) = nsclass(world.cp, &Identity::Admin, &command).await?;
     ensure!(code == 0, "{said}");
     says(&said, &["Note: ", "did you mean podSelector?"])
+}
+
+#[tokio::test]
+async fn a19_c80_a_field_that_the_crd_lacks_is_blocked_unless_the_files_add_it() -> Result<()> {
+    let world = Stage::open("a19-custom").await?;
+    let group = format!("{}.example", world.name("group"));
+    let definition = |field: &str| {
+        let mut definition = served::definition(&group, "Widget");
+        definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"] =
+            json!({ "type": "object", "properties": { field: { "type": "string" } } });
+        definition
+    };
+    world.cp.install_crds(&[serde_json::from_value(definition("size"))?]).await?;
+    let widget =
+        json!({ "apiVersion": format!("{group}/v1"), "kind": "Widget", "metadata": { "name": "w" }, "colour": "red" });
+    let edited = class(&world, &items(&[widget]));
+    let said = eventually("the schema is published", async || {
+        plan(&world, &Identity::Admin, &edited, "--fail-on blocked", 3).await
+    })
+    .await?;
+    says(&said, &["blocked: spec.resources[0].colour"])?;
+    let both = json!({ "apiVersion": "v1", "kind": "List", "items": [edited, definition("colour")] });
+    says(&plan(&world, &Identity::Admin, &both, "--fail-on blocked", 0).await?, &["Note: ", "unknown field"])
 }
 
 #[tokio::test]

@@ -9,6 +9,7 @@ use nsclass_testkit::{ControlPlane, GENEROUS, Identity, Program, ScratchDir};
 use serde_json::{Value, json};
 
 use super::classes::stage::{Stage, config_map, follows, for_objects, maps, says};
+use super::workloads::{class, plan};
 
 /// Namespaces of the class whose edit is planned.
 const MANY: usize = 60;
@@ -144,6 +145,41 @@ async fn c80_check_asks_the_api_server() -> Result<()> {
     let (code, said) =
         nsclass(world.cp, &Identity::Admin, &["plan", "--delete", &world.name("std"), "--fail-on=removals"]).await?;
     ensure!(code == 3, "{said}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c80_check_says_which_objects_are_deleted_and_created_again() -> Result<()> {
+    let world = Stage::open("c80-recreate").await?;
+    let spec = |value: &str, role: &str| {
+        let mut fixed = config_map("of-{{ .Namespace.Name }}", &json!({ "v": value }));
+        fixed["immutable"] = json!(true);
+        let binding = json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": { "name": "team" },
+            "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role },
+            "subjects": [{ "apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "team" }],
+        });
+        json!({ "immutable": "Recreate", "resources": [fixed, binding, config_map("plain", &json!({ "v": role }))] })
+    };
+    let first = world.class("std", spec("1", "view")).await?;
+    for short in ["x", "y"] {
+        world.namespace(short).of_class("std").create().await?;
+        follows(&world, short, &first).await?;
+    }
+    let admin = &Identity::Admin;
+    plan(&world, admin, &class(&world, &spec("1", "edit")), "--check --fail-on removals", 0).await?;
+    let edited = class(&world, &spec("2", "edit"));
+    says(&plan(&world, admin, &edited, "--fail-on removals", 0).await?, &["immutable: Recreate", "add --check"])?;
+    says(
+        &plan(&world, admin, &edited, "--check --fail-on removals", 3).await?,
+        &[
+            "Removals: ConfigMap of-{{ .Namespace.Name }} is deleted and created again in 2 namespaces",
+            "4 objects to change, 2 objects to recreate",
+        ],
+    )?;
+    let (report, _) = planned(&world, "std", &edited["spec"], &["--check=all"]).await?;
+    let change = &report["groups"][0]["changes"][0];
+    ensure!(change["action"] == "Update" && change["recreated"] == true, "{report}");
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 
 mod agreement;
 mod cases;
+mod limit_ranges;
 
 use anyhow::{Context, Result, ensure};
 use nsclass_testkit::{Identity, Program, ScratchDir, eventually, says};
@@ -28,12 +29,12 @@ async fn open(prefix: &str, spec: Value) -> Result<Stage> {
     Ok(world)
 }
 
-fn class(world: &Stage, spec: &Value) -> Value {
+pub(super) fn class(world: &Stage, spec: &Value) -> Value {
     json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": world.name("std") }, "spec": spec })
 }
 
 /// All output of a plan that has this exit code.
-async fn plan(world: &Stage, user: &Identity, manifest: &Value, flags: &str, code: i32) -> Result<String> {
+pub(super) async fn plan(world: &Stage, user: &Identity, manifest: &Value, flags: &str, code: i32) -> Result<String> {
     let dir = ScratchDir::new("nsclass-workloads-")?;
     let file = dir.path().join("change.yaml");
     std::fs::write(&file, manifest.to_string())?;

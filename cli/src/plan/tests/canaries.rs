@@ -60,3 +60,35 @@ fn c80_a_plan_says_that_it_does_not_check_a_rollout_that_goes_on() {
     assert!(notes(&cluster.plan(&edit(sized(5, 50)))).contains("rollout of NamespaceClass team is not over"));
     assert_eq!(notes(&cluster.plan(&edit(sized(4, 50)))), "");
 }
+
+#[test]
+fn c80_a_plan_counts_the_namespaces_of_the_steps_that_would_happen() {
+    let named = |name: &str| json!({ "matchLabels": { "var.nsclass.io/stage": name } });
+    let mut namespaces = teams(11);
+    namespaces[0].labels_mut().insert("var.nsclass.io/stage".to_owned(), "canary".to_owned());
+    let described = |rollout: Value| {
+        let team = |value: &str| {
+            class("team", &json!({ "rollout": rollout, "resources": [map("a", &json!({ "v": value }))] }))
+        };
+        let report = Cluster::settled(&[team("1")], namespaces.clone()).plan(&edit(team("2")));
+        report.notes[0].replace("a rollout delivers the change of NamespaceClass team ", "")
+    };
+    let rollouts = [
+        json!({ "canary": named("canary"), "steps": [2, "10%", "50%"], "pause": "30m" }),
+        json!({ "canary": named("canery"), "pause": "30m" }),
+        json!({ "canary": named("canery"), "steps": [3] }),
+        json!({ "canary": {} }),
+        json!({ "steps": [20] }),
+        json!({ "canary": named("canary"), "paused": true }),
+        json!({ "paused": true }),
+    ];
+    insta::assert_snapshot!(rollouts.map(described).join("\n"), @r"
+    in steps: 1 canary namespace, then 2 more, then 3 more, then the last 5. Each step must be ready for 30m
+    to 11 namespaces all at once. spec.rollout.canary matches no namespace of the class
+    in steps: 3 namespaces, then the last 8. Each step must be ready for 10m. spec.rollout.canary matches no namespace of the class
+    to 11 namespaces all at once
+    to 11 namespaces all at once
+    in steps: 1 canary namespace, then the last 10. Each step must be ready for 10m. It is paused, so 10 namespaces will wait until you resume it
+    to 11 namespaces all at once. It is paused, so 11 namespaces will wait until you resume it
+    ");
+}

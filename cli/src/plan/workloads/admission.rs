@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::limits::{Bounds, Limits, Quota, Range};
 use super::pod::{MILLI, ONE, Pod, Resources, Usage};
+use crate::preview::limit_range::needs_equal_request_and_limit;
 
 /// A kind of refusal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -126,9 +127,7 @@ impl Admission<'_> {
 fn validate(pod: &Pod, refusals: &mut Refusals) {
     for Resources { requests, limits } in pod.all_containers() {
         for (resource, request) in requests {
-            // Devices and huge pages cannot be shared, so their request must be their limit.
-            let is_exact =
-                resource.starts_with("hugepages-") || (resource.contains('/') && !resource.contains("kubernetes.io/"));
+            let is_exact = needs_equal_request_and_limit(resource);
             let limit = limits.get(resource);
             if limit.is_some_and(|limit| request > limit) || (is_exact && limit != Some(request)) {
                 let limit =

@@ -223,6 +223,14 @@ impl Contents {
         self.counted.get(&quota.scopes)?.get(key).copied()
     }
 
+    /// Whether a running pod, or the next pod of a workload, gets devices through a resource claim.
+    pub(super) fn uses_resource_claims(&self) -> bool {
+        let candidates = self.candidates();
+        let next = candidates.values().filter_map(|next| next.pod.as_ref());
+        let running = self.pods.iter().filter(|pod| pod.is_running()).map(|pod| &pod.spec);
+        running.chain(next).any(|pod| !pod.resource_claims.is_empty())
+    }
+
     /// What each object takes from quotas.
     pub(super) fn usages(&self) -> Vec<Usage> {
         let others = Usage { amounts: self.others.amounts.clone(), ..Usage::default() };

@@ -12,6 +12,7 @@ use super::admission::{Admission, Rule};
 use super::contents::{Contents, Source};
 use super::finding::{Cause, Checked, Finding, Severity};
 use super::limits::{Limit, Limits, Quota, RANGE};
+use crate::preview::limit_range::is_extended;
 
 /// A change of the quotas and LimitRanges of one namespace.
 #[derive(Debug, Default)]
@@ -42,13 +43,9 @@ impl LimitChange {
     /// What the namespace can have afterwards. A quota is applied also if the LimitRange with its defaults is not, and the other
     /// changes do not wait for a paced deletion.
     fn outcomes(&self, before: &Limits) -> serde_json::Result<Vec<Limits>> {
-        let wanted = self.applied_to(before)?;
         let (mut whole, mut partial, mut is_whole) = (before.clone(), before.clone(), true);
         for (object, manifest) in &self.objects {
             let is_range = object.kind == RANGE;
-            if is_range && wanted.ranges.get(&object.name).is_some_and(|range| !range.is_valid()) {
-                continue;
-            }
             whole.set(&object.kind, &object.name, manifest.as_deref())?;
             let is_taken = is_range && self.only_if_absent.contains(object) && before.ranges.contains_key(&object.name);
             if is_taken || (manifest.is_none() && self.paced.is_some()) {
@@ -90,9 +87,18 @@ impl LimitChange {
         };
         for (name, quota, limit) in after.stricter_than(before) {
             let source = Source::of(quota, &limit.key);
-            if contents.counted(quota, &limit.key).is_some()
-                || source.as_ref().is_some_and(|it| contents.read.contains(it))
-            {
+            let is_counted = contents.counted(quota, &limit.key).is_some();
+            let is_for_devices =
+                source == Some(Source::Workloads) && limit.key.strip_prefix("requests.").is_some_and(is_extended);
+            if !is_counted && is_for_devices && contents.uses_resource_claims() {
+                // Since Kubernetes 1.36, a claimed device can count as an extended resource.
+                let cause = format!(
+                    "the plan cannot count {}, because pods use ResourceClaims, and no quota counts it yet",
+                    limit.resource
+                );
+                checked.add_gap(cause, namespace);
+            }
+            if is_counted || source.as_ref().is_some_and(|source| contents.read.contains(source)) {
                 checked.findings.extend(self.reached(name, limit, source.as_ref(), used(quota, &limit.key)));
             } else if source.is_none() {
                 checked.add_gap(
@@ -128,7 +134,7 @@ impl LimitChange {
         }
     }
 
-    /// The limits that have room today, but not once each running pod has been replaced, and has got the new defaults.
+    /// The limits that the running pods exceed, or exceed further, once they are replaced and get the new defaults.
     fn exceeded_by_defaults(
         &self,
         contents: &Contents,
@@ -141,8 +147,11 @@ impl LimitChange {
             for Limit { resource, key, amount, written } in &quota.hard {
                 let [old, needed] =
                     [&old_pods, &new_pods].map(|pods| pods.iter().map(|pod| quota.takes(pod, key)).sum::<i128>());
-                let has_fitted = contents.limits.lowest(&quota.scopes, key).is_none_or(|limit| old <= limit);
-                if has_fitted && needed > *amount && used(quota, key) < *amount {
+                let old_limit = contents.limits.lowest(&quota.scopes, key);
+                let is_worse = needed > old || old_limit.is_none_or(|limit| old <= limit);
+                // A stricter limit that is reached today has a finding of its own.
+                let is_reported = old_limit.is_none_or(|limit| *amount < limit) && used(quota, key) >= *amount;
+                if needed > *amount && is_worse && !is_reported {
                     let (resource, limit, needed) = (resource.clone(), written.clone(), quantity(needed));
                     findings.push(Finding {
                         severity: Reverse(Severity::FullQuota),

@@ -6,7 +6,7 @@ use nsclass_shared::claims::{self, Amounts};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::pod::{MOST, Resources, Usage, amount, amounts, fill};
+use super::pod::{Resources, Usage, amount, amounts, fill};
 
 pub(super) const QUOTA: &str = "ResourceQuota";
 pub(super) const RANGE: &str = "LimitRange";
@@ -150,19 +150,6 @@ fn list_or_null<'de, D: serde::Deserializer<'de>>(list: D) -> Result<Vec<Bounds>
 }
 
 impl Range {
-    /// False after the usual mistakes for which the API server refuses a LimitRange.
-    pub(super) fn is_valid(&self) -> bool {
-        let types: BTreeSet<&str> = self.limits.iter().map(|bounds| &*bounds.of).collect();
-        let is_valid = |Bounds { of, min, max, default, default_request, .. }: &Bounds| {
-            let rising = [min, default_request, default, max];
-            let rises = |resource: &String| rising.iter().filter_map(|amounts| amounts.get(resource)).is_sorted();
-            // What is no quantity was read as the largest amount.
-            rising.iter().copied().flatten().all(|(resource, amount)| rises(resource) && *amount < MOST)
-                && (of != "Pod" || (default.is_empty() && default_request.is_empty()))
-        };
-        types.len() == self.limits.len() && self.limits.iter().all(is_valid)
-    }
-
     /// What a container gets. A manifest has not had the defaults of the API server yet: the maximum gives the default limit, and that
     /// or the minimum gives the default request.
     pub(super) fn defaults(&self) -> Resources {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use nsclass_manifests::live::nanos;
 use nsclass_shared::claims::Amounts;
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
@@ -14,7 +15,7 @@ pub(super) const ONE: i128 = 1_000_000_000;
 /// The API server rounds amounts up to thousandths.
 pub(super) const MILLI: i128 = ONE / 1000;
 /// The API server caps amounts at this.
-pub(super) const MOST: i128 = i64::MAX as i128 * ONE;
+const MOST: i128 = i64::MAX as i128 * ONE;
 
 /// Reads a map of quantities. One that is too large to read counts as the largest, so that it hides no other object of a list.
 pub(super) fn amounts<'de, D: Deserializer<'de>>(map: D) -> Result<Amounts, D::Error> {
@@ -74,6 +75,7 @@ pub(super) struct Pod {
     pub(super) resources: Option<Resources>,
     #[serde(deserialize_with = "amounts")]
     overhead: Amounts,
+    pub(super) resource_claims: Vec<IgnoredAny>,
     priority_class_name: String,
     active_deadline_seconds: Option<i64>,
     #[serde(rename = "affinity", deserialize_with = "names_other_namespaces")]

@@ -53,6 +53,12 @@ pub(crate) fn with_variables(text: &str) -> String {
     text.replace(ANY_NAME, "{{ .Namespace.Name }}").replace(ANY_UID, "{{ .Namespace.UID }}")
 }
 
+/// What a text from [`with_variables`] says in one namespace.
+pub(crate) fn without_variables(text: &str, namespace: &WatchedNamespace) -> String {
+    text.replace("{{ .Namespace.Name }}", &namespace.name_any())
+        .replace("{{ .Namespace.UID }}", &namespace.uid().unwrap_or_default())
+}
+
 /// Where the fields of an object come from.
 pub(crate) struct Origin {
     pub(crate) item: ItemRef,

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use serde_json::Value;
 
 use crate::identity::Gvk;
 
@@ -142,6 +143,20 @@ impl Document {
             document.shapes.insert(name, schema.into());
         }
         Ok(document)
+    }
+
+    /// The schemas of all versions in the manifest of a CRD. A schema that cannot be read allows everything.
+    pub fn of_definition(definition: &Value) -> Self {
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+        let spec = &definition["spec"];
+        let mut document = Self::default();
+        for version in spec["versions"].as_array().into_iter().flatten() {
+            let name = text(&version["name"]);
+            let gvk = Gvk { group: text(&spec["group"]), version: name.clone(), kind: text(&spec["names"]["kind"]) };
+            document.kinds.insert(gvk, name.clone());
+            document.shapes.insert(name, Shape::deserialize(&version["schema"]["openAPIV3Schema"]).unwrap_or_default());
+        }
+        document
     }
 
     /// The number of its fields. Each takes about a hundred bytes.

@@ -26,19 +26,36 @@ pub(super) fn check(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding
         let finding = if remedy == ADD_CAST { ItemRef::warning } else { ItemRef::error };
         finding(item.item_ref(), Reason::InvalidManifest, &path, message, remedy)
     };
-    mistakes(item, None, document).into_iter().map(error).collect()
+    mistakes(item, item.manifest(), Search::LikelyMistakes, document).into_iter().map(error).collect()
 }
 
-/// The first mistakes in an item, or the first wrong values in an object that was `rendered` from it.
-pub(super) fn mistakes(item: &CompiledItem<'_>, rendered: Option<&Json<'_>>, document: &Document) -> Vec<Mistake> {
+/// The first fields of an item that the API server is certain to refuse.
+pub(super) fn refusals(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding> {
+    let error =
+        |Mistake { path, message, remedy }| item.item_ref().error(Reason::InvalidManifest, &path, message, remedy);
+    mistakes(item, item.manifest(), Search::Refusals, document).into_iter().map(error).collect()
+}
+
+/// The first wrong values in an object that was rendered from an item.
+pub(super) fn wrong_values(item: &CompiledItem<'_>, object: &Json<'_>, document: &Document) -> Vec<Mistake> {
+    mistakes(item, object, Search::WrongValues, document)
+}
+
+/// What to look for in a manifest.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Search {
+    LikelyMistakes,
+    Refusals,
+    WrongValues,
+}
+
+fn mistakes(item: &CompiledItem<'_>, manifest: &Json<'_>, search: Search, document: &Document) -> Vec<Mistake> {
     let shape = document.kinds.get(item.gvk()).and_then(|name| document.shapes.get(name));
-    let (Some(Shape::Map { fields, others }), Json::Map(manifest)) = (shape, rendered.unwrap_or(item.manifest()))
-    else {
+    let (Some(Shape::Map { fields, others }), Json::Map(manifest)) = (shape, manifest) else {
         return Vec::new();
     };
-    let only_values = rendered.is_some();
-    let is_template = rendered.is_none() && metadata::is_template(item.manifest());
-    let mut walk = Walk { document, is_template, only_values, item, path: Vec::new(), mistakes: Vec::new() };
+    let is_template = search != Search::WrongValues && metadata::is_template(item.manifest());
+    let mut walk = Walk { document, is_template, search, item, path: Vec::new(), mistakes: Vec::new() };
     for (key, value) in manifest.iter().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
         walk.entry(key, value, fields, others.as_deref());
     }
@@ -55,7 +72,7 @@ pub(super) struct Mistake {
 struct Walk<'a> {
     document: &'a Document,
     is_template: bool,
-    only_values: bool,
+    search: Search,
     item: &'a CompiledItem<'a>,
     /// Borrowed, because few paths are reported.
     path: Vec<At<'a>>,
@@ -76,7 +93,7 @@ impl<'a> Walk<'a> {
         self.path.push(At::Key(key));
         match fields.iter().find(|(name, _)| name == key).map(|(_, shape)| shape).or(others) {
             Some(shape) => self.value(value, shape),
-            None if self.only_values => {}
+            None if self.search == Search::WrongValues => {}
             None if key == FOR_EACH_ANNOTATION => self.report("use {{ .Item }}, or remove the key", || {
                 "repeats only an element of a list that uses .Item".to_owned()
             }),
@@ -148,12 +165,18 @@ impl<'a> Walk<'a> {
         value.as_text().filter(|text| self.is_template && leaves::has_open(text))?;
         let needed = match shape? {
             Shape::Number => Cast::Int,
-            Shape::TextOrNumber if is_int_or_name || is_port() => Cast::Int,
+            Shape::TextOrNumber if is_int_or_name => Cast::Int,
+            // The API server can accept digits as the name of a port in a custom kind.
+            Shape::TextOrNumber if self.search == Search::LikelyMistakes && is_port() => Cast::Int,
             Shape::Bool => Cast::Bool,
             _ => return None,
         };
         let here = self.here();
         let leaf = self.item.leaves().iter().find(|leaf| leaf.path == here)?;
+        if self.search == Search::Refusals && !is_int_or_name && !leaf.template.is_typed() {
+            // The field takes no text at all, whatever the template reads.
+            return Some(needed);
+        }
         leaf.template.lacking_cast().filter(|cast| *cast == needed)
     }
 

@@ -31,10 +31,7 @@ impl Schemas {
             let used = leaf.template.variables().chain(lists.filter(|_| leaf.uses_item()));
             Some(item.item_ref().error(Reason::RenderFailed, &leaf.path, message, remedy(used, &variables)))
         };
-        fields::mistakes(item, Some(&Json::copied(object, MAX_LEVELS)), document)
-            .into_iter()
-            .filter_map(error)
-            .collect()
+        fields::wrong_values(item, &Json::copied(object, MAX_LEVELS), document).into_iter().filter_map(error).collect()
     }
 }
 

@@ -197,15 +197,7 @@ fn c127_a_quota_is_also_judged_without_a_limit_range_that_may_not_be_applied() {
     let mut valid = with(json!({ "defaultRequest": { "cpu": "1" } }));
     assert_eq!(said(&valid, &live), "");
     valid.only_if_absent.insert(valid.objects[1].0.clone());
-    let invalid =
-        [json!({ "default": { "cpu": "8" }, "max": { "cpu": "5" } }), json!({ "default": { "cpu": "2 cores" } })];
-    for change in invalid.map(with).into_iter().chain([valid]) {
-        assert_eq!(
-            said(&change, &live),
-            "Deployment web states no requests.cpu, which the new quota demands",
-            "{change:?}"
-        );
-    }
+    assert_eq!(said(&valid, &live), "Deployment web states no requests.cpu, which the new quota demands");
 }
 
 #[test]
@@ -252,4 +244,39 @@ fn c127_the_running_pods_must_fit_with_the_new_defaults() {
         said(&with("2Gi"), &live)
             .starts_with("limits.memory would be 2Gi, but with the defaults of the LimitRange the pods need 3Gi")
     );
+}
+
+#[test]
+fn c127_a_full_quota_does_not_hide_a_higher_default() {
+    let default = |cpu: &str| range(json!({ "defaultRequest": { "cpu": cpu } }));
+    // The quota is full, or exceeded already.
+    for limit in ["2", "1"] {
+        let mut live = namespace(&json!({ "hard": { "cpu": limit } }), &json!({ "cpu": "2" }));
+        live.limits.set(RANGE, "l", Some(&json!({ "spec": default("1") }))).unwrap();
+        for name in ["a", "b"] {
+            live.pods.push(from_value(json!({ "metadata": { "name": name }, "spec": pod(&json!({})) })).unwrap());
+        }
+        let said_for = |cpu: &str| said(&change(&[(RANGE, "l", default(cpu))]), &live);
+        assert!(said_for("2").contains("with the defaults of the LimitRange the pods need 4;"), "{limit}");
+        assert_eq!([said_for("1"), said_for("900m")], ["", ""]);
+    }
+}
+
+#[test]
+fn c127_a_first_limit_on_an_extended_resource_is_not_checked_where_pods_use_resource_claims() {
+    let gpus = "requests.example.com/gpu";
+    let first = quota(&json!({ gpus: "4" }));
+    let claiming = json!({ "spec": { "resourceClaims": [{ "name": "gpu" }] } });
+    let mut live = namespace(&json!({}), &json!({}));
+    assert_eq!(said(&first, &live), "");
+    live.pods.push(from_value(claiming.clone()).unwrap());
+    assert_eq!(
+        said(&first, &live),
+        format!("the plan cannot count {gpus}, because pods use ResourceClaims, and no quota counts it yet")
+    );
+    assert_eq!(said(&quota(&json!({ "pods": "4" })), &live), "");
+
+    let mut counted = namespace(&json!({ "hard": { gpus: "100" } }), &json!({ gpus: "1" }));
+    counted.pods.push(from_value(claiming).unwrap());
+    assert_eq!(said(&first, &counted), "");
 }
