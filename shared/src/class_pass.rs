@@ -28,6 +28,7 @@ use crate::plan::pace::Waits;
 use crate::reason::Remark;
 use crate::rollout::advance::{Facts, Standing};
 pub use crate::rollout::summary::Unhealthy;
+use crate::rollout::undo::restored_revision;
 use crate::rollout::{Checkpoint, RolloutState, Wait};
 use crate::scope::{Snapshot, Verdict};
 use crate::wanted::{Catalog, ParsedClass, has_finalizer};
@@ -225,7 +226,8 @@ impl<'a> ClassPass<'a> {
         let unlabelled = if is_accepted { self.unlabelled(&state) } else { Vec::new() };
         let awaits_labels = !unlabelled.is_empty();
         let namespaces = [usage.namespaces.clone(), unlabelled].concat();
-        let details = Details { remark: remark.as_deref(), suspended: suspended.as_deref() };
+        let follows_undo = leader.removals.is_some() && self.follows_undo();
+        let details = Details { remark: remark.as_deref(), suspended: suspended.as_deref(), follows_undo };
         let mut basic = status_with(before.as_deref(), &state, &namespaces, details, now);
         basic.conditions.retain(|condition| condition.type_ != conditions::CANARIES_HEALTHY);
         basic.conditions.extend(messages.canaries_healthy());
@@ -246,6 +248,16 @@ impl<'a> ClassPass<'a> {
         let was_halted =
             self.stored.as_ref().is_some_and(|stored| stored.revision == status.revision && stored.halt().is_some());
         if was_halted { None } else { status.halt() }
+    }
+
+    /// Whether an undo has changed the class or one that it includes, and what it has restored was not edited since.
+    fn follows_undo(&self) -> bool {
+        let Caches { catalog, settings, .. } = self.caches;
+        let parts = catalog.included_in(&self.name);
+        let mut restored = parts.iter().filter_map(|part| restored_revision(&*catalog.get(part)?));
+        restored.any(|revision| {
+            catalog.all().iter().any(|class| catalog.composed(class, &settings.guarded).revision == revision)
+        })
     }
 
     fn is_frozen(&self, accepted: &Assessment) -> bool {

@@ -175,11 +175,15 @@ pub async fn definition_is_going(client: &Client) -> Result<bool, kube::Error> {
 /// annotation.
 pub fn slim(class: &mut DynamicObject) {
     let metadata = &mut class.metadata;
+    let used = [
+        names::SUSPEND_ANNOTATION,
+        names::ALLOW_REMOVALS_ANNOTATION,
+        names::UNDO_ANNOTATION,
+        names::RESTORED_ANNOTATION,
+    ];
     // Valid values are shorter than that.
-    metadata.annotations.get_or_insert_default().retain(|key, value| {
-        [names::SUSPEND_ANNOTATION, names::ALLOW_REMOVALS_ANNOTATION, names::UNDO_ANNOTATION].contains(&key.as_str())
-            && value.len() <= UndoMark::MAX_LENGTH
-    });
+    let annotations = metadata.annotations.get_or_insert_default();
+    annotations.retain(|key, value| used.contains(&key.as_str()) && value.len() <= UndoMark::MAX_LENGTH);
     (metadata.labels, metadata.owner_references) = (None, None);
 }
 

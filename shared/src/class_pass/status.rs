@@ -66,7 +66,7 @@ pub fn updated_status(
     remark: Option<&str>,
     now: Timestamp,
 ) -> ClassStatus {
-    status_with(before, class, namespaces, Details { remark, suspended: None }, now)
+    status_with(before, class, namespaces, Details { remark, suspended: None, follows_undo: false }, now)
 }
 
 /// What the messages need beyond [`ClassNow`], which cannot grow.
@@ -75,6 +75,8 @@ pub(super) struct Details<'a> {
     pub(super) remark: Option<&'a str>,
     /// The class that is suspended. It can be an included one.
     pub(super) suspended: Option<&'a str>,
+    /// Whether the removals that wait can be those of an undo.
+    pub(super) follows_undo: bool,
 }
 
 /// Namespaces that have left the scope are named in the messages, and count nowhere else.
@@ -82,7 +84,7 @@ pub(super) fn status_with(
     before: Option<&ClassStatus>,
     class: &ClassNow<'_>,
     all: &[NamespaceSummary],
-    Details { remark, suspended }: Details<'_>,
+    Details { remark, suspended, follows_undo }: Details<'_>,
     now: Timestamp,
 ) -> ClassStatus {
     let namespaces: Vec<&NamespaceSummary> = all.iter().filter(|summary| !summary.has_left_scope()).collect();
@@ -114,7 +116,11 @@ pub(super) fn status_with(
         (conditions::STALLED.to_owned(), stalled, true),
         (conditions::NAMESPACES_SELECTED.to_owned(), selected(class.selection.as_ref()), class.selection.is_some()),
         (conditions::ROLLED_OUT.to_owned(), rolled_out, progress.is_some()),
-        (conditions::REMOVALS_WAITING.to_owned(), removals(class.name, class.removals), class.removals.is_some()),
+        (
+            conditions::REMOVALS_WAITING.to_owned(),
+            removals(class.name, class.removals, follows_undo),
+            class.removals.is_some(),
+        ),
         (
             format!("{}.{}", conditions::OTHER_INSTANCE, class.instance),
             other_instance(class.instance, class.elsewhere),
@@ -193,15 +199,16 @@ fn rolled_out(class: &ClassNow<'_>, usage: &health::Usage<'_>, cause: Option<&st
     Assessment { status: Some(status), reason: reason.to_string(), message }
 }
 
-fn removals(class: &str, waits: Option<Waits>) -> Assessment {
+fn removals(class: &str, waits: Option<Waits>, follows_undo: bool) -> Assessment {
     let Some(Waits { namespaces, until }) = waits else {
         let message = "no namespace waits for its objects to be removed".to_owned();
         return Assessment { status: Some(false), reason: Remark::NothingRemoved.to_string(), message };
     };
     let count = if namespaces == 1 { "1 namespace waits".to_owned() } else { format!("{namespaces} namespaces wait") };
+    let advice = if follows_undo { "To speed it up" } else { "To stop this, undo the change; to speed it up" };
     let message = format!(
-        "{count} for the objects of this class to be removed; the last one is due at {}. To stop this, undo the \
-         change; to speed it up, run nsclass allow-removals {class} --for 1h",
+        "{count} for the objects of this class to be removed; the last one is due at {}. \
+         {advice}, run nsclass allow-removals {class} --for 1h",
         until.strftime("%Y-%m-%dT%H:%MZ")
     );
     Assessment { status: Some(true), reason: Remark::RemovalsPaced.to_string(), message }

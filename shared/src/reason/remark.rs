@@ -97,8 +97,8 @@ impl Remark {
             }
             Self::Suspended => super::Reason::Suspended.remedy(),
             Self::RemovalsPaced => {
-                "nothing to do if this is intended; undo the change to stop it, or run the command in the message to \
-                 speed it up"
+                "nothing to do if this is intended, as after an undo; otherwise undo the change to stop it; run the \
+                 command in the message to speed it up"
             }
             Self::RolloutPaused => "to go on, run the command in the message",
             Self::RolloutHalted => "correct the class or the namespaces, or run the command in the message",

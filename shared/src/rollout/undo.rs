@@ -7,7 +7,7 @@ use kube::core::DynamicObject;
 use serde::{Deserialize, Serialize};
 
 use crate::api::{ClassStatus, Revision};
-use crate::names::UNDO_ANNOTATION;
+use crate::names::{RESTORED_ANNOTATION, UNDO_ANNOTATION};
 
 /// What the namespaces had before the last edit. `stored` has the revisions of the class, the latest at the end, and whether the
 /// rollout of each has finished. `is_stored` says whether the class as it is now is the latest of them.
@@ -18,6 +18,12 @@ pub fn revision_to_restore(stored: &[(Revision, bool)], status: &ClassStatus, is
         None => stored.len().checked_sub(usize::from(is_stored))?,
     };
     stored[..end].iter().rev().find(|(_, is_finished)| *is_finished).map(|(revision, _)| *revision)
+}
+
+/// The revision that the last undo which changed this class has restored. It is a revision of the class that the undo
+/// has named, which can be one that includes this class.
+pub fn restored_revision(class: &DynamicObject) -> Option<Revision> {
+    class.annotations().get(RESTORED_ANNOTATION)?.parse().ok()
 }
 
 /// The annotation `nsclass.io/undo`: this generation of the class takes back an edit, so what that edit has added does not wait for
@@ -48,10 +54,18 @@ impl UndoMark {
 
     /// The mark of a class, if it was written for this generation of this very object.
     pub fn of(class: &DynamicObject) -> Option<Self> {
+        Self::of_any_generation(class).filter(|mark| Some(mark.generation) == class.metadata.generation)
+    }
+
+    /// Whether an undo to the spec with this hash has marked the class, even if the mark no longer has an effect.
+    pub fn was_set_for(class: &DynamicObject, to: Revision) -> bool {
+        Self::of_any_generation(class).is_some_and(|mark| mark.to == to)
+    }
+
+    fn of_any_generation(class: &DynamicObject) -> Option<Self> {
         let text = class.annotations().get(UNDO_ANNOTATION).filter(|text| text.len() <= Self::MAX_LENGTH)?;
         let mark: Self = serde_json::from_str(text).ok()?;
-        (Some(&mark.uid) == class.metadata.uid.as_ref() && Some(mark.generation) == class.metadata.generation)
-            .then_some(mark)
+        (Some(&mark.uid) == class.metadata.uid.as_ref()).then_some(mark)
     }
 
     /// The same mark for the next generation. A pause raises the generation, although it changes no revision.

@@ -26,7 +26,8 @@ pub(super) fn note(binding: &mut NamespaceClassBinding, records: &Records, turn:
     let what = first_few(objects.map(|object| object.identity.readable()).chain(fields).collect::<Vec<_>>(), ", ");
     let cause = format!("NamespaceClass {class} gave the namespace {what}{UNTIL}{turn}");
     let remedy = format!(
-        "nothing to do if this is intended; undo the change to stop it, or run nsclass allow-removals {class} --for 1h to speed it up"
+        "nothing to do if this is intended; run nsclass allow-removals {class} --for 1h to speed it up; \
+         the removal stops if the class of the namespace gives these again"
     );
     let (reason, message) = (Remark::RemovalsPaced.as_str(), with_remedy(&cause, &remedy));
     set(status, conditions::REMOVALS_WAITING, Some(true), reason, message, now);
