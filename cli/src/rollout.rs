@@ -110,8 +110,10 @@ Examples:
 A revision that was taken back, or whose rollout did not finish, comes back only with
 --to-revision. So a second undo changes nothing.
 What the edit has added is removed without the pace of removals, if you have the rights for
-nsclass allow-removals and the class does not adopt objects.
+nsclass allow-removals and no undone revision adopts objects.
 If an included class was edited, it is restored too, which also concerns other classes that include it.
+Without rollout, edits of different classes within ten seconds may be one change. The command then
+changes nothing, and prints the commands that take back all of them, or only the last.
 The fields rollout and namespaceSelector stay as they are.
 During a rollout of this class, it takes back all edits that have not reached every namespace.
 So name the class that has the rollout, also after an edit of one that it includes.

@@ -15,4 +15,5 @@ mod recovery;
 mod removals;
 mod rollout;
 mod together;
+mod undo_with_helm;
 mod workloads;

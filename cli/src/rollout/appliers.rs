@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::classes;
 use crate::cluster::with_managers;
 use crate::conflict::write_while_unchanged;
+use crate::escape::shell;
 use crate::managers::{HAND_MANAGER, LAST_APPLIED};
 
 /// The field manager of an undo.
@@ -81,24 +82,71 @@ impl Applied {
     }
 }
 
-/// An undo owns the fields that it changes, so the next server-side apply would meet a conflict. If only one manager has applied the
-/// spec `before`, this hands the fields to that manager. Returns what the user should know.
-pub(super) async fn hand_back(client: &Client, before: &DynamicObject, is_dry_run: bool) -> Option<String> {
-    let writers = before.managed_fields().iter().filter(|entry| writes_spec(entry));
-    let (appliers, updaters): (Vec<_>, Vec<_>) = writers.partition(|entry| entry.operation.as_deref() == Some("Apply"));
-    let names: Vec<_> = appliers.iter().filter_map(|entry| entry.manager.as_deref()).collect();
-    let (class, names) = (before.name_any(), names.join(" and "));
-    let reminder = |name| {
-        format!("{name} applies NamespaceClass {class}. Correct its file, or a later apply can bring the edit back")
-    };
+/// An undo owns the fields that it changes, so the next server-side apply would meet a conflict. If only one manager
+/// has applied the spec `before`, this hands the fields to that manager. Returns whether no conflict is left.
+pub(super) async fn hand_back(client: &Client, before: &DynamicObject, is_dry_run: bool) -> bool {
+    let appliers: Vec<_> = spec_writers(before, "Apply").collect();
     match appliers[..] {
-        // Helm can also apply on the client side, which meets no conflict.
-        [] => {
-            updaters.iter().filter_map(|it| it.manager.as_deref()).find(|it| HELM.managers.contains(it)).map(reminder)
-        }
-        [only] if is_dry_run || transfer(client, &class, only).await.is_ok() => Some(reminder(&names)),
-        _ => Some(format!("the next apply of NamespaceClass {class} by {names} needs --force-conflicts")),
+        [] => true,
+        [only] => is_dry_run || transfer(client, &before.name_any(), only).await.is_ok(),
+        _ => false,
     }
+}
+
+/// Says how those who have written the spec of a class can spoil its undo.
+pub(super) fn notes_on_writers(class: &DynamicObject, is_handed_back: bool) -> Vec<String> {
+    let name = class.name_any();
+    let managers = |operation| spec_writers(class, operation).filter_map(|entry| entry.manager.as_deref());
+    let reminder = |manager: &str| {
+        format!("{manager} applies NamespaceClass {name}. Correct its file, or a later apply can bring the edit back")
+    };
+    let appliers: Vec<&str> = managers("Apply").collect();
+    let mut notes: Vec<String> = appliers.iter().copied().map(reminder).collect();
+    if !is_handed_back {
+        let appliers = appliers.join(" and ");
+        notes.push(format!("the next apply of NamespaceClass {name} by {appliers} needs --force-conflicts"));
+    }
+    for manager in managers("Update").filter(|manager| !appliers.contains(manager) && !is_run_by_hand(manager)) {
+        if HELM.managers.contains(&manager) {
+            notes.push(reminder(manager));
+            notes.extend(notes_on_client_side_helm(class));
+        } else {
+            notes.push(format!(
+                "{manager} has written the spec of NamespaceClass {name}. If it applies the class again, it can bring \
+                 the edit back, so correct its source"
+            ));
+        }
+    }
+    notes
+}
+
+fn is_run_by_hand(manager: &str) -> bool {
+    manager.starts_with("kubectl") || [HAND_MANAGER, UNDO_MANAGER].contains(&manager)
+}
+
+/// The remedy touches only the class. A rollback of the release would delete the Namespaces that later releases have
+/// added, and `kubectl apply` would not remove a field that the undo has brought back.
+fn notes_on_client_side_helm(class: &DynamicObject) -> [String; 2] {
+    let annotation = |key: &str| class.annotations().get(key).map(String::as_str).map(shell);
+    let release = annotation("meta.helm.sh/release-name").unwrap_or_else(|| "RELEASE".to_owned());
+    let namespace = annotation("meta.helm.sh/release-namespace").map(|name| format!(" -n {name}")).unwrap_or_default();
+    [
+        format!(
+            "the next helm upgrade can be partial, because Helm sends only what differs between two releases. \
+             To see what is missing after that upgrade, run: helm get manifest {release}{namespace} | nsclass plan -f -"
+        ),
+        format!(
+            "to complete a partial upgrade, replace the spec with the one in that manifest: \
+             kubectl edit namespaceclass {}",
+            class.name_any()
+        ),
+    ]
+}
+
+/// The managers that have written the spec with this operation: `Apply` on the server side, or else `Update`.
+fn spec_writers<'c>(class: &'c DynamicObject, operation: &'c str) -> impl Iterator<Item = &'c ManagedFieldsEntry> {
+    let entries = class.managed_fields().iter();
+    entries.filter(move |entry| writes_spec(entry) && entry.operation.as_deref() == Some(operation))
 }
 
 async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> kube::Result<()> {
@@ -128,22 +176,9 @@ async fn transfer(client: &Client, name: &str, applier: &ManagedFieldsEntry) -> 
 /// in its record, so it could never remove one that the undo has brought back.
 pub(super) fn last_applied_after_undo(class: &DynamicObject, spec: &Value) -> Option<String> {
     let mut record: Value = serde_json::from_str(class.annotations().get(LAST_APPLIED)?).ok()?;
-    apply_merge_patch(record.get_mut("spec")?, &merge_patch(&class.data["spec"], spec)?);
+    json_patch::merge(record.get_mut("spec")?, &merge_patch(&class.data["spec"], spec)?);
     // The undo must not fail because its annotations are too large.
     Some(format!("{record}\n")).filter(|text| text.len() <= MAX_RECORD_BYTES)
-}
-
-fn apply_merge_patch(target: &mut Value, patch: &Value) {
-    let (Some(changes), Some(fields)) = (patch.as_object(), target.as_object_mut()) else {
-        return patch.clone_into(target);
-    };
-    for (field, change) in changes {
-        if change.is_null() {
-            fields.remove(field);
-        } else {
-            apply_merge_patch(fields.entry(field).or_insert_with(|| json!({})), change);
-        }
-    }
 }
 
 fn writes_spec(entry: &ManagedFieldsEntry) -> bool {
@@ -179,6 +214,43 @@ mod tests {
         let recorded = last_applied_after_undo(&class, &restored).map(|text| serde_json::from_str(&text).unwrap());
         assert_eq!(recorded, Some(json!({ "spec": { "includes": ["base"], "values": { "a": "1", "c": "3" } } })));
         assert_eq!(last_applied_after_undo(&class, &json!({ "values": { "a": "x".repeat(256 * 1024) } })), None);
+    }
+
+    /// The notes for a class whose spec these managers have written, each with its operation.
+    fn notes(writers: &[(&str, &str)], is_handed_back: bool) -> String {
+        let mut entries =
+            vec![json!({ "manager": "labeller", "operation": "Update", "fieldsV1": { "f:metadata": {} } })];
+        for (manager, operation) in writers {
+            entries.push(json!({ "manager": manager, "operation": operation, "fieldsV1": { "f:spec": {} } }));
+        }
+        let annotations = json!({ "meta.helm.sh/release-name": "teams", "meta.helm.sh/release-namespace": "a;b" });
+        let class = json!({ "metadata": { "name": "std", "annotations": annotations, "managedFields": entries } });
+        notes_on_writers(&serde_json::from_value(class).unwrap(), is_handed_back).join("\n")
+    }
+
+    #[test]
+    fn c74_only_client_side_helm_can_make_a_partial_upgrade() {
+        let said = notes(&[("helm", "Update"), ("other", "Apply")], true);
+        assert!(said.contains("helm get manifest teams -n 'a;b' | nsclass plan -f -\n"), "{said}");
+        assert!(said.ends_with("kubectl edit namespaceclass std") && !said.contains("rollback"), "{said}");
+        assert_eq!(
+            notes(&[("helm", "Update"), ("helm", "Apply")], true),
+            "helm applies NamespaceClass std. Correct its file, or a later apply can bring the edit back"
+        );
+    }
+
+    #[test]
+    fn c74_each_unknown_writer_of_the_spec_is_named() {
+        let writers = [("fleetagent", "Update"), ("configsync.gke.io", "Apply"), ("other", "Apply")];
+        let said = notes(&writers, false);
+        for (manager, _) in writers {
+            assert!(
+                said.lines().any(|note| note.starts_with(manager) && note.contains("bring the edit back")),
+                "{said}"
+            );
+        }
+        assert!(said.contains("by configsync.gke.io and other needs --force-conflicts"), "{said}");
+        assert_eq!(notes(&[("kubectl-edit", "Update"), (HAND_MANAGER, "Update"), (UNDO_MANAGER, "Update")], true), "");
     }
 
     #[test]

@@ -28,6 +28,7 @@ pub(crate) async fn warn(client: &Client, name: &str, out: &Output) {
 }
 
 /// The class, those that include it, and all that these include.
+#[derive(Clone, Default)]
 pub(crate) struct Known(BTreeMap<String, Arc<DynamicObject>>);
 
 impl Known {
@@ -82,6 +83,12 @@ impl Known {
 impl FromIterator<DynamicObject> for Known {
     fn from_iter<I: IntoIterator<Item = DynamicObject>>(classes: I) -> Self {
         Self(classes.into_iter().map(|class| (class.name_any(), Arc::new(class))).collect())
+    }
+}
+
+impl Extend<DynamicObject> for Known {
+    fn extend<I: IntoIterator<Item = DynamicObject>>(&mut self, classes: I) {
+        self.0.extend(Self::from_iter(classes).0);
     }
 }
 

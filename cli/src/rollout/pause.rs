@@ -9,7 +9,7 @@ use kube::{Api, Client, ResourceExt};
 use nsclass_shared::names::UNDO_ANNOTATION;
 use nsclass_shared::rollout::undo::UndoMark;
 use nsclass_shared::wanted::Catalog;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::appliers::{Applied, PAUSED};
 use super::{classes, including};
@@ -33,7 +33,7 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
         if paused { "already" } else { "not" }
     );
     if is_paused != paused {
-        set_paused(&api, &class, paused).await.with_context(what)?;
+        api.patch(name, &by_hand(), &Patch::Merge(pause_patch(&class, paused))).await.with_context(what)?;
         if let Some(warning) = gitops_warning(&class, paused) {
             out.complain(Style::Warning, "warning", &warning);
         }
@@ -65,12 +65,12 @@ pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Out
 }
 
 /// Also keeps the mark of an undo in effect. Whoever may pause a class has the rights for that.
-async fn set_paused(api: &Api<DynamicObject>, class: &DynamicObject, paused: bool) -> kube::Result<()> {
+pub(super) fn pause_patch(class: &DynamicObject, paused: bool) -> Value {
     let mut patch = json!({ "spec": { "rollout": { "paused": paused } } });
     if let Some(mark) = UndoMark::of(class) {
         patch["metadata"]["annotations"][UNDO_ANNOTATION] = mark.renewed().to_string().into();
     }
-    api.patch(&class.name_any(), &by_hand(), &Patch::Merge(patch)).await.map(drop)
+    patch
 }
 
 /// What to say if Git has the other value, or may have it.

@@ -54,6 +54,12 @@ pub(crate) fn title(stored: &ControllerRevision) -> String {
     format!("{}{}", stored.revision, hash(stored).map(|hash| format!(" ({hash})")).unwrap_or_default())
 }
 
+/// The number that a revision had when it was first stored.
+pub(super) fn first_number(stored: &ControllerRevision) -> i64 {
+    let number = stored.annotations().get(FIRST_NUMBER_ANNOTATION).and_then(|number| number.parse().ok());
+    number.unwrap_or(stored.revision)
+}
+
 /// Whether the class has gone back to an older revision since it last had this one. The controller may not have stored `current` as the
 /// latest one yet.
 pub(super) fn was_taken_back(
@@ -61,13 +67,6 @@ pub(super) fn was_taken_back(
     all: &[ControllerRevision],
     current: Option<Revision>,
 ) -> bool {
-    let first_number = |stored: &ControllerRevision| {
-        stored
-            .annotations()
-            .get(FIRST_NUMBER_ANNOTATION)
-            .and_then(|number| number.parse().ok())
-            .unwrap_or(stored.revision)
-    };
     let mut later =
         all.iter().filter(|other| other.revision > revision.revision || (current.is_some() && hash(other) == current));
     later.any(|other| first_number(other) < first_number(revision))
@@ -82,7 +81,16 @@ pub(super) fn list_taken_back(target: &ControllerRevision, all: &[ControllerRevi
 
 /// Whether the last undo that changed this class has listed the revision as taken back.
 pub(super) fn is_listed_as_taken_back(revision: &ControllerRevision, class: &DynamicObject) -> bool {
-    class.annotations().get(TAKEN_BACK_ANNOTATION).is_some_and(|list| list.split(", ").any(|it| it == title(revision)))
+    listed_number(revision, class) == Some(revision.revision)
+}
+
+/// The number under which that undo has listed the revision, also if the revision has come back since.
+pub(super) fn listed_number(revision: &ControllerRevision, class: &DynamicObject) -> Option<i64> {
+    let suffix = format!(" ({})", hash(revision)?);
+    let mut titles = class.annotations().get(TAKEN_BACK_ANNOTATION)?.split(", ");
+    let number = titles.find_map(|title| title.strip_suffix(&suffix))?.parse().ok()?;
+    // A class that was copied from another cluster has the numbers of that cluster.
+    (first_number(revision)..=revision.revision).contains(&number).then_some(number)
 }
 
 #[cfg(test)]

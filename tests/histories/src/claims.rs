@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
+use json_patch::merge;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use kube::core::{ObjectMeta, PartialObjectMetaExt};
@@ -16,7 +17,6 @@ use serde_json::{Value, json};
 use crate::World;
 use crate::laws::list::Law;
 use crate::model::{CLASS, Item, Model, OUTSIDE, SIZE, SUSPEND, gives};
-use crate::server::merge;
 
 const BUDGET: &str = "nsclass.io/budget";
 const TTL_KEY: &str = "nsclass.io/ttl";

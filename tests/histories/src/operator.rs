@@ -5,28 +5,29 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use k8s_openapi::api::apps::v1::ControllerRevision;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::apimachinery::pkg::runtime::RawExtension;
 use kube::ResourceExt;
 use kube::core::{ApiResource, DynamicObject};
 use nsclass_shared::api::{Host, NamespaceClassBinding, Revision, v1alpha1::NamespaceClass};
 use nsclass_shared::class::copy::{Content, Source, Sources};
 use nsclass_shared::class::selection::Selecting;
 use nsclass_shared::class_pass::status::FinalizerChange;
-use nsclass_shared::class_pass::{Awaited, Caches, ClassPass, Leader};
+use nsclass_shared::class_pass::{Awaited, Caches, ClassPass, KeptRevisions, Leader};
 use nsclass_shared::config::{Config, Settings};
 use nsclass_shared::identity::Gvk;
 use nsclass_shared::kinds::Scope;
-use nsclass_shared::names::{CLASS_LABEL, FINALIZER, RENDERED_ANNOTATION, SELECTED_ANNOTATION, UNDO_ANNOTATION};
+use nsclass_shared::names::{
+    CLASS_LABEL, FINALIZER, FIRST_NUMBER_ANNOTATION, RENDERED_ANNOTATION, SELECTED_ANNOTATION, UNFINISHED_ANNOTATION,
+};
 use nsclass_shared::plan::{
     Cluster, Confirmation, Desired, ObjectRef, Outcome, Paces, Progress, Search, Situation, Step, Suspect, Trial,
     damage, reconcile,
 };
 use nsclass_shared::rollout::Checkpoint;
-use nsclass_shared::rollout::undo::UndoMark;
 use nsclass_shared::scope::{Index, Snapshot, Verdict, WatchedNamespace};
-use nsclass_shared::wanted::{
-    Basis, Catalog, Lookups, ParsedClass, Subject, Wanted, parse_revision, selecting, spec_of_revision,
-};
+use nsclass_shared::wanted::{Basis, Catalog, Lookups, ParsedClass, Subject, Wanted, parse_revision, selecting};
 use serde_json::{Value, json};
 
 use crate::at_once;
@@ -53,8 +54,8 @@ pub struct Operator {
     pub now: Timestamp,
     pub classes: Classes,
     pub revisions: BTreeMap<String, BTreeMap<Revision, ParsedClass>>,
-    /// The revisions of each class, the latest at the end, and whether the rollout of each has finished.
-    pub history: BTreeMap<String, Vec<(Revision, bool)>>,
+    /// The revisions of each class as the API server has them, the latest at the end.
+    pub history: BTreeMap<String, Vec<Arc<ControllerRevision>>>,
     pub(crate) checkpoints: BTreeMap<(String, Revision), Checkpoint>,
     pub servers: BTreeMap<&'static str, Server>,
     /// The namespaces whose objects have the condition `Ready=False`, and since when.
@@ -102,17 +103,6 @@ impl Classes {
         self.parsed.insert(name.to_owned(), ParsedClass::of(name, *generation, &spec));
         class.data["spec"] = spec;
         self.version += 1;
-    }
-
-    /// Writes a spec as `nsclass rollout undo` does. It takes back the present spec, and those in `undone`.
-    pub fn undo(&mut self, name: &str, spec: Value, undone: &[Value], now: Timestamp) {
-        let hash = |spec: &Value| Revision::of_spec(&spec_of_revision(spec));
-        self.change(name, |class| {
-            class.metadata.uid.get_or_insert_with(|| name.to_owned());
-            let mark = UndoMark::new(class, [&class.data["spec"]].into_iter().chain(undone).map(hash), hash(&spec));
-            class.annotations_mut().insert(UNDO_ANNOTATION.to_owned(), mark.to_string());
-        });
-        self.write(name, spec, now);
     }
 
     /// Changes a class, if it exists. A deleted one goes with its last finalizer.
@@ -220,17 +210,14 @@ impl Operator {
         leader.unhealthy = pass.awaited(&kinds, &leader).iter().filter_map(judge).collect();
         let (finalizer, outcome) = (pass.finalizer(false), pass.outcome(&kinds, &leader, self.now));
         if let Some(last) = outcome.revisions.last {
+            let history = self.history.entry(name.to_owned()).or_default();
+            store_revision(history, last.object_name(name), &pass, self.now);
+            mark_unfinished(history, name, &outcome.revisions);
             if !self.revisions.get(name).is_some_and(|stored| stored.contains_key(&last)) {
                 let parts = parse_revision(&pass.specs().into_iter().collect());
                 let stored = ParsedClass::of_revision(name, last, &parts, &self.settings.guarded).unwrap();
                 self.revisions.entry(name.to_owned()).or_default().insert(last, stored);
                 self.classes.version += 1;
-            }
-            let history = self.history.entry(name.to_owned()).or_default();
-            history.retain(|(revision, _)| *revision != last);
-            history.push((last, true));
-            for (revision, is_finished) in history {
-                *is_finished &= !outcome.revisions.unfinished.contains(revision);
             }
             if let Some(checkpoint) = outcome.revisions.checkpoint {
                 self.checkpoints.insert((name.to_owned(), last), checkpoint);
@@ -324,6 +311,40 @@ impl Operator {
             situation.observed.search = Some(Search::Found(found.collect()));
         }
         situation
+    }
+}
+
+/// Makes the revision with this name the latest one.
+fn store_revision(history: &mut Vec<Arc<ControllerRevision>>, name: String, pass: &ClassPass<'_>, now: Timestamp) {
+    let number = history.last().map_or(1, |last| last.revision + 1);
+    let mut revision = ControllerRevision::default();
+    match history.iter().position(|stored| stored.name_any() == name) {
+        Some(place) if place + 1 == history.len() => return,
+        Some(place) => {
+            revision = Arc::unwrap_or_clone(history.remove(place));
+            let first_number = revision.revision.to_string();
+            revision.annotations_mut().entry(FIRST_NUMBER_ANNOTATION.to_owned()).or_insert(first_number);
+        }
+        None => {
+            revision.metadata.name = Some(name);
+            revision.metadata.creation_timestamp = Some(Time(now));
+            revision.data = Some(RawExtension(json!(pass.specs())));
+        }
+    }
+    revision.revision = number;
+    history.push(revision.into());
+}
+
+fn mark_unfinished(history: &mut [Arc<ControllerRevision>], class: &str, kept: &KeptRevisions) {
+    for revision in kept.unfinished.iter().chain(&kept.last) {
+        let name = revision.object_name(class);
+        let Some(stored) = history.iter_mut().rfind(|stored| stored.name_any() == name) else { continue };
+        let annotations = Arc::make_mut(stored).annotations_mut();
+        if kept.unfinished.contains(revision) {
+            annotations.insert(UNFINISHED_ANNOTATION.to_owned(), "true".to_owned());
+        } else {
+            annotations.remove(UNFINISHED_ANNOTATION);
+        }
     }
 }
 

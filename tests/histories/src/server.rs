@@ -47,18 +47,6 @@ pub(crate) fn is_in(object: &ObjectIdentity, namespace: &str) -> bool {
     object.namespace.as_deref() == Some(namespace)
 }
 
-/// Applies a merge patch.
-pub fn merge(object: &mut Value, patch: &Value) {
-    let Some(fields) = patch.as_object() else { return object.clone_from(patch) };
-    for (key, value) in fields {
-        if value.is_null() {
-            object.as_object_mut().map(|object| object.remove(key));
-        } else {
-            merge(&mut object[key], value);
-        }
-    }
-}
-
 impl Object {
     pub fn uid(&self) -> &str {
         self.json["metadata"]["uid"].as_str().unwrap()
@@ -165,7 +153,7 @@ impl Server {
     /// Sends a merge patch for an object, if it exists.
     pub fn patch(&mut self, identity: &ObjectIdentity, patch: &Value) {
         if let Some(object) = self.objects.get_mut(identity) {
-            merge(&mut object.json, patch);
+            json_patch::merge(&mut object.json, patch);
             self.version += 1;
             self.collect();
         }

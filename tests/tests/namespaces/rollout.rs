@@ -386,7 +386,7 @@ async fn c74_an_edit_stays_taken_back_if_the_history_of_the_class_lacks_its_undo
     }
     run(format!("resume {name}"), 0).await?;
     run(format!("rollout status {name}"), 0).await?;
-    says(&run(format!("rollout undo {name}"), 2).await?, &["was taken back", "--to-revision 2"])?;
+    says(&run(format!("rollout undo {name} --dry-run"), 0).await?, &["revision 1 ("])?;
     says(&run(format!("rollout undo {name} --to-revision 2"), 0).await?, &["does not lift the pace"])?;
     have(&world, &SHORTS, "broken").await?;
 

@@ -107,6 +107,10 @@ laws! {
     Undo {
         UndoneObjectsDoNotWait: "once an undo has finished, no object of the undone edit waits for its turn",
         UndoSkipsUnfinished: "an undo without --to-revision gives no namespace an unfinished revision",
+        PauseChangesNoUndo: "a pause or a resume does not change what an undo restores",
+        AdoptedKeepsPace: "what an undone revision has adopted keeps the pace",
+        TakenBackStaysAway: "an undo without --to-revision restores nothing that was taken back",
+        SecondUndoChangesNothing: "a second undo without --to-revision changes nothing",
     }
 }
 

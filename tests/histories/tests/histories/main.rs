@@ -8,7 +8,6 @@ mod inputs;
 mod named;
 mod one_namespace;
 mod rollouts;
-mod undo;
 
 use nsclass_histories::events::{Event, Timing, history};
 use nsclass_histories::model::{CLASSES, Item, NAMESPACES, Spec};

@@ -1,4 +1,4 @@
-//! Histories of one class with canaries, health, pauses, undo and promotion (C70 to C78, C125).
+//! Histories of one class with canaries, health, pauses, reverts and promotion (C70 to C78, C125).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,16 +8,13 @@ use nsclass_histories::model::{CLASS, Item, NAMESPACES, OUTSIDE, SUSPEND};
 use nsclass_histories::operator::Operator;
 use nsclass_histories::{Law, Suite, Verdict, check_premises, play_random};
 use nsclass_needs::size;
-use nsclass_shared::api::{FullClassStatus, Host, Promotion, Revision, get_condition};
-use nsclass_shared::names::UNDO_ANNOTATION;
+use nsclass_shared::api::{FullClassStatus, Host, Promotion, get_condition};
 use nsclass_shared::plan::Requeue;
-use nsclass_shared::rollout::undo::{UndoMark, revision_to_restore};
-use nsclass_shared::wanted::spec_of_revision;
 use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value, json};
 
-use Event::{Edit, Healthy, Label, Pause, Promote, Restart, Revert, Scope, Suspend, SuspendClass, Undo, Wait};
+use Event::{Edit, Healthy, Label, Pause, Promote, Restart, Revert, Scope, Suspend, SuspendClass, Wait};
 
 const CANARIES: [&str; 2] = ["n0", "n1"];
 const OTHERS: [&str; 3] = ["n2", "n3", "n4"];
@@ -30,16 +27,12 @@ const OWNER: &str = "owner";
 /// Only the version [`STRICT`] needs this one.
 const COST_CENTRE: &str = "cost-centre";
 const STRICT: u8 = 3;
-/// This version and the higher ones have a network policy. Its removal is large.
-const GUARDED: u8 = 10;
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Edit(u8),
     /// An edit back to the version before the last one.
     Revert,
-    /// `nsclass rollout undo`, without `--to-revision`.
-    Undo,
     Label(&'static str, &'static str, bool),
     Healthy(&'static str, bool),
     Suspend(&'static str, bool),
@@ -93,12 +86,6 @@ struct World {
     failing: BTreeSet<&'static str>,
     /// The namespaces besides the canaries that the rollout has spared since it was paused or halted.
     spared: BTreeSet<&'static str>,
-    /// The versions that the class has accepted, the latest at the end.
-    accepted: Vec<u8>,
-    /// Those whose last rollout has not taken its last step.
-    unfinished: BTreeSet<u8>,
-    /// If the last edit was an undo, the namespaces that had a policy from the versions that it took back.
-    undone_in: Vec<&'static str>,
 }
 
 impl World {
@@ -121,9 +108,6 @@ impl World {
             new_failures: BTreeSet::new(),
             failing: BTreeSet::new(),
             spared: BTreeSet::new(),
-            accepted: Vec::new(),
-            unfinished: BTreeSet::new(),
-            undone_in: Vec::new(),
         };
         world.play([Edit(0)]);
         world
@@ -137,7 +121,7 @@ impl World {
         };
         let keys = [OWNER].into_iter().chain((version == STRICT).then_some(COST_CENTRE));
         let data: BTreeMap<_, _> = keys.map(|key| (key, format!("{{{{ .Namespace.Labels.{key} }}}}"))).collect();
-        let mut spec = json!({
+        json!({
             "rollout": {
                 "canary": { "matchLabels": { "var.nsclass.io/stage": "canary" } }, "steps": [1, 2],
                 "pause": format!("{PAUSE}s"), "maxFailing": self.max_failing, "paused": self.is_paused,
@@ -149,32 +133,7 @@ impl World {
                 },
                 { "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "about" }, "data": data },
             ],
-        });
-        let policy =
-            json!({ "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "deny" } });
-        spec["resources"].as_array_mut().unwrap().extend((version >= GUARDED).then_some(policy));
-        spec
-    }
-
-    fn revision(&self, version: u8) -> Revision {
-        Revision::of_classes([("one", Revision::of_spec(&spec_of_revision(&self.spec(version))))])
-    }
-
-    fn undo(&mut self) {
-        let stored = &self.operator.history["one"];
-        let is_stored = stored.last().is_some_and(|(last, _)| *last == self.revision(self.versions[0]));
-        let Some(target) = revision_to_restore(stored, &self.status(), is_stored) else { return };
-        let place = self.accepted.iter().rposition(|version| self.revision(*version) == target).unwrap();
-        let (version, undone) = (self.accepted[place], &self.accepted[place + 1..]);
-        if version == self.versions[0] {
-            return;
-        }
-        let has_undone_policy = |name: &&str| self.version(name) >= GUARDED && undone.contains(&self.version(name));
-        self.undone_in = NAMESPACES.into_iter().filter(has_undone_policy).collect();
-        let (spec, undone): (_, Vec<_>) =
-            (self.spec(version), undone.iter().map(|version| self.spec(*version)).collect());
-        self.versions = [version, self.versions[0]];
-        self.operator.classes.undo("one", spec, &undone, self.operator.now);
+        })
     }
 
     fn patch(&mut self, name: &str, metadata: &Value) {
@@ -190,14 +149,7 @@ impl World {
         match event {
             Edit(version) => self.versions = [version, self.versions[0]],
             Revert => self.versions.reverse(),
-            Undo => self.undo(),
-            Pause(is_paused) => {
-                self.is_paused = is_paused;
-                self.operator.classes.change("one", |class| {
-                    let mark = UndoMark::of(class).map(|mark| (UNDO_ANNOTATION.to_owned(), mark.renewed().to_string()));
-                    class.annotations_mut().extend(mark);
-                });
-            }
+            Pause(is_paused) => self.is_paused = is_paused,
             Label(name, key, has) => self.patch(name, &json!({ "labels": { key: has.then_some("a") } })),
             Suspend(name, is_suspended) => {
                 self.patch(name, &json!({ "annotations": { SUSPEND: is_suspended.then_some("true") } }));
@@ -227,9 +179,6 @@ impl World {
         if matches!(event, Edit(_) | Revert | Pause(_)) {
             self.operator.classes.write("one", self.spec(self.versions[0]), self.operator.now);
         }
-        if matches!(event, Edit(_) | Revert) {
-            self.undone_in.clear();
-        }
     }
 
     fn play(&mut self, events: impl IntoIterator<Item = Event>) -> &mut Self {
@@ -256,10 +205,7 @@ impl World {
                     self.new_failures.clear();
                 }
                 self.edits.insert(self.versions[0]);
-                self.accepted.push(self.versions[0]);
             }
-            let latest = *self.accepted.last().unwrap();
-            _ = if self.step().is_some() { self.unfinished.insert(latest) } else { self.unfinished.remove(&latest) };
             self.note_failures();
             if !self.is_stopped() || revision != self.status().revision {
                 self.spared.clear();
@@ -389,25 +335,6 @@ fn laws(before: &World, event: Event, after: &World) -> [Verdict; 7] {
     ]
 }
 
-/// The laws of `nsclass rollout undo`.
-fn undo_laws(before: &World, event: Event, after: &World) -> [Verdict; 2] {
-    let reached: Vec<_> = after.undone_in.iter().filter(|name| !after.is_on_hold(name)).collect();
-    [
-        (
-            Law::UndoneObjectsDoNotWait,
-            after.step().is_none() && after.versions[0] < GUARDED && !reached.is_empty(),
-            reached
-                .iter()
-                .all(|name| !after.operator.servers[**name].objects.contains_key(&Item::Policy.identity(name))),
-        ),
-        (
-            Law::UndoSkipsUnfinished,
-            matches!(event, Undo) && before.unfinished.iter().any(|version| *version != before.versions[0]),
-            after.versions == before.versions || !before.unfinished.contains(&after.versions[0]),
-        ),
-    ]
-}
-
 fn the_rollout_ends(world: &mut World) -> Verdict {
     world.play([Pause(false), SuspendClass(false)]);
     let is_in_progress = world.step().is_some();
@@ -441,27 +368,6 @@ fn c72_c78_c125_a_rollout_halts_and_ends_as_promised_in_every_history() {
         check(the_rollout_ends(&mut world), &world);
     });
     check_premises(Suite::Rollouts);
-}
-
-#[test]
-fn c47_c74_an_undo_brings_back_a_finished_revision_without_the_pace_in_every_history() {
-    let event = prop_oneof![
-        3 => (GUARDED..GUARDED + 2).prop_map(Edit),
-        2 => Just(Promote { full: true }),
-        3 => Just(Undo),
-        8 => event(),
-    ];
-    play_random(size(60, 200), &(any::<bool>(), prop::collection::vec(event, 0..24)), |(waits_for_health, events)| {
-        let mut world = World::new(waits_for_health, 0);
-        for event in events {
-            let before = world.clone();
-            world.play([event]);
-            for law in undo_laws(&before, event, &world) {
-                check(law, &world);
-            }
-        }
-    });
-    check_premises(Suite::Undo);
 }
 
 #[test]

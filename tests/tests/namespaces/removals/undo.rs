@@ -108,11 +108,15 @@ async fn c51_c74_an_undo_names_the_guardrails_that_it_removes_and_those_that_orp
     Ok(())
 }
 
-/// The kubeconfig of a user who may edit classes, but may neither list them nor delete config maps.
-async fn author(cp: &ControlPlane, world: &World) -> Result<PathBuf> {
+/// The kubeconfig of a user who may edit one class, but may neither list classes nor delete config maps.
+async fn author(cp: &ControlPlane, world: &World, class: &str) -> Result<PathBuf> {
     let (user, rbac) = (world.name("author"), "rbac.authorization.k8s.io");
     let rules = json!([
-        { "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses"], "verbs": ["get", "update"] },
+        { "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses"], "verbs": ["get"] },
+        {
+            "apiGroups": ["nsclass.io"], "resources": ["namespaceclasses"], "verbs": ["update"],
+            "resourceNames": [world.name(class)],
+        },
         { "apiGroups": ["apps"], "resources": ["controllerrevisions"], "verbs": ["list"] },
         { "apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["delete"] },
     ]);
@@ -131,7 +135,8 @@ async fn c74_the_undo_of_an_included_class_needs_no_right_to_list_classes() -> R
     let (cp, _operator) = Operator::shared().await?;
     let world = World::new(cp, "c74-undo-list");
     let name = world.name("std");
-    let undo = Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", author(cp, &world).await?);
+    let undo =
+        Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", author(cp, &world, "base").await?);
     world.class("base", class(&["a"])).await?;
     world.class("std", json!({ "includes": [world.name("base")] })).await?;
     fill(&world, 1).await?;
@@ -152,7 +157,8 @@ async fn c47_a_user_who_may_not_hurry_removals_gets_a_paced_undo_and_is_told() -
     let webhook = Webhook::start(cp, &files, "").await?;
     ask_about_classes(cp, "c47-undo-rights-", webhook.address(), files.ca()).await?;
     let name = world.name("std");
-    let undo = Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", author(cp, &world).await?);
+    let undo =
+        Program::named("nsclass").args(["rollout", "undo", &name]).env("KUBECONFIG", author(cp, &world, "std").await?);
 
     let mut spec = class(&["a"]);
     spec["rollout"] = json!({ "pause": "0s" });
@@ -177,6 +183,32 @@ async fn c47_a_user_who_may_not_hurry_removals_gets_a_paced_undo_and_is_told() -
         &undo.exits_with(0).await?,
         &["restored", "does not lift the pace", "cannot delete configmaps", "allow-removals"],
     )?;
-    waiting(&world, NAMESPACES - 3).await?;
+    let message = waiting(&world, NAMESPACES - 3).await?;
+    ensure!(!message.contains("undo the change"), "{message}");
     allow_removals(cp, &world, "std").await
+}
+
+#[tokio::test]
+async fn c74_an_undo_of_two_classes_changes_neither_if_one_is_refused() -> Result<()> {
+    let (cp, _operator) = Operator::shared().await?;
+    let world = World::new(cp, "c74-undo-both");
+    let name = world.name("std");
+    let kubeconfig = author(cp, &world, "base").await?;
+    for version in ["first", "second"] {
+        world.class("base", class(&[version])).await?;
+        world.class("std", json!({ "includes": [world.name("base")], "values": { "version": version } })).await?;
+        nsclass(cp, &["rollout", "status", &name]).await?;
+    }
+    let item_of_base = async || {
+        let base = world.classes().get(&world.name("base")).await?;
+        anyhow::Ok(base.data["spec"]["resources"][0]["metadata"]["name"].clone())
+    };
+
+    let undo = ["rollout", "undo", &name, "--to-revision", "1"];
+    let said = Program::named("nsclass").args(undo).env("KUBECONFIG", kubeconfig).exits_with(2).await?;
+    says(&said, &["nothing was changed", &format!("NamespaceClass {name} cannot be restored")])?;
+    ensure!(item_of_base().await? == "second");
+    nsclass(cp, &undo).await?;
+    ensure!(item_of_base().await? == "first");
+    Ok(())
 }

@@ -5,7 +5,6 @@ use nsclass_histories::model::{CLASS, Item, NAMESPACES, SUSPEND};
 use nsclass_histories::operator::Operator;
 use nsclass_shared::api::Host;
 use nsclass_shared::names::POD_SECURITY_LABEL;
-use nsclass_shared::plan::Requeue;
 use nsclass_shared::wanted::Catalog;
 use serde_json::{Value, json};
 
@@ -48,12 +47,12 @@ impl World {
     }
 
     fn edit(&mut self, class: &str, items: &[Item]) -> &mut Self {
-        self.0.classes.write(class, spec(class, items), self.0.now);
+        super::apply(&mut self.0, class, spec(class, items));
         self
     }
 
-    fn undo(&mut self, class: &str, items: &[Item]) -> &mut Self {
-        self.0.classes.undo(class, spec(class, items), &[], self.0.now);
+    fn undo(&mut self, class: &str) -> &mut Self {
+        super::undo(&mut self.0, class, None).unwrap();
         self
     }
 
@@ -65,14 +64,7 @@ impl World {
     }
 
     fn settle(&mut self) -> &mut Self {
-        for _ in 0..3 {
-            for class in ["base", "one"] {
-                self.0.reconcile_class(class, &self.0.scope());
-            }
-            for name in NAMESPACES {
-                while self.0.reconcile_namespace(name, usize::MAX, None).report().requeue == Requeue::Now {}
-            }
-        }
+        super::settle(&mut self.0);
         let class = &self.0.classes.objects["one"];
         assert!(self.0.classes.is_accepted(class), "{}", class.data["status"]);
         self
@@ -95,7 +87,7 @@ fn c47_an_undo_removes_at_once_what_a_revert_removes_at_the_pace() {
     for (class, item) in [("one", Policy), ("one", Level), ("base", Quota), ("base", Level)] {
         let mut world = World::new(&[], &[]);
         assert_eq!(world.edit(class, &[item]).settle().having(item), 5);
-        assert_eq!(world.undo(class, &[]).settle().having(item), 0, "{item:?} of {class}");
+        assert_eq!(world.undo(class).settle().having(item), 0, "{item:?} of {class}");
 
         // The annotation of the undo is still on the class.
         world.0.now += SignedDuration::from_hours(2000);
@@ -111,7 +103,7 @@ fn c47_an_undo_removes_at_once_what_a_revert_removes_at_the_pace() {
 fn c47_an_undo_goes_on_after_a_crash_at_any_request() {
     for requests in 0..12 {
         let mut world = World::new(&[Map], &[]);
-        world.edit("one", &[Map, Policy, Quota, Level]).settle().undo("one", &[Map]);
+        world.edit("one", &[Map, Policy, Quota, Level]).settle().undo("one");
         assert_eq!([Policy, Quota, Level].map(|item| world.having(item)), [5; 3]);
         for name in NAMESPACES {
             world.0.reconcile_namespace(name, requests, None);
@@ -129,7 +121,7 @@ fn c47_what_an_undo_could_not_delete_at_first_does_not_wait_afterwards() {
     for (name, server) in &mut world.0.servers {
         server.patch(&Policy.identity(name), &json!({ "metadata": { "finalizers": ["example.com/slow"] } }));
     }
-    assert_eq!(world.undo("one", &[Map]).settle().having(Policy), 5);
+    assert_eq!(world.undo("one").settle().having(Policy), 5);
     assert!(world.0.servers.values().all(|server| server.status().unwrap().waits_until().is_none()));
 }
 
@@ -138,7 +130,7 @@ fn c47_a_removal_right_after_an_undo_keeps_its_pace() {
     for (class, is_seen) in [("one", true), ("one", false), ("base", true), ("base", false)] {
         let (one, base): (&[Item], &[Item]) = if class == "one" { (&[Quota], &[]) } else { (&[], &[Quota]) };
         let mut world = World::new(one, base);
-        world.edit("one", &[one, &[Policy]].concat()).settle().undo("one", one);
+        world.edit("one", &[one, &[Policy]].concat()).settle().undo("one");
         if is_seen {
             world.settle();
         }
@@ -149,20 +141,20 @@ fn c47_a_removal_right_after_an_undo_keeps_its_pace() {
 #[test]
 fn c47_a_removal_from_before_the_undone_edit_keeps_its_pace() {
     let mut world = World::new(&[Map, Quota], &[]);
-    world.edit("one", &[Map]).settle().edit("one", &[Map, Policy]).settle().undo("one", &[Map]).settle();
+    world.edit("one", &[Map]).settle().edit("one", &[Map, Policy]).settle().undo("one").settle();
     assert_eq!([world.having(Quota), world.having(Policy)], [PACED, 0]);
 
     // These namespaces have seen neither edit.
     let mut world = World::new(&[Map, Quota], &[]);
     world.patch_namespaces(&json!({ "annotations": { SUSPEND: "true" } }));
-    world.edit("one", &[Map]).settle().edit("one", &[Map, Policy]).settle().undo("one", &[Map]).settle();
+    world.edit("one", &[Map]).settle().edit("one", &[Map, Policy]).settle().undo("one").settle();
     assert_eq!(world.patch_namespaces(&json!({ "annotations": { SUSPEND: null } })).settle().having(Quota), PACED);
 }
 
 #[test]
 fn c47_what_a_key_removes_together_with_an_undo_keeps_its_pace() {
     let mut world = World::new(&[Map, Quota], &[]);
-    world.edit("one", &[Map, Quota, Policy]).settle().undo("one", &[Map, Quota]);
+    world.edit("one", &[Map, Quota, Policy]).settle().undo("one");
     world.patch_namespaces(&json!({ "labels": { "var.nsclass.io/no-ResourceQuota": "true" } })).settle();
     assert_eq!([world.having(Quota), world.having(Policy)], [PACED, 0]);
 }
@@ -170,7 +162,7 @@ fn c47_what_a_key_removes_together_with_an_undo_keeps_its_pace() {
 #[test]
 fn c47_a_class_from_a_backup_lifts_no_pace() {
     let mut world = World::new(&[Map], &[]);
-    world.edit("one", &[Map, Policy]).settle().undo("one", &[Map]);
+    world.edit("one", &[Map, Policy]).settle().undo("one");
     world.0.classes.change("one", |class| class.metadata.uid = Some("restored".into()));
     assert_eq!(world.settle().having(Policy), PACED);
 }
