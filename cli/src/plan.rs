@@ -9,6 +9,7 @@
 
 mod access;
 mod adopt;
+mod assumption;
 mod canaries;
 mod check;
 mod effect;
@@ -17,6 +18,7 @@ mod homes;
 mod keys;
 mod lists;
 mod manifests;
+mod network;
 mod print;
 mod report;
 mod rights;
@@ -55,9 +57,11 @@ use crate::preview::items;
 use crate::preview::reader::{Operator, Reader};
 use crate::preview::roles::KnownRoles;
 use crate::words;
+use assumption::Assumption;
 use check::Server;
 use effect::Comparison;
 use files::{Files, InvalidClasses};
+use network::NetworkChanges;
 use report::{Groups, Report};
 use workloads::Restrictions;
 
@@ -76,10 +80,12 @@ Examples:
   nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
   nsclass plan -f classes/ --fail-on blocked,removals   # for a pipeline
   nsclass plan -f classes/ --check --fail-on workloads  # fail if the change would stop workloads
+  nsclass plan -f classes/ --fail-on network            # fail if it would cut DNS or an expected connection
 
 The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles,
 during a rollout also the revisions in the operator's namespace, and says what it could not see.
 If a quota gets stricter or a LimitRange changes, it also lists the workloads, and judges the next pod of each.
+If a NetworkPolicy or a label of a namespace changes, it lists all NetworkPolicies, and the DNS Service with its pods.
 It assumes that nobody changed the objects by hand, and that the API server accepts every change.
 With --check, it sends the changes as dry runs. This requires the permission to write the objects,
 and the verb manage on namespaceclassbindings. It also asks what nsclass rbac-check asks, and counts
@@ -88,8 +94,8 @@ needs patch on namespaces. With --adopt, it also reads the objects that the clas
 and sends dry runs for those that differ.
 
 Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
-With --fail-on, 0: nothing that it names was found; 3: something was. With --fail-on workloads, the
-exit code is 2 if they could not be checked.")]
+With --fail-on, 0: nothing that it names was found; 3: something was. With --fail-on workloads or network,
+the exit code is 2 if that could not be checked.")]
 pub(crate) struct Plan {
     /// Files, directories or URLs with new or changed classes and Namespaces, which can contain other objects too; - for standard input
     #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present_any = ["delete", "namespace", "adopt"])]
@@ -147,6 +153,8 @@ enum FailOn {
     Removals,
     /// A quota or a LimitRange would refuse the next pod of a workload, a new or lower limit is reached by what is in use, or a pod violates a new Pod Security level, which needs --check
     Workloads,
+    /// Pods lose DNS, a connection is cut that a network policy expects, or a selector of a policy is left without a namespace
+    Network,
 }
 
 /// Prints the plan.
@@ -160,7 +168,12 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     if command.fail_on.is_empty() {
         return Ok(ExitCode::from(u8::from(report.has_changes())));
     }
-    if let Some(gap) = report.workloads_not_checked.first().filter(|_| command.fail_on.contains(&FailOn::Workloads)) {
+    let gap = command.fail_on.iter().find_map(|what| match what {
+        FailOn::Workloads => report.workloads_not_checked.first(),
+        FailOn::Network => report.network_not_checked.first(),
+        FailOn::Blocked | FailOn::Removals => None,
+    });
+    if let Some(gap) = gap {
         out.flush_now()?;
         out.complain(Style::Bad, "error", &format!("{} (--fail-on)", crate::escape::one_line(gap)));
         return Ok(ExitCode::from(2));
@@ -175,6 +188,9 @@ pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
             || any(|it| it.paced.is_some()))
         .then_some("removals"),
         FailOn::Workloads => (!report.workloads.is_empty()).then_some("workloads that would be stopped"),
+        FailOn::Network => {
+            report.network.iter().any(network::Finding::is_cut).then_some("network traffic that would be cut")
+        }
     });
     let Some(found) = found else { return Ok(ExitCode::SUCCESS) };
     out.flush_now()?;
@@ -273,8 +289,18 @@ async fn plan(command: &Plan) -> Result<Report> {
     let found = workloads::check(restrictions, &server.client, command.check.is_some(), &server.new_namespaces).await;
     report.notes.extend(found.not_checked.iter().cloned());
     (report.workloads, report.workloads_not_checked) = (found.findings, found.not_checked);
+    check_network(&mut report, &server, only.is_none().then_some(cluster.namespaces.as_slice())).await;
     report.notes.append(&mut reader.notes);
     Ok(report)
+}
+
+/// `listed` has all namespaces, unless the plan has read only one.
+async fn check_network(report: &mut Report, server: &Server, listed: Option<&[WatchedNamespace]>) {
+    let changes = std::mem::take(&mut report.network_changes);
+    let network = network::check(changes, &server.client, listed, &server.new_namespaces).await;
+    report.notes.extend(network.not_checked.iter().cloned());
+    report.network = network.findings;
+    report.network_not_checked = network.not_checked;
 }
 
 /// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces.
@@ -400,9 +426,15 @@ fn compare<'a>(
     }
     let edited = edit.classes();
     let part = |namespaces: &[WatchedNamespace]| {
-        let (diffs, restrictions) = (HashMap::new(), Restrictions::default());
-        let mut comparison =
-            Comparison { now: &now, meanwhile: meanwhile.as_ref(), next: &next, existing, diffs, restrictions };
+        let mut comparison = Comparison {
+            now: &now,
+            meanwhile: meanwhile.as_ref(),
+            next: &next,
+            existing,
+            diffs: HashMap::new(),
+            restrictions: Restrictions::default(),
+            network: NetworkChanges::default(),
+        };
         let mut groups = Groups::default();
         for namespace in namespaces {
             let name = namespace.name_any();
@@ -418,7 +450,12 @@ fn compare<'a>(
                 groups.other_class.entry(class.to_owned()).or_default().push(name.clone());
             }
             if is_written || class_of(&old) != class_of(&new) || classes.any(is_concerned) {
-                comparison.restrictions.add_assumption([(&now, &old), (&next, &new)], binding.map(Arc::as_ref));
+                if let Some(assumption) =
+                    binding.and_then(|binding| Assumption::of([(&now, &old), (&next, &new)], binding))
+                {
+                    comparison.restrictions.add_assumption(&name, &assumption);
+                    comparison.network.add_assumption(&name, &assumption);
+                }
                 if let Some(other) = binding.and_then(|binding| now.other_instance(binding)) {
                     groups.other_instance.entry(other.to_owned()).or_default().push(name.clone());
                 } else if environment.scope(after) != Verdict::InScope {
@@ -433,9 +470,11 @@ fn compare<'a>(
                 groups.add(&name, comparison.effect(&old, &new, binding));
             } else {
                 comparison.restrictions.add_labels(namespace, after);
+                comparison.network.add_labels(namespace, after);
             }
         }
         groups.restrictions = comparison.restrictions;
+        groups.network = comparison.network;
         groups
     };
     // Each processor compares a part of the namespaces.
@@ -452,10 +491,17 @@ fn compare<'a>(
     let bound = |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
     let items = std::mem::take(&mut groups.items);
     let mut report = groups.report(bound, environment.settings.config.removals.pace_percent);
+    add_notes(&mut report, &canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items });
+    Ok((report, next))
+}
+
+/// Adds what concerns whole classes, claims and rollouts.
+fn add_notes(report: &mut Report, change: &canaries::Change<'_>) {
+    let canaries::Change { cluster, edit, now, next, .. } = *change;
     report.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
     if !report.emptied_lists.is_empty() || report.losses().next().is_some() {
         let namespaces = cluster.namespaces.iter().chain(edit.namespaces.values());
-        report.notes.extend(keys::lacking_everywhere(&edit.changed, &next, namespaces));
+        report.notes.extend(keys::lacking_everywhere(&edit.changed, next, namespaces));
     }
     let named: BTreeSet<&String> = cluster.namespaces.iter().filter_map(|it| it.labels().get(HOME_LABEL)).collect();
     let is_of_claims =
@@ -463,21 +509,20 @@ fn compare<'a>(
     let of_claims = cluster.namespaces.iter().filter(is_of_claims);
     let (before, after): (Vec<_>, Vec<_>) =
         of_claims.map(|it| (it.clone(), edit.relabel(it).unwrap_or(it.clone()))).unzip();
-    report.notes.extend(homes::notes((&before, &now), (&after, &next)));
-    report.expired = timing::ending([&before, &after], [&now, &next]);
+    report.notes.extend(homes::notes((&before, now), (&after, next)));
+    report.expired = timing::ending([&before, &after], [now, next]);
     let classes: BTreeSet<&str> = report.groups.iter().map(|group| group.effect.class.as_str()).collect();
     for class in &classes {
-        let note = timing::still_suspended(class, [&now, &next])
-            .or_else(|| steps::note(class, cluster, edit, [&now, &next]))
-            .or_else(|| timing::skipped_rollout(class, [&now, &next]));
+        let note = timing::still_suspended(class, [now, next])
+            .or_else(|| steps::note(class, cluster, edit, [now, next]))
+            .or_else(|| timing::skipped_rollout(class, [now, next]));
         report.notes.extend(note);
     }
     report.notes.extend(edit.changed.keys().filter_map(|class| timing::unfinished(&*next.catalog.get(class)?)));
-    let change = canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items };
+    let edited = edit.classes();
     report
         .notes
         .extend(next.names.iter().filter(|class| next.has_part(class, &edited)).flat_map(|class| change.notes(class)));
-    Ok((report, next))
 }
 
 #[cfg(test)]

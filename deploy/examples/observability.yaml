@@ -1,5 +1,8 @@
 # Gives the monitoring system access to a namespace. It also shows a cluster-scoped object, and an object whose CRD may
 # not be installed yet.
+#
+# Alone, this class blocks all other ingress, also from the same namespace: a pod that a policy selects gets only the
+# traffic that some policy allows. Use it together with policies that allow what your workloads need.
 apiVersion: nsclass.io/v1alpha1
 kind: NamespaceClass
 metadata:

@@ -10,6 +10,7 @@ mod inputs;
 mod kyverno;
 mod mistakes;
 mod move_in;
+mod network;
 mod plan;
 mod recovery;
 mod removals;

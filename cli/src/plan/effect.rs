@@ -10,7 +10,7 @@ use nsclass_shared::api::{Adoption, Immutable, NamespaceClassBinding, Revision, 
 use nsclass_shared::class::CompiledItem;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::names::{FROM_ANNOTATION, RENDERED_ANNOTATION};
-use nsclass_shared::plan::{ClassState, Decision, is_role_binding};
+use nsclass_shared::plan::{ClassState, Decision, Exceptions, is_role_binding};
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::wanted::Version;
 use serde::Serialize;
@@ -19,6 +19,7 @@ use similar::TextDiff;
 
 use super::access::{self, Orphan, Shift};
 use super::lists;
+use super::network::NetworkChanges;
 use super::workloads::Restrictions;
 use crate::preview::classes::{Classes, General, class_of, with_variables, without_variables};
 use crate::preview::existing::ExistingObjects;
@@ -149,6 +150,8 @@ pub(crate) struct Comparison<'a> {
     pub(crate) diffs: HashMap<(u64, u64), Arc<str>>,
     /// What can stop workloads in the namespaces that were compared so far.
     pub(crate) restrictions: Restrictions,
+    /// What can cut traffic there.
+    pub(crate) network: NetworkChanges,
 }
 
 impl Comparison<'_> {
@@ -162,14 +165,23 @@ impl Comparison<'_> {
     ) -> Compared {
         let stored = binding.map(Arc::as_ref);
         let then = self.next.simulation(after, binding).run(self.existing);
-        let first = self.first(after, binding).filter(|(.., first)| !first.changes.is_empty());
+        let first = self.first(after, binding);
+        let now = self.now;
+        let existing = self.existing;
+        let anyway = LazyCell::new(|| now.simulation(before, binding).run(existing));
+        let meanwhile = first.as_ref().map_or(&then, |(.., first)| first);
+        if then.changes.is_empty() && meanwhile.changes.is_empty() {
+            self.network.add_labels(before, after);
+        } else {
+            self.add_network_changes(before, stored, [&anyway, meanwhile, &then]);
+        }
+        let first = first.filter(|(.., first)| !first.changes.is_empty());
         for simulation in first.iter().map(|(.., first)| first).chain([&then]) {
             self.restrictions.add_labels(before, simulation.namespace());
         }
         if then.changes.is_empty() && then.failures.is_empty() && first.is_none() {
             return Compared::default();
         }
-        let anyway = self.now.simulation(before, binding).run(self.existing);
         let is_pending = then.changes.iter().any(|(object, it)| anyway.changes.contains_key(object) && !it.is_copy());
         let pending = is_pending.then(|| reason(stored));
         let mut known = anyway.problems();
@@ -194,7 +206,6 @@ impl Comparison<'_> {
             next.item(&new, after, object).is_some_and(|it| it.settings().adoption == Adoption::Adopt)
         };
         self.restrictions.add_objects(&then, &differing, adopts);
-        let (now, existing) = (self.now, self.existing);
         let as_it_was = || now.rendered(&old, before, stored);
         let applied = || stored.into_iter().flat_map(|binding| now.applied(before, binding));
         let in_effect = || as_it_was().into_iter().chain(applied()).collect();
@@ -248,6 +259,28 @@ impl Comparison<'_> {
             earlier_revision,
         };
         Compared { effect: Some(effect), pending, access, orphans, emptied, emptied_lists, items }
+    }
+
+    /// Takes the simulations without the change, before its rollout arrives, and at the end.
+    fn add_network_changes(
+        &mut self,
+        before: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+        [anyway, meanwhile, then]: [&Simulation<'_>; 3],
+    ) {
+        let next = self.next;
+        let after = then.namespace();
+        let adopts = |object: &ObjectIdentity| {
+            let version = class_of(after).map(|class| next.version(class, after, binding));
+            let item = version.as_ref().and_then(|version| next.item(version, after, object));
+            // When an exception ends, the class takes its object back.
+            Exceptions::of(before.labels(), before.annotations()).covers(&object.group_kind(), &object.name)
+                || item.is_some_and(|item| item.settings().adoption == Adoption::Adopt)
+        };
+        for (changes, simulation) in [(&mut self.network.before_rollout, meanwhile), (&mut self.network.at_end, then)] {
+            changes.add_labels(anyway.namespace(), simulation.namespace());
+            changes.add_objects(&before.name_any(), &caused(simulation, anyway), adopts);
+        }
     }
 
     /// The earlier revision that a namespace has until the rollout of the change reaches it, and what that does.

@@ -8,7 +8,7 @@ use nsclass_shared::text::{counted, few, first_few};
 
 use super::effect::{Change, EarlierRevision, Effect};
 use super::report::{Adoption, Asked, Group, Report};
-use super::{summary, workloads};
+use super::{network, summary, workloads};
 use crate::escape;
 use crate::output::{Output, Style};
 
@@ -56,6 +56,10 @@ fn with_groups(report: &Report, markdown: bool, most: usize, out: &Output) -> St
         let findings = workloads::lines(&report.workloads);
         let summary = (findings.len() > MAX_GROUPS).then(|| workloads::summary(&report.workloads));
         lines.push(section("Workloads", summary.iter().chain(&findings).map(|line| text(line)).collect()));
+    }
+    if !report.network.is_empty() {
+        let findings = network::lines(&report.network, most == usize::MAX);
+        lines.push(section("Network", findings.iter().map(|line| text(line)).collect()));
     }
     if !report.access.is_empty() || !report.left_behind.is_empty() {
         lines.push(section("Access", summary::access(report, text)));
@@ -150,6 +154,8 @@ fn conclusion(report: &Report, text: fn(&str) -> String, most_entries: usize, ou
     let of_which = if report.other_instance.is_empty() { "" } else { " of this instance" };
     lines.push(if report.has_changes() {
         summary::totals(report)
+    } else if !report.network.is_empty() {
+        "No object of a class would change.".to_owned()
     } else {
         format!("No namespace{of_which} would change.")
     });

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::access::{Access, Direction, LeftBehind, Orphan, Shift};
 use super::effect::{Action, Compared, Effect};
+use super::network::{self, NetworkChanges};
 use super::timing::WrongOrder;
 use super::workloads::{Finding, Restrictions};
 use crate::preview::grant::Grant;
@@ -34,6 +35,15 @@ pub(crate) struct Report {
     /// What is to be checked for that.
     #[serde(skip)]
     pub(crate) restrictions: Restrictions,
+    /// What the change does to the traffic between pods, the worst first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) network: Vec<network::Finding>,
+    /// Where the network could not be checked, and why.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) network_not_checked: Vec<String>,
+    /// The input of that check.
+    #[serde(skip)]
+    pub(crate) network_changes: NetworkChanges,
     /// The role bindings from which an edit of a class takes the last subject, each with its namespaces.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) emptied: BTreeMap<String, Vec<String>>,
@@ -115,6 +125,7 @@ pub(crate) struct Groups {
     /// The namespaces in which an item changes something, by class and item.
     pub(crate) items: BTreeMap<(String, String), Vec<String>>,
     pub(crate) restrictions: Restrictions,
+    pub(crate) network: NetworkChanges,
     access: BTreeMap<Shift, Vec<String>>,
     orphans: BTreeMap<Orphan, Vec<String>>,
     pub(crate) other_instance: BTreeMap<String, Vec<String>>,
@@ -164,6 +175,7 @@ impl Groups {
         append(&mut self.key_notes, others.key_notes);
         append(&mut self.items, others.items);
         self.restrictions.merge(others.restrictions);
+        self.network.merge(others.network);
         append(&mut self.access, others.access);
         append(&mut self.orphans, others.orphans);
         append(&mut self.other_class, others.other_class);
@@ -183,6 +195,7 @@ impl Groups {
                 .map(|(orphan, namespaces)| LeftBehind { orphan, namespaces })
                 .collect(),
             restrictions: self.restrictions,
+            network_changes: self.network,
             emptied: self.emptied,
             emptied_lists: self.emptied_lists,
             notes: self

@@ -14,7 +14,7 @@ use crate::preview::roles::KnownRoles;
 use effect::Action;
 use report::Group;
 
-fn environment() -> Environment {
+pub(super) fn environment() -> Environment {
     let kinds = |gvk: &Gvk| match &*gvk.kind {
         "ClusterRole" => Scope::ClusterScoped,
         "Absent" => Scope::NotServed,
@@ -30,7 +30,7 @@ fn environment() -> Environment {
     }
 }
 
-fn class(name: &str, spec: &Value) -> (String, DynamicObject) {
+pub(super) fn class(name: &str, spec: &Value) -> (String, DynamicObject) {
     let object = json!({
         "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": name, "generation": 1 },
         "spec": spec,
@@ -47,7 +47,7 @@ fn guardrail(kind: &str, name: &str, spec: &Value) -> Value {
     json!({ "apiVersion": version, "kind": kind, "metadata": { "name": name }, "spec": spec })
 }
 
-fn namespace(name: &str, labels: &Value) -> WatchedNamespace {
+pub(super) fn namespace(name: &str, labels: &Value) -> WatchedNamespace {
     serde_json::from_value(json!({
         "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "uid": format!("uid-{name}"), "labels": labels },
     }))
@@ -56,7 +56,7 @@ fn namespace(name: &str, labels: &Value) -> WatchedNamespace {
 
 impl Cluster {
     /// A cluster in which the operator has done everything.
-    fn settled(classes: &[(String, DynamicObject)], namespaces: Vec<WatchedNamespace>) -> Self {
+    pub(super) fn settled(classes: &[(String, DynamicObject)], namespaces: Vec<WatchedNamespace>) -> Self {
         let mut cluster = Self { classes: classes.iter().cloned().collect(), namespaces, bindings: HashMap::new() };
         cluster.settle();
         cluster
@@ -82,7 +82,7 @@ impl Cluster {
     }
 }
 
-fn edit(class: (String, DynamicObject)) -> Edit {
+pub(super) fn edit(class: (String, DynamicObject)) -> Edit {
     Edit { changed: [class].into(), ..Edit::default() }
 }
 

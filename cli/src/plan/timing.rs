@@ -100,6 +100,7 @@ pub(super) fn on_resume(cluster: &Cluster, edit: &Edit, environment: &Environmen
     if let Ok((resumed, _)) = compare(&cluster, &edit, environment, &ExistingObjects::new()) {
         report.removed_on_resume = more_removals(&resumed, report);
         report.restrictions = resumed.restrictions;
+        report.network_changes = resumed.network_changes;
     }
 }
 

@@ -17,14 +17,13 @@ mod read;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kube::{Client, ResourceExt};
-use nsclass_shared::api::NamespaceClassBinding;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::plan::pace::AT_ONCE;
 use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::first_few;
 use serde_json::Value;
 
-use crate::preview::classes::Classes;
+use super::assumption::Assumption;
 use crate::preview::simulation::{Change, Simulation};
 use assumed::is_limit;
 use contents::Source;
@@ -77,14 +76,10 @@ impl Restrictions {
             .extend(pod_security::change(before.labels(), after.labels()).map(|patch| (before.name_any(), patch)));
     }
 
-    /// Notes if the plan can only assume what a namespace gets. It takes the classes and the namespace before and after the change.
-    pub(super) fn add_assumption(
-        &mut self,
-        sides: [(&Classes<'_>, &WatchedNamespace); 2],
-        binding: Option<&NamespaceClassBinding>,
-    ) {
-        let cause = binding.and_then(|binding| assumed::assumption(sides, binding));
-        self.assumed.extend(cause.map(|cause| (sides[0].1.name_any(), cause)));
+    pub(super) fn add_assumption(&mut self, namespace: &str, assumption: &Assumption) {
+        if assumed::may_tighten(assumption) {
+            self.assumed.insert(namespace.to_owned(), assumption.cause.clone());
+        }
     }
 
     pub(super) fn merge(&mut self, others: Self) {

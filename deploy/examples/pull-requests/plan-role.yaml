@@ -15,6 +15,8 @@ rules:
   - { apiGroups: [""], resources: [resourcequotas, limitranges, pods, persistentvolumeclaims, services], verbs: [list] }
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list] }
   - { apiGroups: [batch], resources: [cronjobs], verbs: [list] }
+  # What a network policy would cut. For DNS, the plan also needs the Services and pods above.
+  - { apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list] }
   # Other objects that quotas often count. Add the kinds that your quotas count, but not Secrets.
   - { apiGroups: [""], resources: [configmaps, replicationcontrollers], verbs: [list] }
   - { apiGroups: [apps], resources: [replicasets], verbs: [list] }

@@ -14,7 +14,8 @@
 //! 7. [`classes`]: a new class amid 200 other new ones, and their requests at rest.
 //!
 //! The chart is installed, so the controller has its rights and admission policies. Before these steps, [`policies`] measures what the
-//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs, and likewise [`elsewhere`], [`inputs`] and [`workloads`].
+//! policies cost, on a control plane of its own. With `--against`, only [`against`] runs, and likewise [`elsewhere`], [`inputs`],
+//! [`network`] and [`workloads`].
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark talks to the person at the terminal")]
 
 mod against;
@@ -29,6 +30,7 @@ mod fleet;
 mod garbage;
 mod guarded;
 mod inputs;
+mod network;
 mod plan;
 mod policies;
 mod rates;
@@ -98,6 +100,9 @@ struct Args {
     /// Only measures the plan of a stricter LimitRange, with ten Deployments and ten pods in each namespace.
     #[arg(long)]
     workloads: bool,
+    /// Only measures the plan of an edit that cuts traffic, with five network policies in each namespace.
+    #[arg(long)]
+    network: bool,
     /// Passed by `cargo bench`.
     #[arg(long, hide = true)]
     bench: bool,
@@ -121,6 +126,9 @@ async fn main() -> Result<()> {
         return restart::memory(&args).await;
     }
     program::path("nsclass".to_owned()).await?;
+    if args.network {
+        return network::measure(&args).await;
+    }
     if args.workloads {
         return workloads::measure(&args).await;
     }

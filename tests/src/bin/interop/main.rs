@@ -1,9 +1,11 @@
-//! `cargo interop`: tests the operator together with Gitea and Flux, and compares its import with Kyverno.
+//! `cargo interop`: tests the operator together with Gitea and Flux. It compares the import with Kyverno, and
+//! the plan with network-config-analyzer.
 
 mod canary;
 mod example;
 mod kyverno;
 mod move_in;
+mod network;
 mod repository;
 mod stage;
 mod steps;
@@ -14,15 +16,30 @@ use clap::Parser;
 
 /// Tests the operator together with Gitea and the controllers of Flux, all on loopback
 ///
-/// Needs Linux, Go, git, curl and micromamba. The first run builds Flux and downloads Gitea and Kyverno from conda-forge.
+/// Needs Linux, Go, git, curl, micromamba and Python 3. The first run builds Flux and downloads Gitea and Kyverno from
+/// conda-forge. Each run installs network-config-analyzer with pip.
 #[derive(Parser)]
 #[command(name = "interop", bin_name = "cargo interop --", about, long_about)]
-struct Args {}
+struct Args {
+    /// Only compare the plan with network-config-analyzer, which needs only Python
+    #[arg(long)]
+    network_only: bool,
+    /// The first seed of the random network policies
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// The number of seeds
+    #[arg(long, default_value_t = 5)]
+    seeds: usize,
+}
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    Args::parse();
+    let args = Args::parse();
     // Fails if a provider is installed already, which is fine.
     let _ = nsclass_shared::runtime::tls_provider().install_default();
+    network::play((args.seed..).take(args.seeds)).await?;
+    if args.network_only {
+        return Ok(());
+    }
     steps::play(&stage::Stage::start().await?).await
 }

@@ -1,0 +1,97 @@
+//! What a change of network policies, or of the labels of namespaces, would cut (class.md C129).
+//!
+//! ```text
+//! live namespaces and policies ──▶ Topology (before) ──┐
+//!   └──── with the Changes ──────▶ Topology (after) ───┴─▶ dns, connections, selectors, isolation, rules ──▶ findings
+//! ```
+//!
+//! Only `read.rs` does I/O. The pods of teams are not read: sample pods, made from the pod selectors of the policies,
+//! stand for them. No check looks at all pairs of namespaces.
+
+mod changes;
+mod connections;
+mod dns;
+mod finding;
+mod isolation;
+mod manifest;
+mod policy;
+mod read;
+mod rules;
+mod selector;
+mod selectors;
+mod topology;
+
+use std::collections::BTreeSet;
+
+use kube::Client;
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::text::first_few;
+
+use changes::Changes;
+pub(super) use changes::NetworkChanges;
+use finding::{Cause, Findings, Statement};
+pub(super) use finding::{Finding, lines};
+use read::Live;
+use topology::{Topology, Transition};
+
+/// The result for a report.
+#[derive(Default)]
+pub(super) struct Network {
+    /// The worst first.
+    pub(super) findings: Vec<Finding>,
+    pub(super) not_checked: Vec<String>,
+}
+
+/// `listed` has all namespaces, if the plan has listed them already. `new_namespaces` do not exist yet.
+pub(super) async fn check(
+    changes: NetworkChanges,
+    client: &Client,
+    listed: Option<&[WatchedNamespace]>,
+    new_namespaces: &BTreeSet<String>,
+) -> Network {
+    let mut network = Network::default();
+    for (cause, namespaces) in changes.gaps() {
+        let existing = first_few(namespaces.difference(new_namespaces), ", ");
+        if !existing.is_empty() {
+            network.not_checked.push(format!("the network is not checked in {existing}: {cause}"));
+        }
+    }
+    if changes.namespaces().any(|name| !new_namespaces.contains(name)) {
+        match read::read(client, listed, new_namespaces).await {
+            Ok(live) => network.findings = evaluate(&live, &changes),
+            Err(error) => network.not_checked.push(format!("the network is not checked: {error:#}")),
+        }
+    }
+    network
+}
+
+fn evaluate(live: &Live, changes: &NetworkChanges) -> Vec<Finding> {
+    let before = Topology::new(&live.namespaces);
+    let compare = |changes: &Changes| {
+        let mut findings = Findings::default();
+        let namespaces = changes.applied_to(&live.namespaces, &live.new_namespaces, &mut findings);
+        let after = Topology::new(&namespaces);
+        let transition = Transition::new(&before, &after);
+        dns::check(&transition, &live.dns, &mut findings);
+        connections::check(&transition, &mut findings);
+        selectors::check(&transition, &mut findings);
+        isolation::check(&transition, &mut findings);
+        rules::check(&transition, &mut findings);
+        findings
+    };
+    let mut findings = compare(&changes.at_end);
+    if changes.before_rollout != changes.at_end && changes.before_rollout.namespaces().next().is_some() {
+        findings.add_temporary_cuts(compare(&changes.before_rollout));
+    }
+    if !live.other_groups.is_empty() && (changes.at_end.has_policies() || !findings.is_empty()) {
+        let text = format!(
+            "the cluster also serves the policies of {}, which the plan does not read; they can override this result",
+            live.other_groups.join(" and ")
+        );
+        findings.add_general(Statement::info(Cause::OtherKinds, text));
+    }
+    findings.into_list()
+}
+
+#[cfg(test)]
+mod tests;

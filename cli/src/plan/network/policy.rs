@@ -1,0 +1,250 @@
+//! A network policy, with the defaults of the API server spelled out.
+
+use std::fmt;
+use std::net::IpAddr;
+
+use nsclass_shared::text::first_few;
+use serde::Deserialize;
+
+use super::selector::{Labels, Selector};
+
+pub(super) const DNS_PORT: u16 = 53;
+
+/// Whether traffic is allowed. Of two conditions the lesser counts, and of two alternatives the greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Allowed {
+    No,
+    /// That depends on something that the plan does not know, such as the address of a pod.
+    Maybe,
+    Yes,
+}
+
+impl From<bool> for Allowed {
+    fn from(is_allowed: bool) -> Self {
+        if is_allowed { Self::Yes } else { Self::No }
+    }
+}
+
+impl Allowed {
+    pub(super) fn best(alternatives: impl IntoIterator<Item = Self>) -> Self {
+        let mut best = Self::No;
+        for alternative in alternatives {
+            best = best.max(alternative);
+            if best == Self::Yes {
+                break;
+            }
+        }
+        best
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Direction {
+    Ingress,
+    Egress,
+}
+
+impl Direction {
+    pub(super) const BOTH: [Self; 2] = [Self::Ingress, Self::Egress];
+
+    pub(super) fn opposite(self) -> Self {
+        if self == Self::Ingress { Self::Egress } else { Self::Ingress }
+    }
+
+    pub(super) fn preposition(self) -> &'static str {
+        if self == Self::Ingress { "from" } else { "to" }
+    }
+}
+
+impl fmt::Display for Direction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if *self == Self::Ingress { "ingress" } else { "egress" })
+    }
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Policy {
+    pub(super) pods: Selector,
+    /// `None` if the policy does not isolate its pods in this direction.
+    pub(super) ingress: Option<Vec<Rule>>,
+    pub(super) egress: Option<Vec<Rule>>,
+}
+
+/// Neither list is empty.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Rule {
+    pub(super) peers: Vec<Peer>,
+    pub(super) ports: Vec<Port>,
+}
+
+/// What one peer of one rule allows.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Permit<'a> {
+    /// The pods of the policy.
+    pub(super) pods: &'a Selector,
+    pub(super) peer: &'a Peer,
+    pub(super) ports: &'a [Port],
+}
+
+impl Policy {
+    pub(super) fn rules(&self, direction: Direction) -> Option<&[Rule]> {
+        if direction == Direction::Ingress { self.ingress.as_deref() } else { self.egress.as_deref() }
+    }
+
+    pub(super) fn permits(&self, direction: Direction) -> impl Iterator<Item = Permit<'_>> {
+        let rules = self.rules(direction).unwrap_or_default().iter();
+        rules.flat_map(|rule| rule.peers.iter().map(|peer| Permit { pods: &self.pods, peer, ports: &rule.ports }))
+    }
+
+    pub(super) fn namespace_selectors(&self, direction: Direction) -> impl Iterator<Item = &Selector> {
+        self.permits(direction).filter_map(|permit| permit.peer.namespaces())
+    }
+}
+
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub(super) enum Peer {
+    /// The peer of a rule that names none.
+    Anyone,
+    /// Without a `namespaceSelector`, `namespaces` selects the namespace of the policy by its name.
+    Pods {
+        namespaces: Selector,
+        pods: Selector,
+    },
+    Addresses {
+        range: Cidr,
+        except: Vec<Cidr>,
+    },
+}
+
+impl Peer {
+    pub(super) fn namespaces(&self) -> Option<&Selector> {
+        if let Self::Pods { namespaces, .. } = self { Some(namespaces) } else { None }
+    }
+
+    pub(super) fn pods(&self) -> Option<&Selector> {
+        if let Self::Pods { pods, .. } = self { Some(pods) } else { None }
+    }
+
+    /// Whether the peer includes a pod of one of its namespaces. Plugins differ in whether an `ipBlock` includes pods.
+    pub(super) fn has_pod(&self, labels: &Labels) -> Allowed {
+        match self {
+            Self::Anyone => Allowed::Yes,
+            Self::Pods { pods, .. } => pods.matches(labels).into(),
+            Self::Addresses { .. } => Allowed::Maybe,
+        }
+    }
+
+    /// The peer in words, for a policy in the namespace `home`.
+    pub(super) fn describe(&self, home: &str) -> String {
+        match self {
+            Self::Anyone => "every namespace and address".to_owned(),
+            Self::Addresses { range, except } if !except.is_empty() => {
+                format!("{range} except {}", first_few(except, ", "))
+            }
+            Self::Addresses { range, .. } if range.length == 0 => format!("every address ({range})"),
+            Self::Addresses { range, .. } => range.to_string(),
+            Self::Pods { namespaces, pods } => {
+                let place = if namespaces.is_everything() {
+                    "every namespace".to_owned()
+                } else if *namespaces == Selector::of_namespace(home) {
+                    "the same namespace".to_owned()
+                } else {
+                    format!("namespaces with {namespaces}")
+                };
+                if pods.is_everything() { place } else { format!("pods with {pods} in {place}") }
+            }
+        }
+    }
+}
+
+/// A range of addresses. Two ranges are either disjoint, or one contains the other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Cidr {
+    pub(super) address: IpAddr,
+    pub(super) length: u32,
+}
+
+impl Cidr {
+    pub(super) fn contains(self, other: Self) -> bool {
+        let equal_bits = match (self.address, other.address) {
+            (IpAddr::V4(own), IpAddr::V4(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros(),
+            (IpAddr::V6(own), IpAddr::V6(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros(),
+            _ => return false,
+        };
+        self.length <= other.length.min(equal_bits)
+    }
+}
+
+impl fmt::Display for Cidr {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.address, self.length)
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[serde(rename_all = "UPPERCASE")]
+pub(super) enum Protocol {
+    #[default]
+    Tcp,
+    Udp,
+    Sctp,
+}
+
+impl fmt::Display for Protocol {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Tcp => "TCP",
+            Self::Udp => "UDP",
+            Self::Sctp => "SCTP",
+        })
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Port {
+    /// The port of a rule that names none.
+    All,
+    /// The first and the last number.
+    Range(Protocol, u16, u16),
+    Named(Protocol, String),
+}
+
+impl Port {
+    pub(super) fn single(protocol: Protocol, number: u16) -> Self {
+        Self::Range(protocol, number, number)
+    }
+
+    pub(super) fn is_dns(&self) -> bool {
+        matches!(self, Self::Range(_, DNS_PORT, DNS_PORT))
+    }
+
+    /// Whether it contains all of another port or range, on a pod whose named ports are not known.
+    pub(super) fn contains(&self, other: &Self) -> Allowed {
+        match (self, other) {
+            (Self::All, _) => Allowed::Yes,
+            _ if self.protocol() != other.protocol() => Allowed::No,
+            (Self::Range(_, first, last), Self::Range(_, from, to)) => (first <= from && to <= last).into(),
+            _ if self == other || matches!(self, Self::Range(_, 1, u16::MAX)) => Allowed::Yes,
+            _ => Allowed::Maybe,
+        }
+    }
+
+    fn protocol(&self) -> Option<Protocol> {
+        match self {
+            Self::All => None,
+            Self::Range(protocol, ..) | Self::Named(protocol, _) => Some(*protocol),
+        }
+    }
+}
+
+impl fmt::Display for Port {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::All => f.write_str("all ports"),
+            Self::Range(protocol, 1, u16::MAX) => write!(f, "all {protocol} ports"),
+            Self::Range(protocol, first, last) if first == last => write!(f, "{protocol} {first}"),
+            Self::Range(protocol, first, last) => write!(f, "{protocol} {first}-{last}"),
+            Self::Named(protocol, name) => write!(f, "the {protocol} port {name}"),
+        }
+    }
+}

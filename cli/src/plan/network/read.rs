@@ -1,0 +1,159 @@
+//! Reads the namespaces, all network policies, and the DNS Service with its pods.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context, Result, anyhow};
+use k8s_openapi::api::core::v1::{Pod, Service};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use kube::api::{ListParams, ObjectList, Request};
+use kube::{Api, Client, Resource, ResourceExt};
+use nsclass_shared::names::MANAGED_LABEL;
+use nsclass_shared::runtime::sentence;
+use nsclass_shared::scope::WatchedNamespace;
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::dns::{Dns, DnsPod, DnsService, SYSTEM_NAMESPACE};
+use super::manifest;
+use super::policy::DNS_PORT;
+use super::selector::Labels;
+use super::topology::{Namespace, Namespaces};
+use crate::pages;
+use crate::preview::reader::Reader;
+
+/// The namespace and the name of each known DNS Service. The first one with pods counts.
+const DNS_SERVICES: [(&str, &str); 2] = [(SYSTEM_NAMESPACE, "kube-dns"), ("openshift-dns", "dns-default")];
+const NODE_LOCAL_PODS: &str = "k8s-app in (node-local-dns,nodelocaldns)";
+
+/// The API groups with other kinds of network policy.
+const OTHER_GROUPS: [&str; 6] = [
+    "cilium.io",
+    "crd.antrea.io",
+    "crd.projectcalico.org",
+    "k8s.ovn.org",
+    "policy.networking.k8s.io",
+    "projectcalico.org",
+];
+
+/// The network as it is now.
+#[derive(Default)]
+pub(super) struct Live {
+    /// Without those that are being deleted.
+    pub(super) namespaces: Namespaces,
+    /// The namespaces that the files create, each with only the label for its name.
+    pub(super) new_namespaces: Namespaces,
+    pub(super) dns: Dns,
+    /// The served API groups whose policies the plan does not read.
+    pub(super) other_groups: Vec<String>,
+}
+
+/// The parts of a listed policy that are needed. The others are skipped while the list is read.
+#[derive(Clone, Deserialize)]
+pub(super) struct ListedPolicy {
+    metadata: Metadata,
+    #[serde(default)]
+    spec: Value,
+}
+
+#[derive(Clone, Deserialize)]
+struct Metadata {
+    name: String,
+    namespace: String,
+    #[serde(default)]
+    labels: Labels,
+}
+
+impl Live {
+    /// `new` names the `namespaces` that do not exist yet.
+    pub(super) fn new(
+        namespaces: &[WatchedNamespace],
+        new: &BTreeSet<String>,
+        policies: Vec<ListedPolicy>,
+    ) -> Result<Self> {
+        let mut live = Self::default();
+        for namespace in namespaces.iter().filter(|namespace| namespace.metadata.deletion_timestamp.is_none()) {
+            let name = namespace.name_any();
+            let all = if new.contains(&name) { &mut live.new_namespaces } else { &mut live.namespaces };
+            all.insert(name, Namespace { labels: namespace.labels().clone(), ..Namespace::default() });
+        }
+        for ListedPolicy { metadata: Metadata { name, namespace: home, labels }, spec } in policies {
+            let Some(namespace) = live.namespaces.get_mut(&home) else { continue };
+            let policy =
+                manifest::parse(&spec, &home).with_context(|| format!("NetworkPolicy {home}/{name} cannot be read"))?;
+            if !labels.contains_key(MANAGED_LABEL) {
+                namespace.unmanaged.insert(name.clone());
+            }
+            namespace.policies.insert(name, policy.into());
+        }
+        Ok(live)
+    }
+}
+
+pub(super) async fn read(client: &Client, listed: Option<&[WatchedNamespace]>, new: &BTreeSet<String>) -> Result<Live> {
+    let policies = policies(client).await.map_err(cannot_list("the NetworkPolicies"))?;
+    let mut live = match listed {
+        Some(namespaces) => Live::new(namespaces, new, policies)?,
+        None => Live::new(&Reader::new(client.clone()).namespaces(None).await?, new, policies)?,
+    };
+    live.dns = dns(client, &live.namespaces).await.map_err(cannot_list("the DNS Service or its pods"))?;
+    let groups = client.list_api_groups().await.map_err(cannot_list("the API groups"))?.groups;
+    live.other_groups =
+        groups.into_iter().map(|group| group.name).filter(|name| OTHER_GROUPS.contains(&name.as_str())).collect();
+    Ok(live)
+}
+
+fn cannot_list(what: &'static str) -> impl Fn(kube::Error) -> anyhow::Error {
+    move |error| anyhow!("{what} cannot be listed: {}", sentence(&error))
+}
+
+async fn policies(client: &Client) -> kube::Result<Vec<ListedPolicy>> {
+    let request = Request::new(NetworkPolicy::url_path(&(), None));
+    pages::served(async |page| {
+        client.request::<ObjectList<ListedPolicy>>(request.list(&page).map_err(kube::Error::BuildRequest)?).await
+    })
+    .await
+}
+
+async fn dns(client: &Client, namespaces: &Namespaces) -> kube::Result<Dns> {
+    let caches = ListParams::default().labels(NODE_LOCAL_PODS).limit(1);
+    let caches = Api::<Pod>::namespaced(client.clone(), SYSTEM_NAMESPACE).list_metadata(&caches).await?;
+    let mut dns = Dns { service: None, is_node_local: !caches.items.is_empty() };
+    for (namespace, name) in DNS_SERVICES.into_iter().filter(|(namespace, _)| namespaces.contains_key(*namespace)) {
+        let pods = pods_of_service(client, namespace, name).await?;
+        if !pods.is_empty() {
+            dns.service = Some(DnsService { namespace, name, pods });
+            break;
+        }
+    }
+    Ok(dns)
+}
+
+async fn pods_of_service(client: &Client, namespace: &str, name: &str) -> kube::Result<BTreeSet<DnsPod>> {
+    // A list, so that the plan needs no other verb.
+    let named = ListParams::default().fields(&format!("metadata.name={name}"));
+    let services = Api::<Service>::namespaced(client.clone(), namespace).list(&named).await?;
+    let spec = services.into_iter().find_map(|service| service.spec).unwrap_or_default();
+    let mut ports = spec.ports.into_iter().flatten();
+    let port = ports.find(|port| port.port == i32::from(DNS_PORT) && port.protocol.as_deref() == Some("UDP"));
+    let (Some(target), Some(selector)) = (port.and_then(|port| port.target_port), spec.selector) else {
+        return Ok(BTreeSet::new());
+    };
+    let selector = selector.iter().map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(",");
+    let api = Api::<Pod>::namespaced(client.clone(), namespace);
+    let running = "status.phase!=Succeeded,status.phase!=Failed";
+    let pods = pages::served(async |page| api.list(&page.labels(&selector).fields(running)).await).await?;
+    Ok(pods.iter().filter_map(|pod| dns_pod(pod, &target)).collect())
+}
+
+/// `None` if the target port has a name that the pod lacks.
+fn dns_pod(pod: &Pod, target: &IntOrString) -> Option<DnsPod> {
+    let ports = pod.spec.as_ref()?.containers.iter().flat_map(|container| container.ports.iter().flatten());
+    let mut ports = ports.filter(|port| port.protocol.as_deref() == Some("UDP"));
+    let number = match target {
+        IntOrString::Int(number) => *number,
+        IntOrString::String(name) => ports.clone().find(|port| port.name.as_ref() == Some(name))?.container_port,
+    };
+    let port_name = ports.find(|port| port.container_port == number).and_then(|port| port.name.clone());
+    Some(DnsPod { labels: pod.labels().clone(), port: number.try_into().ok()?, port_name })
+}

@@ -1,0 +1,126 @@
+//! Label selectors, and the sample pods that are made from them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use nsclass_shared::names::NAMESPACE_NAME_LABEL;
+use nsclass_shared::text::first_few;
+use serde::Deserialize;
+
+pub(super) type Labels = BTreeMap<String, String>;
+
+/// The value of a sample label whose selector names none. No real label can have it.
+const ANY_VALUE: &str = "*";
+
+/// All requirements must match. Unlike the selector of a scope, it can be searched by its requirements.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Selector(pub(super) BTreeSet<Requirement>);
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Requirement {
+    pub(super) key: String,
+    pub(super) operator: Operator,
+    pub(super) values: BTreeSet<String>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Operator {
+    In,
+    NotIn,
+    Exists,
+    DoesNotExist,
+}
+
+impl Requirement {
+    pub(super) fn equal(key: String, value: String) -> Self {
+        Self { key, operator: Operator::In, values: [value].into() }
+    }
+
+    fn allows(&self, value: Option<&str>) -> bool {
+        let is_named = value.is_some_and(|value| self.values.contains(value));
+        match self.operator {
+            Operator::In => is_named,
+            Operator::NotIn => !is_named,
+            Operator::Exists => value.is_some(),
+            Operator::DoesNotExist => value.is_none(),
+        }
+    }
+
+    fn sample_values(&self) -> impl Iterator<Item = &str> {
+        self.values.iter().map(String::as_str).chain(self.values.is_empty().then_some(ANY_VALUE))
+    }
+}
+
+impl Selector {
+    pub(super) fn of_namespace(name: &str) -> Self {
+        Self([Requirement::equal(NAMESPACE_NAME_LABEL.to_owned(), name.to_owned())].into())
+    }
+
+    pub(super) fn is_everything(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(super) fn matches(&self, labels: &Labels) -> bool {
+        self.0.iter().all(|requirement| requirement.allows(labels.get(&requirement.key).map(String::as_str)))
+    }
+
+    /// Whether a pod can leave the selection by getting a label.
+    pub(super) fn has_negation(&self) -> bool {
+        self.0.iter().any(|requirement| requirement.allows(None))
+    }
+
+    /// The fewest labels that match, and these labels with each other value that the selector names.
+    fn samples(&self) -> Vec<Labels> {
+        let mut fewest = Labels::new();
+        for requirement in self.0.iter().filter(|requirement| !requirement.allows(None)) {
+            let suits_all =
+                |value: &&str| self.0.iter().all(|other| other.key != requirement.key || other.allows(Some(value)));
+            if let Some(value) = requirement.sample_values().find(suits_all) {
+                fewest.insert(requirement.key.clone(), value.to_owned());
+            }
+        }
+        let mut samples = Vec::new();
+        for requirement in &self.0 {
+            for value in requirement.sample_values() {
+                let mut labels = fewest.clone();
+                labels.insert(requirement.key.clone(), value.to_owned());
+                samples.push(labels);
+            }
+        }
+        samples.push(fewest);
+        samples
+    }
+}
+
+/// The syntax of `kubectl --selector`.
+impl fmt::Display for Selector {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = |Requirement { key, operator, values }: &Requirement| {
+            let listed = values.iter().cloned().collect::<Vec<_>>().join(",");
+            match (operator, values.len()) {
+                (Operator::In, 1) => format!("{key}={listed}"),
+                (Operator::In, _) => format!("{key} in ({listed})"),
+                (Operator::NotIn, _) => format!("{key} notin ({listed})"),
+                (Operator::Exists, _) => key.clone(),
+                (Operator::DoesNotExist, _) => format!("!{key}"),
+            }
+        };
+        f.write_str(&self.0.iter().map(text).collect::<Vec<_>>().join(","))
+    }
+}
+
+/// The labels of the pods to try: a pod without labels, and the samples of each selector.
+pub(super) fn sample_pods<'s>(selectors: impl IntoIterator<Item = &'s Selector>) -> BTreeSet<Labels> {
+    let distinct: BTreeSet<&Selector> = selectors.into_iter().collect();
+    distinct.into_iter().flat_map(Selector::samples).chain([Labels::new()]).collect()
+}
+
+/// Names some sample pods. The pod without labels stands for all pods that no selector singles out.
+pub(super) fn describe_pods(pods: &[&Labels]) -> String {
+    if pods.iter().any(|labels| labels.is_empty()) {
+        return "pods without special labels".to_owned();
+    }
+    let text =
+        |labels: &&Labels| labels.iter().map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(",");
+    format!("pods with {}", first_few(pods.iter().map(text), " or "))
+}
