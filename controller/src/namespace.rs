@@ -10,4 +10,5 @@ pub(crate) mod recover;
 pub(crate) mod roles;
 pub(crate) mod scope;
 pub(crate) mod selection;
+mod volume_claims;
 mod workers;

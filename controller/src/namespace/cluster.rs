@@ -5,7 +5,7 @@ use std::time::Duration;
 use nsclass_shared::{
     api::NamespaceClassBinding,
     backoff::{jittered, random},
-    plan::{Cluster, Confirmation, Desired, Outcome, Situation, Step, Trial},
+    plan::{Cluster, Confirmation, Desired, Outcome, Refusal, Situation, Step, Trial},
     wanted::Basis,
 };
 
@@ -13,7 +13,7 @@ use super::{
     confirm,
     execute::execute_by,
     observe::{self, ObserveError, observe},
-    roles,
+    roles, volume_claims,
     workers::Worker,
 };
 use crate::state::{context::Context, drift::PossibleDrift};
@@ -64,6 +64,10 @@ impl Cluster for RealCluster<'_> {
 
     async fn try_role_binding(&mut self, binding: &Desired) -> Trial {
         self.worker.trial(&binding.identity, roles::trial(self.context, self.name, binding)).await
+    }
+
+    async fn claims_owned_by(&mut self, owner: &Desired, uid: &str) -> Result<Vec<String>, Refusal> {
+        volume_claims::owned_by(self.context, self.name, &owner.identity, uid).await
     }
 
     async fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> Confirmation {

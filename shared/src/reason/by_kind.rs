@@ -20,7 +20,7 @@ const GROWN: &str = "if the volume has grown, set at least its size in the class
                      namespace's annotation nsclass.io/except";
 
 /// The first row that fits counts.
-const REMEDIES: [(Reason, Kinds, &str); 14] = [
+const REMEDIES: [(Reason, Kinds, &str); 15] = [
     (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
     (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),
     (Reason::Drifted, VOLUME_CLAIMS, GROWN),
@@ -37,6 +37,12 @@ const REMEDIES: [(Reason, Kinds, &str); 14] = [
          falls to one replica; otherwise stop the other client, undo its change, or set drift: Ignore on the class",
     ),
     (
+        Reason::ApplyConflict,
+        SCALED,
+        "if an autoscaler owns replicas, remove that field from the item, but a workload without an autoscaler then falls \
+         to one replica; otherwise remove the field from the other manager's configuration, or set drift: Repair or Ignore",
+    ),
+    (
         Reason::InvalidManifest,
         CUSTOM,
         "correct the item, or upgrade the CRD of its kind; if the cause is a field that only the existing object has, \
@@ -51,10 +57,10 @@ const REMEDIES: [(Reason, Kinds, &str); 14] = [
     (
         Reason::ImmutableField,
         STATEFUL_SETS,
-        "take the edit back, and set whenDeleted and whenScaled of persistentVolumeClaimRetentionPolicy to Retain, in an \
-         edit of its own. Check that no volume claim has the StatefulSet in its ownerReferences. Then repeat the edit with \
-         immutable: Recreate, which also deletes what the StatefulSet owns, such as its pods. If the selector stays, you \
-         can keep the pods with kubectl delete --cascade=orphan in place of Recreate. Existing claims keep their size",
+        "if persistentVolumeClaimRetentionPolicy says Delete, take the edit back, and first set both of its fields to \
+         Retain, in an edit of its own. Remove the ownerReferences of claims that the StatefulSet still owns. Then use \
+         immutable: Recreate, which also deletes what it owns, such as its pods. If the selector stays, kubectl delete \
+         --cascade=orphan works too, and keeps the pods. Existing claims keep their size",
     ),
     (
         Reason::ImmutableField,

@@ -1,24 +1,18 @@
-//! Whether a `StatefulSet` can be deleted and created again without its volume claims being deleted (class.md C48).
+//! What a `StatefulSet` says about the deletion of its volume claims (class.md C48).
 
 use serde_json::Value;
 
-/// Why the claims could be lost, if they could.
-pub(crate) fn danger_to_claims(live: &Value, manifest: &Value) -> Option<&'static str> {
-    if deletes_claims(live) || deletes_claims(manifest) {
-        return Some("the retention policy Delete could delete its volume claims");
-    }
-    // After a change to `Retain`, the set owns its claims until its controller has seen that change.
-    let generation = &live["metadata"]["generation"];
-    if generation.is_null() || live["status"]["observedGeneration"] != *generation {
-        return Some("Kubernetes has not processed its last change yet");
-    }
-    None
-}
-
-/// `whenScaled` counts too, because the new set can have fewer replicas than the old one.
-fn deletes_claims(set: &Value) -> bool {
+/// `whenScaled` counts too, because a recreated set can have fewer replicas than the old one.
+pub(crate) fn deletes_claims(set: &Value) -> bool {
     let policy = &set["spec"]["persistentVolumeClaimRetentionPolicy"];
     policy["whenDeleted"] == "Delete" || policy["whenScaled"] == "Delete"
+}
+
+/// Whether a live set can own claims from an earlier policy. After a change to `Retain`, Kubernetes leaves the owner
+/// on a claim whose pod is absent or not ready.
+pub(crate) fn may_still_own_claims(live: &Value) -> bool {
+    let was_edited = live["metadata"]["generation"] != 1;
+    was_edited && live["spec"]["volumeClaimTemplates"].is_array()
 }
 
 #[cfg(test)]
@@ -27,31 +21,20 @@ mod tests {
 
     use super::*;
 
-    fn set(field: &str, policy: &str) -> Value {
-        json!({
-            "metadata": { "generation": 2 },
-            "spec": { "persistentVolumeClaimRetentionPolicy": { field: policy } },
-            "status": { "observedGeneration": 2 },
-        })
-    }
-
     #[test]
-    fn c48_delete_in_either_field_of_the_object_or_the_item_endangers_the_claims() {
+    fn c48_delete_counts_in_either_field() {
         for field in ["whenDeleted", "whenScaled"] {
-            let retains = set(field, "Retain");
-            let deletes = set(field, "Delete");
-            assert!(danger_to_claims(&deletes, &retains).is_some(), "{field} of the object");
-            assert!(danger_to_claims(&retains, &deletes).is_some(), "{field} of the item");
-            assert_eq!(danger_to_claims(&retains, &retains), None);
-            assert_eq!(danger_to_claims(&retains, &json!({})), None);
+            let set = |policy: &str| json!({ "spec": { "persistentVolumeClaimRetentionPolicy": { field: policy } } });
+            assert!(deletes_claims(&set("Delete")) && !deletes_claims(&set("Retain")), "{field}");
         }
+        assert!(!deletes_claims(&json!({ "spec": {} })));
     }
 
     #[test]
-    fn c48_retain_counts_only_once_kubernetes_has_seen_it() {
-        let mut live = set("whenDeleted", "Retain");
-        live["status"]["observedGeneration"] = json!(1);
-        assert!(danger_to_claims(&live, &json!({})).is_some());
-        assert!(danger_to_claims(&Value::Null, &json!({})).is_some(), "the object was not read");
+    fn c48_only_an_edited_set_with_templates_can_own_claims_from_an_earlier_policy() {
+        let set = |generation: u8, spec: Value| json!({ "metadata": { "generation": generation }, "spec": spec });
+        assert!(may_still_own_claims(&set(2, json!({ "volumeClaimTemplates": [{}] }))));
+        assert!(!may_still_own_claims(&set(1, json!({ "volumeClaimTemplates": [{}] }))));
+        assert!(!may_still_own_claims(&set(2, json!({}))));
     }
 }

@@ -22,6 +22,11 @@ pub trait Cluster {
     fn try_role_binding(&mut self, _binding: &Desired) -> impl Future<Output = Trial> {
         async { Trial::Passed }
     }
+
+    /// Asks the API server for the volume claims that the object with this UID owns, and returns their names.
+    fn claims_owned_by(&mut self, _owner: &Desired, _uid: &str) -> impl Future<Output = Result<Vec<String>, Refusal>> {
+        async { Ok(Vec::new()) }
+    }
 }
 
 /// The result of [`Cluster::try_role_binding`].

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams};
+use kube::api::{DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use nsclass_testkit::{ControlPlane, Identity, Operator, OperatorOptions, Program, World, eventually};
 use serde_json::{Value, json};
@@ -106,7 +106,8 @@ async fn c48_the_claims_of_a_stateful_set_survive_recreate_and_its_remedy() -> R
     let class = |retention: &str, size: &str, immutable: &str| {
         let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": size } } });
         let spec = json!({
-            "persistentVolumeClaimRetentionPolicy": { "whenDeleted": retention, "whenScaled": retention },
+            "podManagementPolicy": "Parallel",
+            "persistentVolumeClaimRetentionPolicy": { "whenDeleted": retention, "whenScaled": "Retain" },
             "volumeClaimTemplates": [{ "metadata": { "name": "data" }, "spec": claim }],
         });
         json!({ "immutable": immutable, "resources": [workload("StatefulSet", spec)] })
@@ -114,17 +115,25 @@ async fn c48_the_claims_of_a_stateful_set_survive_recreate_and_its_remedy() -> R
     let sets = objects(&world, "db", "apps/v1", "StatefulSet", "statefulsets");
     let claims = objects(&world, "db", "v1", "PersistentVolumeClaim", "persistentvolumeclaims");
     let pods = objects(&world, "db", "v1", "Pod", "pods");
-    let claim_with_owners = async |count: usize| {
-        eventually(format!("the claim has {count} owners"), async || {
-            let claim = claims.get("data-web-0").await?;
-            ensure!(claim.owner_references().len() == count, "{:?}", claim.owner_references());
-            Ok(claim)
+    let scale_to = async |replicas: usize| {
+        let patch = Patch::Merge(json!({ "spec": { "replicas": replicas } }));
+        sets.patch_scale("web", &PatchParams::default(), &patch).await?;
+        eventually(format!("the set has {replicas} pods, and owns its second claim"), async || {
+            ensure!(pods.list(&ListParams::default()).await?.items.len() == replicas);
+            ensure!(!claims.get("data-web-1").await?.owner_references().is_empty());
+            Ok(())
         })
         .await
     };
+    let until_refused = async |cause: &str| {
+        eventually(cause, async || says(&world.not_ready("db", "ImmutableField").await?, &[cause])).await
+    };
     world.namespace("db").of_class("db").create().await?;
     roll_out(&world, "db", class("Delete", "1Gi", "Recreate")).await?;
-    let first_claim = claim_with_owners(1).await?;
+    // The second claim stays without a pod.
+    scale_to(2).await?;
+    scale_to(1).await?;
+    let first_claims = [claims.get("data-web-0").await?, claims.get("data-web-1").await?];
     let first_set = sets.get("web").await?;
 
     // `Retain` in the same edit does not reach the live object.
@@ -134,7 +143,12 @@ async fn c48_the_claims_of_a_stateful_set_survive_recreate_and_its_remedy() -> R
     ensure!(sets.get("web").await?.uid() == first_set.uid(), "it was recreated");
 
     roll_out(&world, "db", class("Retain", "1Gi", "Recreate")).await?;
-    claim_with_owners(0).await?;
+    world.class("db", class("Delete", "2Gi", "Recreate")).await?;
+    until_refused("the retention policy Delete of the item").await?;
+    world.class("db", class("Retain", "2Gi", "Recreate")).await?;
+    until_refused("it still owns the volume claims data-web-1").await?;
+    let disown = Patch::Merge(json!({ "metadata": { "ownerReferences": null } }));
+    claims.patch("data-web-1", &PatchParams::default(), &disown).await?;
     roll_out(&world, "db", class("Retain", "2Gi", "Recreate")).await?;
     ensure!(sets.get("web").await?.uid() != first_set.uid(), "it was not recreated");
 
@@ -151,9 +165,11 @@ async fn c48_the_claims_of_a_stateful_set_survive_recreate_and_its_remedy() -> R
     follows(&world, "db", &larger).await?;
     ensure!(eventually("the third set has a pod", pod_of_current_set).await? == pod, "the pod was replaced");
 
-    let claim = claims.get("data-web-0").await?;
-    ensure!(claim.uid() == first_claim.uid() && claim.metadata.deletion_timestamp.is_none(), "{claim:?}");
-    ensure!(claim.data["spec"]["resources"]["requests"]["storage"] == "1Gi", "{claim:?}");
+    for first_claim in first_claims {
+        let claim = claims.get(&first_claim.name_any()).await?;
+        ensure!(claim.uid() == first_claim.uid() && claim.metadata.deletion_timestamp.is_none(), "{claim:?}");
+        ensure!(claim.data["spec"]["resources"]["requests"]["storage"] == "1Gi", "{claim:?}");
+    }
     Ok(())
 }
 

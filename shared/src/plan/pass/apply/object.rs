@@ -17,6 +17,7 @@ use crate::plan::pass::{Pass, Stop, binding};
 use crate::plan::record::object::State;
 use crate::plan::{Cluster, Desired, Inspected, Intent, LiveObject, Outcome, Ownership, Precondition, Refusal, Step};
 use crate::reason::Reason;
+use crate::text::first_few;
 
 /// If another client keeps creating and deleting the object, the next pass continues.
 const MAX_ATTEMPTS: u8 = 6;
@@ -332,12 +333,33 @@ impl<C: Cluster> Object<'_, '_, C> {
             });
         }
         if self.desired.identity.group_kind().is_stateful_set()
-            && let Some(danger) = stateful_set::danger_to_claims(&live.whole, &self.desired.manifest)
+            && let Some(danger) = self.danger_to_claims(&live).await
         {
             let message = format!("it differs in an immutable field, and is not recreated, because {danger}");
             return Err(fail(Reason::ImmutableField, message));
         }
         Err(self.delete(&live).await?)
+    }
+
+    /// Why the deletion of a `StatefulSet` could delete volume claims, if it could (class.md C48).
+    async fn danger_to_claims(&mut self, live: &LiveObject) -> Option<String> {
+        if stateful_set::deletes_claims(&live.whole) {
+            return Some("the retention policy Delete of the live object could delete its volume claims".to_owned());
+        }
+        if stateful_set::deletes_claims(&self.desired.manifest) {
+            return Some("the retention policy Delete of the item could delete its volume claims".to_owned());
+        }
+        if !stateful_set::may_still_own_claims(&live.whole) {
+            return None;
+        }
+        match self.pass.cluster.claims_owned_by(self.desired, &live.uid).await {
+            Ok(claims) if claims.is_empty() => None,
+            Ok(claims) => Some(format!("it still owns the volume claims {}", first_few(claims, ", "))),
+            Err(refusal) => Some(format!(
+                "the controller must list persistentvolumeclaims to see that it owns none, and cannot: {:.200}",
+                refusal.message
+            )),
+        }
     }
 
     /// Sends the deletion. Returns how to go on.
