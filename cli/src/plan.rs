@@ -223,6 +223,7 @@ async fn plan(command: &Plan) -> Result<Report> {
         client: reader.client.clone(),
         kinds: reader.kinds.clone(),
         controller: None,
+        new_schemas: files.schemas.clone(),
         new_namespaces: BTreeSet::new(),
     };
     if classes.values().chain(changed.values()).any(access::has_role_bindings) {

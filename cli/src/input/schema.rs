@@ -51,6 +51,18 @@ pub(crate) fn errors(class: &Value) -> Vec<String> {
     errors
 }
 
+/// The spec of a class, with the defaults that the API server gives to its top-level fields.
+pub(crate) fn with_defaults(spec: &Value) -> Value {
+    let mut spec = spec.as_object().cloned().unwrap_or_default();
+    spec.retain(|_, value| !value.is_null());
+    for (field, schema) in SCHEMA["properties"]["spec"]["properties"].as_object().into_iter().flatten() {
+        if let Some(default) = schema.get("default") {
+            spec.entry(field).or_insert_with(|| default.clone());
+        }
+    }
+    Value::Object(spec)
+}
+
 /// The innermost field that cannot be decoded even alone, with the reason. `within` makes a spec of a value at `path`.
 fn undecodable(value: &Value, path: &str, within: &dyn Fn(Value) -> Value) -> Option<String> {
     let why = |value: &Value| Spec::deserialize(within(value.clone())).err().map(|error| error.to_string());

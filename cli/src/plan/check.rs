@@ -9,6 +9,7 @@ use kube::core::ApiResource;
 use kube::{Api, Client, ResourceExt};
 use nsclass_shared::api::Host;
 use nsclass_shared::api_error::{Action, ApiError, Asked};
+use nsclass_shared::class::schema::Schemas;
 use nsclass_shared::identity::ObjectIdentity;
 use nsclass_shared::json::ApplyBody;
 use nsclass_shared::names::{FIELD_MANAGER, SOURCE_VERSION_ANNOTATION};
@@ -38,6 +39,8 @@ pub(super) struct Server {
     pub(super) controller: Option<Controller>,
     /// The namespaces that the files create. The API server refuses every dry run in them.
     pub(super) new_namespaces: BTreeSet<String>,
+    /// The schemas of the CRDs in the files.
+    pub(super) new_schemas: Schemas,
 }
 
 /// What the dry runs have found in one namespace.
@@ -151,7 +154,7 @@ impl Server {
         itself.or(identity.namespace.as_ref()).is_some_and(|name| self.new_namespaces.contains(name))
     }
 
-    /// `None` for copies, because the data of their sources is not read.
+    /// `None` for copies, because the data of their sources is not read, and if the API server cannot judge yet.
     async fn apply(
         &self,
         object: &ObjectRef,
@@ -194,6 +197,12 @@ impl Server {
         Some(match api.patch(&object.identity.url_name(), &params, &Patch::Apply(ApplyBody(&body))).await {
             Ok(applied) => {
                 Outcome::Applied { uid: applied.uid().unwrap_or_default(), fields: String::new(), extended: false }
+            }
+            // The API server does not have the new CRD yet. The fields of the item are checked against the file.
+            Err(kube::Error::Api(status))
+                if self.new_schemas.has(&object.gvk()) && status.message.contains("field not declared in schema") =>
+            {
+                return None;
             }
             Err(error) => outcome(&error, action, object, &resource),
         })

@@ -12,25 +12,41 @@ use nsclass_shared::class_pass::status::NamespaceSummary;
 use nsclass_shared::rollout::RolloutState;
 use nsclass_shared::scope::Selector;
 use nsclass_shared::text::counted;
-use nsclass_shared::wanted::Catalog;
+use nsclass_shared::wanted::{Catalog, spec_of_revision};
 
 use super::{Cluster, Edit};
+use crate::input::schema::with_defaults;
 use crate::preview::classes::{Classes, class_of};
 
 /// How an edit reaches the namespaces of a class. `None` if the class has no rollout, or gets no new revision.
 pub(super) fn note(class: &str, cluster: &Cluster, edit: &Edit, [now, next]: [&Classes<'_>; 2]) -> Option<String> {
     let guarded = &next.rules().settings.guarded;
     let stored = now.catalog.get(class)?;
-    let old_revision = now.catalog.composed(&stored, guarded).revision;
-    let new = next.catalog.composed(&*next.catalog.get(class)?, guarded);
-    let rollout = new.rollout.as_ref()?;
+    let old_revision = revision_when_stored(class, now);
+    let revision = revision_when_stored(class, next);
+    let edited = next.catalog.get(class)?;
+    let new = next.catalog.composed(&edited, guarded);
+    let mut rollout = new.rollout.clone()?;
+    // An apply does not remove the field that `nsclass rollout pause` has set.
+    if edited.data["spec"]["rollout"]["paused"].is_null() {
+        rollout.paused = stored.data["spec"]["rollout"]["paused"] == true;
+    }
     let namespaces = namespaces_of(class, new.compiled.as_ref().ok()?.canary(), cluster, edit, next);
-    if old_revision == new.revision || namespaces.is_empty() {
+    if old_revision == revision || namespaces.is_empty() {
         return None;
     }
     let mut state = ClassStatus::of(&stored).map(|status| RolloutState::of(&status)).unwrap_or_default();
     state.revision = state.revision.or(Some(old_revision));
-    Some(Start { class, rollout, revision: new.revision, state, namespaces }.describe())
+    Some(Start { class, rollout: &rollout, revision, state, namespaces }.describe())
+}
+
+/// A file lacks the defaults of the API server. Without them, a revert would look like a new revision.
+fn revision_when_stored(class: &str, classes: &Classes<'_>) -> Revision {
+    let names = classes.catalog.included_in(class);
+    Revision::of_classes(names.iter().filter_map(|name| {
+        let spec = with_defaults(&classes.catalog.get(name)?.data["spec"]);
+        Some((name.as_str(), Revision::of_spec(&spec_of_revision(&spec))))
+    }))
 }
 
 /// The namespaces that the controller counts for the steps. One that has left the scope still has its place.
@@ -86,8 +102,10 @@ impl Start<'_> {
         if self.rollout.paused {
             let waiting = self.namespaces.len() - self.step_sizes(true).iter().sum::<usize>();
             if waiting > 0 {
-                sentences
-                    .push(format!("It is paused, so {} will wait until you resume it", counted(waiting, "namespace")));
+                sentences.push(format!(
+                    "The rollout is paused, so {} will wait until you resume it",
+                    counted(waiting, "namespace")
+                ));
             }
         }
         sentences.join(". ")

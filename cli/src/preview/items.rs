@@ -65,7 +65,9 @@ pub(crate) async fn check(
             let refusals = if is_changed { refusals(item, scope, &schemas, new_schemas) } else { Vec::new() };
             for mistake in schemas.check(item, scope) {
                 if refusals.iter().all(|refusal| refusal.path != mistake.path) {
-                    notes.push(format!("NamespaceClass {name}: {mistake}"));
+                    let unless =
+                        if new_schemas.has(item.gvk()) { ", unless the CRD in the files allows it" } else { "" };
+                    notes.push(format!("NamespaceClass {name}: {mistake}{unless}"));
                 }
             }
             blocked.extend(refusals.into_iter().map(|refusal| BlockedItem::new(name, refusal)));

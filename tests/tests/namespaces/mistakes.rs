@@ -88,7 +88,13 @@ async fn a19_c80_a_field_that_the_crd_lacks_is_blocked_unless_the_files_add_it()
     .await?;
     says(&said, &["blocked: spec.resources[0].colour"])?;
     let both = json!({ "apiVersion": "v1", "kind": "List", "items": [edited, definition("colour")] });
-    says(&plan(&world, &Identity::Admin, &both, "--fail-on blocked", 0).await?, &["Note: ", "unknown field"])
+    world.class("std", items(&[config_map("a", &json!({}))])).await?;
+    world.namespace("pay").of_class("std").create().await?;
+    world.ready("pay", "std").await?;
+    for flags in ["--fail-on blocked", "--fail-on blocked --check"] {
+        says(&plan(&world, &Identity::Admin, &both, flags, 0).await?, &["Note: ", "unknown field", "Widget w is new"])?;
+    }
+    Ok(())
 }
 
 #[tokio::test]

@@ -1,5 +1,7 @@
 //! What the plan says about canaries (class.md C80).
 
+use nsclass_shared::api::Revision;
+
 use super::*;
 
 fn sized(small: u8, large: u8) -> (String, DynamicObject) {
@@ -88,7 +90,29 @@ fn c80_a_plan_counts_the_namespaces_of_the_steps_that_would_happen() {
     in steps: 3 namespaces, then the last 8. Each step must be ready for 10m. spec.rollout.canary matches no namespace of the class
     to 11 namespaces all at once
     to 11 namespaces all at once
-    in steps: 1 canary namespace, then the last 10. Each step must be ready for 10m. It is paused, so 10 namespaces will wait until you resume it
-    to 11 namespaces all at once. It is paused, so 11 namespaces will wait until you resume it
+    in steps: 1 canary namespace, then the last 10. Each step must be ready for 10m. The rollout is paused, so 10 namespaces will wait until you resume it
+    to 11 namespaces all at once. The rollout is paused, so 11 namespaces will wait until you resume it
     ");
+}
+
+#[test]
+fn c80_a_plan_knows_a_revert_and_a_pause_that_the_file_lacks() {
+    let resources = |value: &str| json!([map("a", &json!({ "v": value }))]);
+    let file = |value: &str| class("team", &json!({ "rollout": { "steps": [1] }, "resources": resources(value) }));
+    let stored_revision = |value: &str| {
+        let spec = json!({
+            "adoption": "Refuse", "drift": "Repair", "immutable": "Report", "onDelete": "Delete", "optOutDelay": "1m",
+            "resources": resources(value),
+        });
+        Revision::of_classes([("team", Revision::of_spec(&spec))])
+    };
+    let mut cluster = Cluster::settled(&[file("2")], teams(3));
+    let stored = &mut cluster.classes.get_mut("team").unwrap().data;
+    stored["spec"]["rollout"]["paused"] = json!(true);
+    stored["status"] = json!({ "revision": stored_revision("2"), "rollout": { "previous": stored_revision("1") } });
+
+    let revert = cluster.plan(&edit(file("1"))).notes.concat();
+    assert!(revert.contains("all at once") && !revert.contains("paused"), "{revert}");
+    let another = cluster.plan(&edit(file("3"))).notes.concat();
+    assert!(another.contains("in steps") && another.contains("The rollout is paused"), "{another}");
 }
