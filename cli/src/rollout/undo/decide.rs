@@ -77,7 +77,7 @@ pub(super) fn decide(facts: &Facts, named: Option<Named>) -> Result<Undo<'_>, Re
     if !history.is_finished(target) || history.is_taken_back(target) {
         // 7. A return to a doubtful revision keeps the pace.
         undo.pace = Pace::KeptForRedo;
-    } else if may_have_adopted(facts, &history, &undo) {
+    } else if facts.revisions.keys().any(|class| may_have_adopted(facts, class, &undo)) {
         // 8. What may have been adopted keeps the pace.
         undo.pace = Pace::KeptForAdoption;
     }
@@ -190,12 +190,22 @@ fn refuse_half_a_change<'a>(facts: &Facts, history: &History<'a>, undo: &Undo<'a
     }
 }
 
-/// Whether a spec with `adoption: Adopt` is among those that the undo takes back. All revisions since the first use of
-/// the target count, because an earlier undo may not have removed their objects yet.
-fn may_have_adopted(facts: &Facts, history: &History<'_>, undo: &Undo<'_>) -> bool {
-    let restored = specs(undo.target);
-    let since_target = history.stored.iter().filter(|revision| revision.revision > first_number(undo.target));
-    let mut undone = since_target.flat_map(specs).chain(facts.classes.specs(&facts.name));
+/// Whether the undo takes a spec with `adoption: Adopt` from the named class, or from one that includes a restored class.
+/// All revisions since the first use of the restored one count, because an earlier undo may not have removed their
+/// objects yet. If the class gets a revision that it never had, all of its revisions count.
+fn may_have_adopted(facts: &Facts, class: &str, undo: &Undo<'_>) -> bool {
+    let history = History::of(facts, class);
+    let next = undo.after.revision(class);
+    let target = if class == facts.name {
+        Some(undo.target)
+    } else if next == history.current {
+        return false;
+    } else {
+        history.find(next)
+    };
+    let restored = target.map_or_else(|| undo.after.specs(class).into_iter().collect(), specs);
+    let since_target = history.stored.iter().filter(|revision| revision.revision > target.map_or(0, first_number));
+    let mut undone = since_target.flat_map(specs).chain(facts.classes.specs(class));
     undone.any(|(class, spec)| spec["adoption"] == "Adopt" && !contains_spec(&restored, &class, &spec))
 }
 

@@ -105,6 +105,18 @@ fn c47_c74_what_an_earlier_undone_revision_has_adopted_keeps_the_pace_and_the_st
 }
 
 #[test]
+fn c74_an_item_can_have_moved_to_the_undone_class_from_an_including_class_that_adopted_it() {
+    for without_item in [Plain(0), Plain(1)] {
+        let mut world = World::new(false);
+        world.play([Edit(ONE, Adopting), Edit(BASE, Guarded(0)), Edit(ONE, without_item), Undo(BASE)]);
+        assert_eq!(world.pace(), Pace::KeptForAdoption);
+    }
+    let mut world = World::new(false);
+    world.play([Edit(ONE, Adopting), Edit(ONE, Guarded(0)), Edit(BASE, Guarded(0)), Undo(BASE)]);
+    assert_eq!(world.pace(), Pace::Lifted, "the adoption was over before the edit");
+}
+
+#[test]
 fn c74_an_adoption_that_is_not_undone_does_not_keep_the_pace() {
     let mut world = World::new(false);
     assert_eq!(world.play([Edit(BASE, Adopting), Wait(20), Edit(ONE, Guarded(0)), Undo(ONE)]).pace(), Pace::Lifted);
