@@ -28,7 +28,6 @@ spec:
   ingress:
   - ports:
     - { port: admin }
-
 ---
 # Source: nsclass/templates/network.yaml
 # Egress is not restricted, because the chart does not know the addresses of the API server.
@@ -81,7 +80,6 @@ spec:
       app.kubernetes.io/name: nsclass
       app.kubernetes.io/instance: nsclass
       app.kubernetes.io/component: controller
-
 ---
 # Source: nsclass/templates/disruption.yaml
 apiVersion: policy/v1
@@ -119,7 +117,6 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
 apiVersion: v1
@@ -133,7 +130,6 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-
 ---
 # Source: nsclass/templates/config.yaml
 apiVersion: v1
@@ -195,7 +191,6 @@ data:
       authoritySeconds: 31536000
       servingSeconds: 2592000
       settleSeconds: 120
-
 ---
 # Source: nsclass/templates/webhook/configuration.yaml
 apiVersion: v1
@@ -657,7 +652,6 @@ spec:
     storage: true
     subresources:
       status: {}
-
 ---
 # Source: nsclass/templates/cluster/crds.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -914,7 +908,6 @@ spec:
     storage: true
     subresources:
       status: {}
-
 ---
 # Source: nsclass/templates/cluster/crds.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -1273,7 +1266,6 @@ spec:
     storage: true
     subresources:
       status: {}
-
 ---
 # Source: nsclass/templates/cluster/crds.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -1448,7 +1440,6 @@ spec:
     storage: true
     subresources:
       status: {}
-
 ---
 # Source: nsclass/templates/cluster/crds.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -1677,7 +1668,6 @@ spec:
     - jsonPath: .spec.className
     served: true
     storage: true
-
 ---
 # Source: nsclass/templates/cluster/crds.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -1796,8 +1786,10 @@ spec:
                 description: What to do when an edit of the class changes an immutable
                   field, such as the `type` of a `Secret`. `Report` leaves the object
                   unchanged and reports `ImmutableField`. `Recreate` deletes the object
-                  and creates it again, but never an object that holds data. A role
-                  binding that gets another role is always created again.
+                  with all that it owns, such as its pods, and creates it again. It
+                  never deletes an object that holds data, or a `StatefulSet` whose
+                  retention policy for volume claims says `Delete`. A role binding
+                  that gets another role is always created again.
                 enum:
                 - Report
                 - Recreate
@@ -2419,7 +2411,6 @@ spec:
     storage: true
     subresources:
       status: {}
-
 ---
 # Source: nsclass/templates/cluster/crds.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -2697,7 +2688,6 @@ aggregationRule:
   clusterRoleSelectors:
   - matchLabels: { rbac.nsclass.io/aggregate-to-controller: "true" }
   - matchLabels: { rbac.nsclass.io/aggregate-to-controller: "default" }
-
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 # The permissions that the controller needs independent of classes.
@@ -2722,7 +2712,6 @@ rules:
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: ['nsclass-controller-default'], verbs: [get] }
 - { apiGroups: [admissionregistration.k8s.io], resources: [validatingwebhookconfigurations], verbs: [create] }
 - { apiGroups: [admissionregistration.k8s.io], resources: [validatingwebhookconfigurations], resourceNames: ['nsclass-default'], verbs: [get, list, watch, update] }
-
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2740,7 +2729,6 @@ rules:
 - { apiGroups: [nsclass.io], resources: [namespaceclasses], verbs: [list, watch] }
 - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [list, watch] }
 - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
-
 ---
 # Source: nsclass/templates/controller/kinds.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2772,7 +2760,6 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-controller }
 subjects:
 - { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
-
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2788,7 +2775,6 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-webhook }
 subjects:
 - { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-webhook }
-
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2813,7 +2799,6 @@ rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
 - { apiGroups: [''], resources: [configmaps], verbs: [create] }
 - { apiGroups: [''], resources: [configmaps], resourceNames: ['nsclass-usage-default'], verbs: [get, update] }
-
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 # Events about cluster-scoped objects are in the namespace default.
@@ -2830,7 +2815,6 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch] }
-
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
 # An item of a stored revision is never refused, so that the revision can be restored.
@@ -2847,7 +2831,6 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 rules:
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch] }
-
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2864,7 +2847,6 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-controller }
 subjects:
 - { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
-
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2924,7 +2906,6 @@ spec:
     app.kubernetes.io/component: controller
   # Also scrape pods that are not ready.
   publishNotReadyAddresses: true
-
 ---
 # Source: nsclass/templates/metrics/services.yaml
 # The port has metrics and /debug/scope.
@@ -3268,7 +3249,6 @@ spec:
   variables:
   - expression: 'object == null ? oldObject.metadata.name : object.metadata.name'
     name: binding
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3306,7 +3286,6 @@ spec:
       + object.spec.url + ''; name a Secret that you can read, or ask a user who can
       read it to write the GitProvider'''
     reason: Forbidden
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3434,7 +3413,6 @@ spec:
       k.startsWith(''nsclass.io/'') && !(k in variables.annotations)).map(k, ''metadata.annotations[''
       + k + '']''))'
     name: changed
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3489,7 +3467,6 @@ spec:
     name: taken
   - expression: 'oldObject == null ? optional.none() : oldObject.metadata.?labels[?''nsclass.io/name'']'
     name: left
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3664,7 +3641,6 @@ spec:
   - expression: 'variables.budget.map(it, it[0] in [''cpu'', ''memory'', ''ephemeral-storage'']
       || it[0].startsWith(''hugepages-'') ? ''requests.'' + it[0] : it[0])'
     name: budgeted
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3708,7 +3684,6 @@ spec:
       + ''" is not in all of these groups; name only your own groups, which kubectl
       auth whoami lists'''
     reason: Forbidden
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3801,7 +3776,6 @@ spec:
       == oldObject.metadata[?field]) && oldObject.metadata.?managedFields.orValue([]).all(entry,
       entry.?manager.orValue('') != 'nsclass-controller' || entry in object.metadata.?managedFields.orValue([]))
     name: changesOnlyStatus
-
 ---
 # Source: nsclass/templates/controller/webhook-policy.yaml
 # RBAC cannot limit what a webhook configuration contains. Without this policy, the controller's token could register a webhook for Secrets.
@@ -3840,7 +3814,6 @@ spec:
       rule.apiGroups == ['nsclass.io']))
     reason: Forbidden
     message: the controller registers webhooks only for the API group nsclass.io, and for CREATE and UPDATE of namespaces with Ignore and a timeout of 1 s
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3857,7 +3830,6 @@ spec:
   policyName: nsclass-bindings
   validationActions:
   - Deny
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3874,7 +3846,6 @@ spec:
   policyName: nsclass-git-secrets
   validationActions:
   - Deny
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3891,7 +3862,6 @@ spec:
   policyName: nsclass-marks
   validationActions:
   - Deny
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3908,7 +3878,6 @@ spec:
   policyName: nsclass-namespace-class
   validationActions:
   - Deny
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3925,7 +3894,6 @@ spec:
   policyName: nsclass-namespace-keys
   validationActions:
   - Deny
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3942,7 +3910,6 @@ spec:
   policyName: nsclass-rule-authors
   validationActions:
   - Deny
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1

@@ -113,8 +113,10 @@ spec:
                 description: >-
                   What to do when an edit of the class changes an immutable field, such as the
                   `type` of a `Secret`. `Report` leaves the object unchanged and reports
-                  `ImmutableField`. `Recreate` deletes the object and creates it again, but never an object
-                  that holds data. A role binding that gets another role is always created again.
+                  `ImmutableField`. `Recreate` deletes the object with all that it owns, such as its pods, and
+                  creates it again. It never deletes an object that holds data, or a `StatefulSet`
+                  whose retention policy for volume claims says `Delete`. A role binding that gets
+                  another role is always created again.
                 type: string
                 default: Report
                 enum:
