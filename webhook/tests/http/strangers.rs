@@ -3,7 +3,7 @@
 use tokio::time::sleep;
 
 use crate::{
-    client::{Connection, post_head},
+    client::{Connection, connector, post_head},
     port::{MAPS, Port},
     reviews::{create, large},
 };
@@ -51,11 +51,14 @@ async fn a12_an_address_with_too_many_connections_loses_only_its_own() {
     let port = Port::open().await;
     let mut known = Connection::open(&port).await;
     assert_eq!(known.post(MAPS, &create("ours", "a")).await.status, 200);
+    let connector = connector(&port, None);
     let mut crowd = Vec::new();
     for _ in 0..1_100 {
         let socket = tokio::net::TcpSocket::new_v4().unwrap();
         socket.bind(([127, 0, 0, 2], 0).into()).unwrap();
-        crowd.push(socket.connect(port.address).await.unwrap());
+        let stream = socket.connect(port.address).await.unwrap();
+        // Without a handshake, the first connections can time out before the last ones are open.
+        crowd.push(connector.connect(port.address.ip().into(), stream).await.unwrap());
     }
     assert_eq!(Connection::open(&port).await.post(MAPS, &create("ours", "a")).await.status, 200);
     assert_eq!(known.post(MAPS, &create("ours", "a")).await.status, 200);
