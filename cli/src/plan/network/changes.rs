@@ -190,6 +190,7 @@ impl Changes {
 impl PolicyChange {
     fn policy(&self, manifest: &Value, namespace: &Namespace) -> Result<Policy> {
         ensure!(!(self.only_if_absent && namespace.unmanaged.contains(&self.name)), "others own a policy of that name");
+        manifest::check_metadata(&manifest["metadata"]).context("it is not valid")?;
         manifest::parse(&manifest["spec"], &self.namespace).context("it is not valid")
     }
 }

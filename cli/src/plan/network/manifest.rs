@@ -174,3 +174,14 @@ fn selector(spec: SelectorSpec) -> Result<Selector> {
     }
     Ok(selector)
 }
+
+/// Fails if the API server refuses a label or an annotation of a policy.
+pub(super) fn check_metadata(metadata: &Value) -> Result<()> {
+    for (key, value) in metadata["labels"].as_object().into_iter().flatten() {
+        ensure!(is_qualified_name(key) && value.as_str().is_some_and(is_label_value), "bad label {key:?}: {value}");
+    }
+    for (key, _) in metadata["annotations"].as_object().into_iter().flatten() {
+        ensure!(is_qualified_name(&key.to_lowercase()), "bad annotation {key:?}");
+    }
+    Ok(())
+}

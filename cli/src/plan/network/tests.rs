@@ -54,8 +54,15 @@ fn from(peer: &str) -> Value {
     ingress(&format!("{{from: [{{{peer}}}]}}"))
 }
 
+/// A class must not be empty, so it also has an item that is no policy.
+fn spec_with(items: &[Value]) -> Value {
+    let mut items = items.to_vec();
+    items.push(json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "filler" } }));
+    json!({ "resources": items })
+}
+
 fn team(items: &[Value]) -> Edit {
-    edit(class("team", &json!({ "resources": items })))
+    edit(class("team", &spec_with(items)))
 }
 
 struct Scene {
@@ -69,7 +76,7 @@ struct Scene {
 
 impl Scene {
     fn new(items: &[Value]) -> Self {
-        Self::of_spec(&json!({ "resources": items }))
+        Self::of_spec(&spec_with(items))
     }
 
     fn of_spec(spec: &Value) -> Self {

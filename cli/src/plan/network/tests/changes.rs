@@ -62,6 +62,15 @@ fn c129_an_invalid_policy_allows_nothing_and_replaces_nothing() {
 }
 
 #[test]
+fn c129_a_policy_with_a_bad_label_or_annotation_allows_nothing() {
+    for (map, entry) in [("labels", json!({ "owner": "Platform Team" })), ("annotations", json!({ "my note": "x" }))] {
+        let mut dns = allow_dns();
+        dns["metadata"][map] = entry;
+        assert_eq!(Scene::new(&[]).cuts(&team(&[egress(""), dns])), NO_DNS, "{map}");
+    }
+}
+
+#[test]
 fn c129_a_label_from_a_class_counts() {
     let outside = "namespaceSelector: {matchExpressions: [{key: role, operator: DoesNotExist}]}";
     let labelling = edit(class("team", &json!({ "namespaceMetadata": { "labels": { "role": "team" } } })));
