@@ -44,7 +44,7 @@ pub(super) async fn owned_by(
     let namespace = owner.namespace.as_deref();
     let claims = Request::new(PersistentVolumeClaim::url_path(&(), namespace));
     let mut params = ListParams::default().limit(PAGE);
-    let mut owned = Vec::new();
+    let mut names = Vec::new();
     loop {
         let request = claims.list_metadata(&params).map_err(|error| refusal(sentence(&error)))?;
         let page = match client.read::<ObjectList<Claim>>(namespace, request).await {
@@ -56,12 +56,12 @@ pub(super) async fn owned_by(
         };
         for Claim { metadata } in page.items {
             if metadata.owner_references.iter().any(|owner| owner.uid == uid) {
-                owned.push(metadata.name);
+                names.push(metadata.name);
             }
         }
         params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
         if params.continue_token.is_none() {
-            return Ok(owned);
+            return Ok(names);
         }
     }
 }
