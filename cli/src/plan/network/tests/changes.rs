@@ -118,3 +118,16 @@ fn c129_nothing_is_cut_in_a_new_namespace() {
     let said = lines(&evaluate(&live, &scene.changes(&team(&[egress("")]))), true).concat();
     assert!(said.contains("DNS in billing") && !said.contains("checkout"), "{said}");
 }
+
+/// The analyzer of `cargo interop` cannot judge these selectors.
+#[test]
+fn c129_a_missing_label_is_not_an_empty_one_and_a_key_selects_pods_in_other_namespaces() {
+    for (peer, cuts) in [
+        ("namespaceSelector: {matchLabels: {zone: ''}}", NO_DNS),
+        ("namespaceSelector: {matchExpressions: [{key: zone, operator: NotIn, values: ['']}]}", ""),
+        ("namespaceSelector: {}, podSelector: {matchExpressions: [{key: k8s-app, operator: Exists}]}", ""),
+        ("namespaceSelector: {}, podSelector: {matchExpressions: [{key: k8s-app, operator: DoesNotExist}]}", NO_DNS),
+    ] {
+        assert_eq!(Scene::new(&[]).cuts(&team(&[egress(&format!("{{to: [{{{peer}}}]}}"))])), cuts, "{peer}");
+    }
+}

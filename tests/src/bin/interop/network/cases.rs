@@ -15,7 +15,8 @@ const NAMESPACES: usize = 12;
 const POLICIES: usize = 3;
 /// Every cluster has these too.
 const SYSTEM_NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
-const TEAMS: [&str; 7] = ["red", "blue", "green", "grey", "pink", "gold", ""];
+/// No value is empty, because the analyzer takes a missing label for an empty one, and Kubernetes does not.
+const TEAMS: [&str; 7] = ["red", "blue", "green", "grey", "pink", "gold", "teal"];
 /// The pods of each namespace, with their label `app`. No selector names `other`.
 const PODS: [(&str, Option<&str>); 4] =
     [("bare", None), ("web", Some("web")), ("db", Some("db")), ("other", Some("other"))];
@@ -86,7 +87,8 @@ impl Cluster {
     /// The input of the analyzer.
     pub fn objects(&self) -> Value {
         let pods = self.labels.keys().flat_map(|namespace| PODS.map(|(name, app)| pod(namespace, name, app)));
-        list(self.namespace_objects().chain(pods).chain([dns_pod()]).chain(self.policies.clone()))
+        let policies = self.policies.iter().map(without_ignored_rules);
+        list(self.namespace_objects().chain(pods).chain([dns_pod()]).chain(policies))
     }
 
     /// The input of the plan: each Namespace, and a class for it that takes its policies over.
@@ -104,6 +106,21 @@ impl Cluster {
         };
         list(self.labels.keys().map(class).chain(self.namespace_objects()))
     }
+}
+
+/// Kubernetes ignores the rules of a direction that `policyTypes` lacks, and stores no empty list of rules. The analyzer
+/// refuses such rules.
+fn without_ignored_rules(policy: &Value) -> Value {
+    let mut spec = policy["spec"].as_object().cloned().unwrap_or_default();
+    for (rules, direction) in [("ingress", "Ingress"), ("egress", "Egress")] {
+        let types = policy["spec"]["policyTypes"].as_array();
+        if types.is_some_and(|types| !types.contains(&json!(direction))) || policy["spec"][rules] == json!([]) {
+            spec.remove(rules);
+        }
+    }
+    let mut policy = policy.clone();
+    policy["spec"] = Value::Object(spec);
+    policy
 }
 
 /// The pods of a namespace that a selector matches, as `NAMESPACE/NAME`.
@@ -164,8 +181,11 @@ fn peer(rng: &mut Rng) -> Value {
         _ => json!({ "matchLabels": { NAMESPACE_NAME_LABEL: format!("n{}", rng.usize(..NAMESPACES)) } }),
     };
     let mut peer = json!({ "namespaceSelector": namespaces });
-    if rng.bool() {
-        peer["podSelector"] = pod_selector(rng);
+    let pods = pod_selector(rng);
+    // With `Exists` or `DoesNotExist`, the analyzer wrongly looks for pods only in the namespace of the policy.
+    let asks_for_key = pods["matchExpressions"].get(0).is_some_and(|expression| expression["values"].is_null());
+    if rng.bool() && !asks_for_key {
+        peer["podSelector"] = pods;
     }
     peer
 }
