@@ -52,9 +52,18 @@ pub(crate) fn rights() -> Vec<GeneratedFile> {
 /// The default installation as plain manifests, for installing without Helm.
 pub(crate) fn manifests() -> Result<Vec<GeneratedFile>> {
     let rendered = Helm::find()?.manifests().context("the chart does not render")?;
+    let rendered = without_gaps(&rendered);
     let metadata = ObjectMeta { name: Some(RELEASE[1].to_owned()), ..ObjectMeta::default() };
     let namespace = yaml::document(&Namespace { metadata, ..Namespace::default() })?;
     Ok(vec![GeneratedFile { name: "manifests.yaml".to_owned(), text: format!("{namespace}{rendered}") }])
+}
+
+/// Removes the empty lines at the end of each document. Only some versions of Helm print them, and the generated file
+/// must not depend on the version that a machine has.
+fn without_gaps(rendered: &str) -> String {
+    const SEPARATOR: &str = "\n---\n";
+    let documents: Vec<&str> = rendered.split(SEPARATOR).map(|document| document.trim_end_matches('\n')).collect();
+    documents.join(SEPARATOR) + "\n"
 }
 
 /// One rule a line.
@@ -99,4 +108,16 @@ fn copy(path: &Path, dir: &str) -> Result<GeneratedFile> {
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let text = format!("# {HEADER} A copy of deploy/{dir}{name}.\n{text}");
     Ok(GeneratedFile { name, text })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manifests_are_the_same_with_and_without_empty_lines_after_documents() {
+        let compact = "---\na: |\n  one\n\n  two\n---\nb: 1\n";
+        assert_eq!(without_gaps(compact), compact);
+        assert_eq!(without_gaps("---\na: |\n  one\n\n  two\n\n\n---\nb: 1\n\n"), compact);
+    }
 }
