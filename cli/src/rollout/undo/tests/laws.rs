@@ -97,6 +97,11 @@ impl Model {
                 let is_undone = |class: &&str| self.before_adoption[class].contains(&undo.revision);
                 self.must_keep_pace = self.adopting.iter().copied().filter(is_undone).collect();
                 self.must_keep_pace.retain(|class| before.count_policies(class) == NAMESPACES.len());
+                // Only the loss of the last policy is a large removal, and others have no pace to keep (C47).
+                let restored = after.operator.classes.specs(ONE);
+                if CLASSES.iter().any(|class| has_policy(&restored, class)) {
+                    self.must_keep_pace.clear();
+                }
                 if matches!(event, Undo(_)) {
                     self.taken_back.extend(changed.iter().map(|class| before.spec(class)));
                 }

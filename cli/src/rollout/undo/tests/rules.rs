@@ -105,6 +105,20 @@ fn c47_c74_what_an_earlier_undone_revision_has_adopted_keeps_the_pace_and_the_st
 }
 
 #[test]
+fn c47_a_small_removal_of_adopted_objects_is_as_quick_after_an_undo_as_after_an_edit() {
+    let mut undone = World::new(false);
+    undone.create_older_policies();
+    undone.play([Edit(ONE, Adopting), Wait(20), Edit(BASE, Adopting), Edit(BASE, Guarded(0))]);
+    let mut edited = undone.clone();
+
+    assert_eq!(undone.play([UndoTo(BASE, 0)]).pace(), Pace::KeptForAdoption);
+    edited.play([Edit(BASE, Plain(0))]);
+    for world in [undone, edited] {
+        assert_eq!([world.count_policies(ONE), world.count_policies(BASE)], [5, 0]);
+    }
+}
+
+#[test]
 fn c74_an_item_can_have_moved_to_the_undone_class_from_an_including_class_that_adopted_it() {
     for without_item in [Plain(0), Plain(1)] {
         let mut world = World::new(false);
