@@ -5,9 +5,9 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::Args as ClapArgs;
 use k8s_openapi::api::core::v1::Namespace;
-use kube::api::{ApiResource, DynamicObject, Patch};
+use kube::api::{ApiResource, DynamicObject, ListParams, Patch};
 use kube::{Api, Client, ResourceExt};
-use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::api::{GitTarget, v1alpha1::NamespaceClass};
 use nsclass_shared::names::{CLASS_LABEL, SUSPEND_ANNOTATION};
 use nsclass_shared::plan::is_suspended;
 use nsclass_shared::text::{counted, url_segment};
@@ -22,6 +22,9 @@ use crate::output::{Output, Style};
 use crate::rollout::including::Known;
 use crate::{errors, escape, words};
 
+const WRITE_BACK_NOTE: &str = "if you use write-back, only the GitTargets in a suspended namespace stop. Those in other \
+    namespaces go on, and can commit its objects. To stop one, annotate it with nsclass.io/suspend=true";
+
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
@@ -30,6 +33,7 @@ Examples:
   nsclass resume team-standard
 
 While a class or a namespace is suspended, the operator changes, repairs and deletes nothing there.
+The GitTargets of a suspended namespace make no commits. GitTargets in other namespaces go on.
 The commands set and remove the annotation nsclass.io/suspend. Flux and Argo CD leave it alone,
 unless a manifest has that annotation itself. For a namespace, you need the verb manage on its
 NamespaceClassBinding.")]
@@ -79,6 +83,9 @@ pub(crate) fn run(target: &Target, suspends: bool, out: &mut Output) -> Result<E
             }
         }
     }
+    if suspends && target.class.is_none() && !done.is_empty() {
+        out.line(format!("{}: {WRITE_BACK_NOTE}", out.paint(Style::Warning, "Note")))?;
+    }
     out.data(&json!({ "kind": resource.kind, "names": done, "suspended": suspends }))?;
     Ok(if done.len() == names.len() { ExitCode::SUCCESS } else { ExitCode::from(2) })
 }
@@ -109,6 +116,7 @@ async fn what_still_holds(client: &Client, target: &Target, name: &str) -> Vec<S
         }
     } else if let Ok(namespace) = Api::<Namespace>::all(client.clone()).get_metadata(&url_segment(name)).await {
         class = class_of(&namespace).map(str::to_owned);
+        holds.extend(suspended_targets(client, name).await);
     }
     if let Some(class) = class
         && let Some(part) =
@@ -117,4 +125,16 @@ async fn what_still_holds(client: &Client, target: &Target, name: &str) -> Vec<S
         holds.push(format!("nothing is written while NamespaceClass {part} is suspended; run nsclass resume {part}"));
     }
     holds
+}
+
+/// Names each `GitTarget` of the namespace that has the annotation itself.
+async fn suspended_targets(client: &Client, namespace: &str) -> Vec<String> {
+    let api = Api::<GitTarget>::namespaced(client.clone(), namespace);
+    let targets = api.list_metadata(&ListParams::default()).await.map(|list| list.items).unwrap_or_default();
+    let suspended = targets.iter().filter(|target| is_suspended(target.annotations())).map(ResourceExt::name_any);
+    let advice = |name| {
+        let command = format!("kubectl annotate gittarget {name} -n {namespace} {SUSPEND_ANNOTATION}-");
+        format!("GitTarget {name} is still suspended; run {command}")
+    };
+    suspended.map(advice).collect()
 }

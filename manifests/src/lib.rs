@@ -45,6 +45,7 @@
 pub mod appliers;
 pub mod changeset;
 pub mod edit;
+pub mod env;
 pub mod field_path;
 pub mod folder;
 pub mod graph;

@@ -26,6 +26,7 @@ use crate::path::FolderPath;
 use crate::verdict::Finding;
 
 use draft::{Draft, Inputs};
+pub use overlay::overrides::Override;
 pub use refusal::Refusal;
 pub use sealed::{STAMP, stamp};
 
@@ -93,6 +94,16 @@ pub struct Plan {
     pub folder: Option<Folder>,
 }
 
+/// A plan, and what it means for later changes of a base.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Planned {
+    /// The files to write.
+    pub plan: Plan,
+    /// The values of a base that a patch overrides for the first time (F74).
+    pub overrides: Vec<Override>,
+}
+
 impl Plan {
     /// Whether there is nothing to write.
     pub fn is_empty(&self) -> bool {
@@ -131,14 +142,14 @@ pub fn plan(
     policy: Policy,
     changes: &[Change],
 ) -> Result<Plan, Refusal> {
-    plan_with_literals(folder, kinds, options, policy, changes, &HashSet::new())
+    Ok(plan_in_full(folder, kinds, options, policy, changes, &HashSet::new())?.plan)
 }
 
-/// The same, if the caller knows that nothing replaces a `${NAME}` in the documents of the `literal` objects. Such a text can then be
-/// changed, except in an overlay.
+/// [`plan_in_full`] without the overrides.
 ///
 /// # Errors
 /// As [`plan`].
+#[deprecated(since = "0.8.0", note = "use `plan_in_full`")]
 #[allow(clippy::implicit_hasher, reason = "all callers have the default one")]
 pub fn plan_with_literals(
     folder: &Folder,
@@ -148,6 +159,23 @@ pub fn plan_with_literals(
     changes: &[Change],
     literal: &HashSet<LiveId>,
 ) -> Result<Plan, Refusal> {
+    Ok(plan_in_full(folder, kinds, options, policy, changes, literal)?.plan)
+}
+
+/// As [`plan`], and names the values of a base that the plan overrides. The caller knows that nothing replaces a
+/// `${NAME}` in the documents of the `literal` objects. Such a text can then be changed, except in an overlay.
+///
+/// # Errors
+/// As [`plan`].
+#[allow(clippy::implicit_hasher, reason = "all callers have the default one")]
+pub fn plan_in_full(
+    folder: &Folder,
+    kinds: &dyn Kinds,
+    options: &Options,
+    policy: Policy,
+    changes: &[Change],
+    literal: &HashSet<LiveId>,
+) -> Result<Planned, Refusal> {
     if !folder.verdict().is_valid() {
         return Err(Refusal::NotValid(folder.verdict().message()));
     }
@@ -175,7 +203,7 @@ pub fn plan_with_literals(
         put::file(&inputs, &mut draft, &path, puts, &mut refused);
     }
     delete::delete(&inputs, &mut draft, deletes, &mut refused);
-    finish(&inputs, draft, refused)
+    Ok(Planned { plan: finish(&inputs, draft, refused)?, overrides: Vec::new() })
 }
 
 /// Whether each change is the last one for its object. Earlier ones are skipped.

@@ -23,6 +23,7 @@ pub(crate) mod store;
 #[cfg(test)]
 mod tests;
 mod unseen;
+mod unwritten;
 mod writers;
 
 pub(crate) use agreed::{Agreed, Records};
@@ -33,3 +34,4 @@ pub(crate) use options::{Inputs, Options, Owner};
 pub(crate) use origin::Origin;
 pub(crate) use present::Present;
 pub(crate) use record::Record;
+pub(crate) use unwritten::Unwritten;

@@ -9,6 +9,7 @@ pub(crate) mod process;
 mod readers;
 mod remotes;
 mod statuses;
+mod suspended;
 mod target;
 mod view;
 mod watched;

@@ -46,8 +46,10 @@ fn spawn(parts: &Arc<WriteBack>, changes: ChangeQueue, tasks: &mut Supervisor, s
     tasks.spawn("watch cluster rules", feed(parts.clone(), client(), None, cluster_rules, shutdown.clone()));
     tasks.spawn("follow the scope for write-back", {
         let reports = parts.reports.clone();
+        let objects = parts.objects.clone();
         let touch = move |change: &Change| {
-            if change.direction.is_some() {
+            // The namespace of a target can have been suspended or resumed.
+            if change.direction.is_some() || objects.targets.has_any_in(&change.namespace) {
                 reports.touch();
             }
         };

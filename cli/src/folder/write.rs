@@ -1,13 +1,15 @@
+use std::collections::HashSet;
 use std::process::ExitCode;
 
 use anyhow::Result;
 use nsclass_manifests::changeset;
-use nsclass_manifests::plan::{Change, FileChange, Plan, Policy, Refusal, plan};
+use nsclass_manifests::plan::{Change, FileChange, Override, Plan, Planned, Policy, Refusal, plan_in_full};
 use similar::TextDiff;
 
 use super::load::Loaded;
 use super::{check, exit};
 use crate::args::{Target, Write};
+use crate::escape::one_line;
 use crate::output::{Output, Style};
 
 /// Plans the changes, shows them, and writes them unless this is a dry run. If one change is refused, nothing is
@@ -23,8 +25,9 @@ pub(super) fn run(
     if !loaded.folder.verdict().is_valid() {
         check::findings(loaded.folder.verdict().refusals(), out)?;
     }
-    let plan = match plan(&loaded.folder, &loaded.kinds, &loaded.options, policy, changes) {
-        Ok(plan) => plan,
+    let planned = plan_in_full(&loaded.folder, &loaded.kinds, &loaded.options, policy, changes, &HashSet::new());
+    let Planned { plan, overrides, .. } = match planned {
+        Ok(planned) => planned,
         Err(refusal) => return refused(&[refusal], out),
     };
     if !plan.refused.is_empty() {
@@ -35,6 +38,10 @@ pub(super) fn run(
         out.line(format!("{}: {kept}", out.paint(Style::Warning, "kept")))?;
     }
     check::findings(&plan.notes, out)?;
+    if !overrides.is_empty() {
+        let fields: Vec<String> = overrides.iter().map(|field| one_line(&field.to_string())).collect();
+        out.complain(Style::Warning, "note", &format!("{}:\n  {}", Override::CONSEQUENCE, fields.join("\n  ")));
+    }
     if plan.is_empty() {
         out.line("nothing to write: the folder matches the live objects")?;
         return Ok(exit(true));

@@ -10,6 +10,7 @@ mod in_place;
 mod markers;
 mod merge;
 mod operations;
+pub(super) mod overrides;
 mod parts;
 mod patch;
 mod propose;
@@ -21,7 +22,7 @@ mod write;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Change, FileChange, Inputs, Plan, Refusal};
+use super::{Change, FileChange, Inputs, Override, Plan, Planned, Refusal};
 use crate::folder::Folder;
 use crate::judge::judge_overlay;
 use crate::overlay::Overlay;
@@ -37,8 +38,9 @@ pub(super) fn plan(
     overlay: &Overlay,
     changes: &[Change],
     is_last: &[bool],
-) -> Result<Plan, Refusal> {
+) -> Result<Planned, Refusal> {
     let mut plan = Plan::default();
+    let mut overrides = Vec::new();
     let mut pending = Vec::new();
     for (at, change) in changes.iter().enumerate().filter(|(at, _)| is_last[*at]) {
         let is_pending = need(inputs, overlay, change).and_then(|need| match need {
@@ -52,13 +54,13 @@ pub(super) fn plan(
         }
     }
     if pending.is_empty() {
-        return Ok(plan);
+        return Ok(Planned { plan, overrides });
     }
     let mut folder = inputs.folder.clone();
     let mut write = |some: &[usize]| {
         let changes: Vec<&Change> = some.iter().map(|at| &changes[*at]).collect();
         let current = folder.overlay.as_deref().unwrap_or(overlay);
-        apply(&Inputs { folder: &folder, ..*inputs }, current, &changes).map(|after| folder = after)
+        apply(&Inputs { folder: &folder, ..*inputs }, current, &changes, &mut overrides).map(|after| folder = after)
     };
     if let Err(refusal) = write(&pending) {
         if pending.len() == 1 {
@@ -74,11 +76,16 @@ pub(super) fn plan(
     }
     plan.files = changed(overlay, folder.overlay.as_deref().unwrap_or(overlay));
     plan.folder = (!plan.files.is_empty()).then_some(folder);
-    Ok(plan)
+    Ok(Planned { plan, overrides })
 }
 
-/// Returns the folder with all of these changes.
-fn apply(inputs: &Inputs<'_>, overlay: &Overlay, changes: &[&Change]) -> Result<Folder, Refusal> {
+/// Returns the folder with all of these changes, and adds to `overrides`.
+fn apply(
+    inputs: &Inputs<'_>,
+    overlay: &Overlay,
+    changes: &[&Change],
+    overrides: &mut Vec<Override>,
+) -> Result<Folder, Refusal> {
     let (mut wanted, mut missing) = (Vec::new(), Vec::new());
     for change in changes {
         match need(inputs, overlay, change)? {
@@ -90,12 +97,14 @@ fn apply(inputs: &Inputs<'_>, overlay: &Overlay, changes: &[&Change]) -> Result<
     if !missing.is_empty() {
         // No object is missing after this, so the second pass only edits.
         let (folder, overlay) = create::add(inputs, overlay, &missing)?;
-        return apply(&Inputs { folder: &folder, ..*inputs }, &overlay, changes);
+        return apply(&Inputs { folder: &folder, ..*inputs }, &overlay, changes, overrides);
     }
     if wanted.is_empty() {
         return Ok(inputs.folder.clone());
     }
-    Ok(judge_overlay(propose::edit(inputs.policy, overlay, &wanted)?, inputs.kinds, inputs.options))
+    let edited = propose::edit(inputs.policy, overlay, &wanted)?;
+    overrides.extend(edited.overrides);
+    Ok(judge_overlay(edited.overlay, inputs.kinds, inputs.options))
 }
 
 /// The files that differ, by their path in the folder.

@@ -1,6 +1,7 @@
 //! Tests writing live objects into overlays, with the real kustomize (folders.md F70-F78).
 
 mod builds;
+mod env;
 mod fields;
 mod images;
 mod objects;

@@ -18,6 +18,7 @@ vocabulary! {
         /// Some namespaces with this class are not ready.
         NamespacesFailing,
         /// The class, or one that it includes, has the annotation nsclass.io/suspend, so nothing is written in its namespaces.
+        /// For write-back, the target or its namespace has that annotation, so nothing is committed.
         Suspended,
         /// Many namespaces would lose their objects, so the operator removes them slowly.
         RemovalsPaced,
@@ -59,9 +60,10 @@ impl Remark {
     pub fn conditions(self) -> &'static str {
         match self {
             Self::Valid | Self::Invalid => "class: Accepted",
-            Self::NotAccepted | Self::Applying | Self::NamespacesReady | Self::NamespacesFailing | Self::Suspended => {
+            Self::NotAccepted | Self::Applying | Self::NamespacesReady | Self::NamespacesFailing => {
                 "class: Ready, Reconciling, Stalled"
             }
+            Self::Suspended => "class, provider, target, rule: Ready, Reconciling, Stalled",
             Self::RemovalsPaced | Self::NothingRemoved => "class: RemovalsWaiting",
             Self::RolledOut | Self::RolloutPaused => "class: RolledOut",
             Self::RollingOut => "class: RolledOut, CanariesHealthy",

@@ -16,3 +16,4 @@ mod scope;
 mod signing;
 mod stage;
 mod standby;
+mod suspend;

@@ -7,6 +7,7 @@ mod credentials;
 mod folders;
 #[cfg(target_os = "linux")] // Only Linux has mount namespaces.
 mod full_disk;
+mod incident;
 mod names;
 mod overlays;
 mod people;

@@ -1,4 +1,6 @@
-//! The message of a commit (folders.md F57, F59).
+//! The message of a commit (folders.md F57, F59, F74).
+
+use nsclass_manifests::plan::Override;
 
 use super::prepare::Prepared;
 use crate::{
@@ -6,7 +8,7 @@ use crate::{
     spec::message::{Contents, MessageTemplate, default_message},
 };
 
-/// The maximum number of overwritten edits to list in a message.
+/// The maximum number of entries in each list of a message.
 const MAX_LISTED: usize = 20;
 
 /// Builds the commit message. `overwritten` lists manual edits, as `path#document object`, that the live objects
@@ -27,12 +29,20 @@ pub(crate) fn message(
         Some(template) => template.render(&contents, &target, &author),
         None => default_message(&contents, &target, &author),
     };
-    if !overwritten.is_empty() {
-        message += "\n\nThe live object replaces these manual edits:\n";
-        let named = overwritten.iter().take(MAX_LISTED);
-        message.extend(named.map(|one| format!("- {}\n", one.replace(char::is_control, " "))));
-        let more = overwritten.len().saturating_sub(MAX_LISTED);
-        message.extend((more > 0).then(|| format!("- and {more} more\n")));
-    }
+    add_list(&mut message, "The live object replaces these manual edits", overwritten);
+    add_list(&mut message, Override::CONSEQUENCE, &prepared.overrides);
     message
+}
+
+/// Adds a paragraph, unless the list is empty.
+fn add_list(message: &mut String, heading: &str, entries: &[impl ToString]) {
+    if entries.is_empty() {
+        return;
+    }
+    let listed = entries.iter().take(MAX_LISTED);
+    let mut lines: Vec<String> = listed.map(|entry| entry.to_string().replace(char::is_control, " ")).collect();
+    if entries.len() > MAX_LISTED {
+        lines.push(format!("and {} more", entries.len() - MAX_LISTED));
+    }
+    *message = format!("{}\n\n{heading}:\n- {}\n", message.trim_end(), lines.join("\n- "));
 }

@@ -15,7 +15,7 @@ use super::{
     conflict::Conflict,
     deletions,
     documents::{Documents, document_hash, includers, is_secret},
-    key::Key,
+    key::{Key, UNKNOWN},
     object::{Outcome, Version, compare},
     options::Inputs,
     record::{ROOT, Record},
@@ -49,11 +49,11 @@ pub(crate) struct Decided {
     after: Agreed,
 }
 
-/// Decides what to write of a batch.
-pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work) -> Decided {
+/// Decides what to write of a batch. The other changes of the objects in `only_replicas` stay open.
+pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work, only_replicas: &HashSet<LiveId>) -> Decided {
     let is_substituted = inputs.options.is_substituted || agreed.is_substituted();
     let out = Decided { before: agreed.clone(), after: agreed, ..Decided::default() };
-    let mut decider = Decider { inputs, documents: Documents::new(inputs.folder), is_substituted, out };
+    let mut decider = Decider { inputs, documents: Documents::new(inputs.folder), is_substituted, only_replicas, out };
     match work {
         Work::Changes(steps) => decider.all(steps.iter().map(|step| (&step.id, step.what.clone())), false),
         Work::Resync(list) => {
@@ -83,6 +83,12 @@ impl Decided {
                 agreed.set(id, self.healed.get(id).or(self.before.records.get(id)).cloned().or_else(seen));
             } else if is_secret(id) {
                 agreed.update(id, |record| record.document = hash().unwrap_or_default());
+            } else if folder.is_overlay()
+                && agreed.records.get(id).is_some_and(|record| record.root().git != UNKNOWN)
+                && let Some(rendered) = hash()
+            {
+                // kustomize can render the variables of a container in another order, which is no edit of the document.
+                agreed.update(id, |record| record.document = rendered);
             }
         }
         agreed
@@ -94,6 +100,7 @@ struct Decider<'a> {
     documents: Documents<'a>,
     /// Whether the target says, or an object has shown, that the variables of the folder are replaced.
     is_substituted: bool,
+    only_replicas: &'a HashSet<LiveId>,
     out: Decided,
 }
 
@@ -191,7 +198,7 @@ impl Decider<'_> {
             is_literal,
             is_healed,
             had_document: self.out.after.removed.contains(id),
-            only_replicas: false,
+            only_replicas: self.only_replicas.contains(id),
         };
         let mut outcome = compare(self.inputs, version, document.as_ref(), before.as_ref());
         if let (Some((found, is_applied)), Some(document)) = (outcome.of_applier.take(), document.as_ref()) {

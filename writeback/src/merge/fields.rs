@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use nsclass_manifests::live::means_the_same;
-use serde_json::Value;
+use nsclass_manifests::{env, live::means_the_same};
+use serde_json::{Value, json};
 
 use super::{
     hidden::{substituted_keys, variable_texts},
@@ -272,7 +272,11 @@ impl Merge<'_> {
         let value = if shape == Shape::Mapping {
             Value::Object(merged.into_iter().map(|(name, value)| (name.clone(), value)).collect())
         } else {
-            let order = self.order([&git, &wanted], present.names == live.names, &merged, before, now);
+            let order = if self.is_unordered_env(sides.git) {
+                self.order_of_env([&git, &wanted], &merged, now)
+            } else {
+                self.order([&git, &wanted], present.names == live.names, &merged, before, now)
+            };
             order.into_iter().filter_map(|name| merged.remove(name)).collect()
         };
         let value = (!is_absent).then_some(value);
@@ -322,6 +326,35 @@ impl Merge<'_> {
         Field { live, git, is_equal: before.is_equal, ..child }
     }
 
+    /// Whether this field has the variables of a container, in an order that kustomize has chosen and that means nothing.
+    fn is_unordered_env(&self, git: Option<&Value>) -> bool {
+        let [.., Step::Key(containers), Step::Item { .. }, Step::Key(key)] = &self.path[..] else { return false };
+        self.is_overlay
+            && env::is_env(&[containers, key])
+            && git.and_then(Value::as_array).is_some_and(|variables| !env::order_matters(variables))
+    }
+
+    /// The order of such variables is no change and no conflict. The live order is taken as soon as it matters.
+    fn order_of_env<'c>(
+        &mut self,
+        [git, wanted]: [&'c Children<'_>; 2],
+        merged: &BTreeMap<&String, Value>,
+        list: Field,
+    ) -> Vec<&'c String> {
+        let order_matters = env::order_matters(&merged.values().cloned().collect::<Vec<_>>());
+        let mut order = if order_matters { interleave(wanted, git) } else { interleave(git, wanted) };
+        order.retain(|name| merged.contains_key(name));
+        self.found.fields.push(self.order_field(list, &order, &wanted.names));
+        order
+    }
+
+    /// The agreed state of the order of a list.
+    fn order_field(&self, list: Field, git: &[&String], live: &[String]) -> Field {
+        let path = self.key.text(list.path, "");
+        let [git, live] = [json!(git), json!(live)].map(|names| self.key.text(path, &names.to_string()));
+        Field { path, live, git, shape: 0, is_equal: false }
+    }
+
     /// Merges the order of a list like one more field.
     fn order<'c>(
         &mut self,
@@ -331,16 +364,13 @@ impl Merge<'_> {
         list_before: Field,
         list_now: Field,
     ) -> Vec<&'c String> {
-        let (key, path) = (self.key, self.key.text(list_now.path, ""));
-        let hash = |names: Vec<&String>| key.text(path, &serde_json::json!(names).to_string());
-        let [own, live] = [git, wanted].map(|side| hash(side.names.iter().collect()));
-        let now = Field { path, live, git: own, shape: 0, is_equal: false };
+        let now = self.order_field(list_now, &git.names.iter().collect::<Vec<_>>(), &wanted.names);
         let is_same = git.names.iter().filter_map(|name| wanted.index(name)).is_sorted();
         let takes_live = !is_same && self.takes_live(self.state_of(now, list_before, list_now), now, None, is_current);
         let mut order = if takes_live { interleave(wanted, git) } else { interleave(git, wanted) };
         order.retain(|name| merged.contains_key(name));
         if is_same || takes_live {
-            self.found.fields.push(Field { git: hash(order.clone()), ..now });
+            self.found.fields.push(self.order_field(list_now, &order, &wanted.names));
         }
         order
     }

@@ -10,6 +10,7 @@ use kube::{Resource, ResourceExt, runtime::watcher::Event};
 use nsclass_shared::{
     api::{ClusterWatchRule, GitProvider, GitTarget, WatchRule},
     mutex::lock,
+    names::SUSPEND_ANNOTATION,
 };
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -92,6 +93,12 @@ impl<K: Resource + DeserializeOwned> Cache<K> {
         self.maps().objects.values().cloned().collect()
     }
 
+    /// Whether this namespace has an object.
+    pub(crate) fn has_any_in(&self, namespace: &str) -> bool {
+        let first = (namespace.to_owned(), String::new());
+        self.maps().objects.range(first..).next().is_some_and(|((found, _), _)| found == namespace)
+    }
+
     fn maps(&self) -> MutexGuard<'_, Maps<K>> {
         lock(&self.0)
     }
@@ -107,6 +114,9 @@ fn parse<K: DeserializeOwned>(object: &TextObject) -> Result<K, String> {
     }
     let mut value = json!(fields);
     value["metadata"] = json!(object.meta());
+    if object.is_suspended() {
+        value["metadata"]["annotations"] = json!({ SUSPEND_ANNOTATION: "true" });
+    }
     serde_json::from_value(value).map_err(|error| error.to_string())
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use nsclass_shared::api::conditions;
 use nsclass_shared::api::{GitTarget, get_condition};
+use nsclass_shared::reason::Remark;
 use nsclass_shared::runtime::Latch;
 use prometheus::{IntGauge, IntGaugeVec, Opts};
 use tokio::sync::Semaphore;
@@ -76,12 +77,12 @@ impl WriteBack {
         })
     }
 
-    /// Sets the metric from the statuses of all targets.
+    /// Sets the metric from the statuses of all targets. A suspended target raises no alert.
     pub fn count_not_ready(&self, targets: &[Arc<GitTarget>]) {
         let ready =
             targets.iter().filter_map(|target| get_condition(&target.status.as_ref()?.conditions, conditions::READY));
         self.not_ready.reset();
-        for ready in ready.filter(|ready| ready.status != "True") {
+        for ready in ready.filter(|ready| ready.status != "True" && ready.reason != Remark::Suspended.as_str()) {
             self.not_ready.with_label_values(&[&ready.reason]).inc();
         }
     }

@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 use super::{
     Reconciler, assignments,
     statuses::{Draft, Due},
+    suspended::Suspended,
     target::{assigned, key_of},
 };
 use crate::{
@@ -39,19 +40,22 @@ struct Snapshot {
     targets: Vec<Arc<GitTarget>>,
     rules: Vec<Arc<WatchRule>>,
     cluster_rules: Vec<Arc<ClusterWatchRule>>,
+    suspended: Suspended,
 }
 
 impl Reconciler {
     /// Runs one reconcile.
     pub(super) async fn reconcile(&mut self) {
         let objects = &self.parts.objects;
+        let scope = self.parts.process.scope.handle().load_full();
+        let targets = objects.targets.all();
         let seen = Snapshot {
+            suspended: Suspended::of(&targets, &scope),
             providers: objects.providers.all(),
-            targets: objects.targets.all(),
+            targets,
             rules: objects.rules.all(),
             cluster_rules: objects.cluster_rules.all(),
         };
-        let scope = self.parts.process.scope.handle().load_full();
         let allow_local = (self.parts.process.settings)().config.writeback.allow_local;
         let used: Vec<_> = having(Verdict::InScope, &scope, &seen.providers).cloned().collect();
         let client = ScopedClient::new(self.parts.process.client.clone(), self.parts.process.scope.handle().clone());
@@ -83,7 +87,7 @@ impl Reconciler {
         self.delete_unused_states(&seen.targets).await;
     }
 
-    /// Starts and stops workers and watches, so that every valid target has its own.
+    /// Starts and stops workers and watches, so that every valid target has its own unless it is suspended.
     fn update_workers(&mut self, seen: &Snapshot, evaluation: &Evaluation) {
         let mut wanted = BTreeMap::new();
         for object in &seen.targets {
@@ -91,6 +95,9 @@ impl Reconciler {
             let Some(judged) = evaluation.targets.get(&name).filter(|target| target.faults.is_empty()) else {
                 continue;
             };
+            if seen.suspended.contains(&name) {
+                continue;
+            }
             let provider = Name { namespace: name.namespace.clone(), name: object.spec.provider_ref.name.clone() };
             let Some(remote) = self.remotes.of(&provider, object.spec.base_branch.as_deref()) else { continue };
             let Some(target) = assigned(object, &judged.bound, &self.parts.process.scope.handle().load()) else {
@@ -181,6 +188,7 @@ impl Reconciler {
             if let Some(fingerprint) = self.remotes.fingerprint(&name) {
                 status::say_whether_it_signs(&mut conditions, fingerprint);
             }
+            seen.suspended.report_for_provider(&name, judged.targets, &mut conditions);
             let before = json!(object.status);
             drafts.push(Draft::of(&**object, before, conditions, json!({ "targets": judged.targets })));
         }
@@ -193,7 +201,8 @@ impl Reconciler {
                 repository_valid: assessment(&report.repository_valid),
                 synced: assessment(&report.synced),
             });
-            let conditions = status::target(judged, |id| self.progress(&target, id), facts.as_ref());
+            let mut conditions = status::target(judged, |id| self.progress(&target, id), facts.as_ref());
+            seen.suspended.report(&name, &mut conditions);
             let before = json!(object.status);
             let fields = json!({
                 "rules": judged.bound.len(),
@@ -206,22 +215,25 @@ impl Reconciler {
         let rules = seen.rules.iter().map(|object| {
             let name = Name { namespace: object.namespace().unwrap_or_default(), name: object.name_any() };
             let before = json!(object.status);
-            let (conditions, fields) = self.rule(evaluation, &RuleId::Namespaced(name))?;
+            let (conditions, fields) = self.rule(seen, evaluation, &RuleId::Namespaced(name))?;
             Some(Draft::of(&**object, before, conditions, fields))
         });
         let cluster_rules = seen.cluster_rules.iter().map(|object| {
             let before = json!(object.status);
-            let (conditions, fields) = self.rule(evaluation, &RuleId::Cluster(object.name_any()))?;
+            let (conditions, fields) = self.rule(seen, evaluation, &RuleId::Cluster(object.name_any()))?;
             Some(Draft::of(&**object, before, conditions, fields))
         });
         drafts.extend(rules.chain(cluster_rules).flatten());
         drafts
     }
 
-    fn rule(&self, evaluation: &Evaluation, id: &RuleId) -> Option<(status::Conditions, Value)> {
+    fn rule(&self, seen: &Snapshot, evaluation: &Evaluation, id: &RuleId) -> Option<(status::Conditions, Value)> {
         let judged = evaluation.rules.get(id)?;
         let target = key(&judged.target);
-        let (counts, conditions) = status::rule(judged, |stream| self.progress(&target, stream));
+        let (counts, mut conditions) = status::rule(judged, |stream| self.progress(&target, stream));
+        if judged.faults.is_empty() && judged.waits.is_none() {
+            seen.suspended.report(&judged.target, &mut conditions);
+        }
         Some((conditions, json!({ "kinds": counts.kinds, "streaming": counts.streaming })))
     }
 

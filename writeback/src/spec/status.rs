@@ -76,8 +76,12 @@ impl Explanation {
 /// The last conditions of an object whose namespace has left the scope (folders.md F54).
 pub(crate) fn out_of_scope() -> Conditions {
     let cause = "its namespace is outside the operator's scope, so nothing is watched or written until it returns";
-    let message = with_remedy(cause, Remark::OutOfScope.remedy());
-    let said = |status| Assessment { status, reason: Remark::OutOfScope.to_string(), message: message.clone() };
+    stopped(Remark::OutOfScope, &with_remedy(cause, Remark::OutOfScope.remedy()))
+}
+
+/// The conditions of an object on which the operator does not work, although nothing has failed.
+pub(crate) fn stopped(reason: Remark, message: &str) -> Conditions {
+    let said = |status| Assessment { status, reason: reason.to_string(), message: message.to_owned() };
     let stopped =
         [conditions::RECONCILING, conditions::STALLED, conditions::STREAMING].map(|kind| (kind, said(Some(false))));
     [(conditions::READY, said(None))].into_iter().chain(stopped).collect()

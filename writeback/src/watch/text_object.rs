@@ -10,6 +10,7 @@ use kube::{
     Resource,
     core::{ApiResource, DynamicResourceScope, ObjectMeta},
 };
+use nsclass_shared::plan::is_suspended;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, value::RawValue};
 
@@ -66,6 +67,16 @@ impl TextObject {
             labels: BTreeMap<String, String>,
         }
         serde_json::from_str::<With<Labels>>(self.text.get()).map(|object| object.metadata.labels).unwrap_or_default()
+    }
+
+    /// Whether it has the annotation `nsclass.io/suspend: "true"`.
+    pub(crate) fn is_suspended(&self) -> bool {
+        #[derive(Deserialize)]
+        struct Annotations {
+            annotations: BTreeMap<String, String>,
+        }
+        let object = serde_json::from_str::<With<Annotations>>(self.text.get());
+        object.is_ok_and(|object| is_suspended(&object.metadata.annotations))
     }
 
     /// The object without `managedFields`, and their entries as text. Anybody can write anything into them.

@@ -4,6 +4,7 @@
 use serde_json::{Map, Value};
 
 use crate::edit::matching;
+use crate::env::{has_unique_names, is_env, order_matters};
 use crate::field_path::{FieldPath, Step};
 
 /// The fields by which kustomize merges the items of lists, the most specific ones first.
@@ -15,6 +16,8 @@ pub(super) struct Difference {
     /// The field, with the indexes of the rendered object.
     pub(super) path: FieldPath,
     pub(super) edit: Edit,
+    /// Whether it changes variables of a container whose order does not matter.
+    pub(super) is_in_unordered_env: bool,
 }
 
 /// What happens to a field.
@@ -43,6 +46,11 @@ impl Difference {
     /// The items of the list before the change.
     pub(super) fn old_items<'r>(&self, rendered: &'r Value) -> &'r [Value] {
         self.path.find(rendered).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+    }
+
+    /// Whether it adds or removes such variables, and does not change a field of one.
+    pub(super) fn is_unordered_env(&self) -> bool {
+        self.is_in_unordered_env && is_env(&self.path.names())
     }
 
     /// Whether it only adds items at the end of a list.
@@ -74,6 +82,7 @@ fn compare(path: FieldPath, old: &Value, new: &Value, found: &mut Vec<Difference
     let is_labels = || matches!(path.names()[..], ["metadata", "annotations" | "labels"]);
     match (old, new) {
         _ if old == new => {}
+        _ if is_env(&path.names()) && are_unordered(old, new) => found.extend(of_variables(path, old, new)),
         (Value::Number(old), Value::Number(new)) if old.as_f64() == new.as_f64() => {}
         (Value::Null, Value::Object(map)) | (Value::Object(map), Value::Null) if map.is_empty() && is_labels() => {}
         (Value::Object(before), Value::Object(after)) => {
@@ -92,11 +101,55 @@ fn compare(path: FieldPath, old: &Value, new: &Value, found: &mut Vec<Difference
                 items.push(index.map_or_else(|| Item::New(new.clone()), Item::Old));
             }
             if !items.iter().cloned().eq((0..old.len()).map(Item::Old)) {
-                found.push(Difference { path, edit: Edit::Items(items) });
+                found.push(Difference { path, edit: Edit::Items(items), is_in_unordered_env: false });
             }
         }
-        _ => found.push(Difference { path, edit: Edit::Field((!new.is_null()).then(|| new.clone())) }),
+        _ => found.push(Difference {
+            path,
+            edit: Edit::Field((!new.is_null()).then(|| new.clone())),
+            is_in_unordered_env: false,
+        }),
     }
+}
+
+/// The variables in the field `env`, which can be absent.
+fn variables(env: &Value) -> Option<&[Value]> {
+    if env.is_null() { Some(&[]) } else { env.as_array().map(Vec::as_slice) }
+}
+
+fn are_unordered(old: &Value, new: &Value) -> bool {
+    variables(old).is_some_and(has_unique_names) && variables(new).is_some_and(|new| !order_matters(new))
+}
+
+/// Compares variables by name. Those that stay keep their old order.
+fn of_variables(path: FieldPath, old_env: &Value, new_env: &Value) -> Vec<Difference> {
+    let [old, new] = [old_env, new_env].map(|env| variables(env).unwrap_or_default());
+    let mut found = Vec::new();
+    let mut items = Vec::new();
+    for (index, before) in old.iter().enumerate() {
+        if let Some(after) = new.iter().find(|after| after["name"] == before["name"]) {
+            compare(path.then(Step::Index(index)), before, after, &mut found);
+            items.push(Item::Old(index));
+        }
+    }
+    let has_same_names = items.len() == old.len() && items.len() == new.len();
+    for (position, after) in new.iter().enumerate() {
+        if old.iter().all(|before| before["name"] != after["name"]) {
+            items.insert(position.min(items.len()), Item::New(after.clone()));
+        }
+    }
+    if !has_same_names {
+        let edit = match (old_env, new_env) {
+            (Value::Null, _) => Edit::Field(Some(new_env.clone())),
+            (_, Value::Null) => Edit::Field(None),
+            _ => Edit::Items(items),
+        };
+        found.push(Difference { path, edit, is_in_unordered_env: true });
+    }
+    for difference in &mut found {
+        difference.is_in_unordered_env = true;
+    }
+    found
 }
 
 /// For each new item, the index of the old one. Equal items are paired first, wherever they are.

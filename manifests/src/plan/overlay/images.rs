@@ -29,7 +29,9 @@ pub(super) fn keeps_place(one: &Wanted<'_>, field: &Difference) -> Result<(), Re
     }
     let document = one.rendered.origin.as_ref().map_or("its document".to_owned(), ToString::to_string);
     Err(one.refuse(format!(
-        "{} cannot be written where it is set now, and a patch would hide every later release; change it by hand, in {document} or in images",
+        "{} cannot be written where it is set now, and a patch would hide every later release; change it by hand, in \
+         {document} or in images. If you add an entry of images with newTag to the overlay, later releases, and \
+         Flux's $imagepolicy marker, must move to that entry",
         field.path
     )))
 }

@@ -27,6 +27,10 @@ fn set_in(part: &mut Part, is_document: bool, rendered: &Value, field: &Differen
     let own = there.find(&part.value).unwrap_or(&Value::Null);
     let new = match &field.edit {
         Edit::Field(new) => (own == field.path.find(rendered).unwrap_or(&Value::Null)).then(|| new.clone())?,
+        Edit::Items(items) if field.is_unordered_env() && !is_document => {
+            let variables = with_variables(own.as_array()?, field.old_items(rendered), items)?;
+            (!variables.is_empty()).then_some(Value::Array(variables))
+        }
         Edit::Items(items) => {
             let (own, old) = (own.as_array()?, field.old_items(rendered));
             let matched = matching(own, old);
@@ -49,6 +53,23 @@ fn set_in(part: &mut Part, is_document: bool, rendered: &Value, field: &Differen
         && matches!(there.names()[..], ["metadata", "annotations" | "labels", _])
         && there.parent().find(&part.value)?.as_object()?.len() == 1;
     part.set(&if is_last { there.parent() } else { there }, new.as_ref()).then_some(())
+}
+
+/// The variables of a patch after a change of the `old` ones. `None` if the patch lacks one that is removed.
+fn with_variables(in_patch: &[Value], old: &[Value], items: &[Item]) -> Option<Vec<Value>> {
+    let mut variables = in_patch.to_vec();
+    for index in removed(items, old.len()) {
+        let position = variables.iter().position(|variable| variable["name"] == old[index]["name"])?;
+        variables.remove(position);
+    }
+    for item in items {
+        if let Item::New(new) = item {
+            // The patch can have deleted this variable before.
+            variables.retain(|variable| variable["name"] != new["name"]);
+            variables.push(new.clone());
+        }
+    }
+    Some(variables)
 }
 
 /// Removes the operation of a JSON patch that adds what is removed now.

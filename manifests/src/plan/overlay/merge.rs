@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 use super::difference::{Difference, Edit, Item, merge_key, removed};
 use crate::field_path::Step;
 
-/// Adds the difference to the patch. With `is_ordered`, the patch also names the items before a changed one. Returns
-/// `None` if an item has no merge key.
-pub(super) fn add(mut patch: &mut Value, mut rendered: &Value, field: &Difference, is_ordered: bool) -> Option<()> {
+/// Adds the difference to the patch. With `is_ordered`, the patch also names the items before a changed one, unless
+/// their order does not matter. Returns `None` if an item has no merge key.
+pub(super) fn add(mut patch: &mut Value, mut rendered: &Value, field: &Difference, mut is_ordered: bool) -> Option<()> {
     for step in field.path.steps() {
         match step {
             Step::Key(key) => {
@@ -16,6 +16,9 @@ pub(super) fn add(mut patch: &mut Value, mut rendered: &Value, field: &Differenc
                 }
                 patch = patch.as_object_mut()?.entry(&**key).or_insert(Value::Null);
                 rendered = &rendered[&**key];
+                if field.is_in_unordered_env && key == "env" {
+                    is_ordered = false;
+                }
             }
             Step::Index(index) => {
                 let (own, all) = (list(patch)?, rendered.as_array()?);
@@ -32,6 +35,8 @@ pub(super) fn add(mut patch: &mut Value, mut rendered: &Value, field: &Differenc
         }
     }
     match &field.edit {
+        // `env: null` would also remove the variables that the base gets later.
+        Edit::Field(None) if field.is_unordered_env() => set_items(list(patch)?, rendered.as_array()?, &[], false)?,
         Edit::Field(new) => *patch = new.clone().unwrap_or_default(),
         Edit::Items(items) => set_items(list(patch)?, rendered.as_array()?, items, is_ordered)?,
     }

@@ -26,6 +26,17 @@ pub(super) enum Form {
     Operations,
 }
 
+/// Which patch gets the variables of a container, if their order does not matter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum EnvPatch {
+    /// A strategic merge patch that names only the changed variables, so that the base can gain and lose others.
+    Merge,
+    /// The same in a new file, which is applied last. A JSON patch before it can depend on the positions of variables.
+    NewMerge,
+    /// A JSON patch, where no strategic merge patch gives the live object.
+    Json,
+}
+
 /// Writes a difference into a patch for the object. Creates the patch if that is allowed.
 pub(super) fn set(
     policy: Policy,
@@ -33,6 +44,7 @@ pub(super) fn set(
     one: &Wanted<'_>,
     field: &Difference,
     form: Form,
+    env_patch: EnvPatch,
 ) -> Result<(), Refusal> {
     let (rendered, path) = (&one.rendered.value, &field.path);
     let mut patches = parts.patches(one);
@@ -45,12 +57,26 @@ pub(super) fn set(
     let hides_base = (list != *path || matches!(field.edit, Edit::Items(_)))
         && !is_builtin(one.written.api_version.split_once('/').map_or("", |it| it.0), &one.written.kind)
         && !patches.iter().any(|at| list.find(&parts.all[*at].value).is_some());
-    let is_json = hides_base || form == Form::Operations || (form == Form::Append && field.appends(rendered));
+    let needs_json = if field.is_in_unordered_env {
+        // That new patches are not allowed is no reason to put the first variable into a JSON patch.
+        env_patch == EnvPatch::Json && (policy.new_patches || patches.iter().any(|at| edits_env(&parts.all[*at].value)))
+    } else {
+        form == Form::Operations || (form == Form::Append && field.appends(rendered))
+    };
+    let is_json = hides_base || needs_json;
+    if field.is_in_unordered_env && env_patch == EnvPatch::NewMerge {
+        patches.retain(|at| parts.all[*at].number.is_none());
+    }
     // The last patch has the last word.
     let at = match patches.iter().rfind(|at| parts.all[**at].value.is_array() == is_json) {
         Some(at) => *at,
         None if !policy.new_patches => {
-            let (source, kind) = (source(one), if patches.is_empty() { "patch" } else { "JSON patch" });
+            let source = source(one);
+            let kind = match (patches.is_empty(), is_json) {
+                (true, _) => "patch",
+                (false, true) => "JSON patch",
+                (false, false) => "strategic merge patch",
+            };
             return Err(one.refuse(format!(
                 "{path} comes from {source}, which can have other users, and the overlay has no {kind} for this \
                  object; add one, or allow new patches with newPatches (--new-patches)"
@@ -67,6 +93,12 @@ pub(super) fn set(
     }
     merge::add(&mut part.value, rendered, field, form != Form::Merge)
         .ok_or_else(|| one.refuse(format!("a patch cannot express the change of {path}; make it by hand")))
+}
+
+/// Whether this is a JSON patch with an operation on the variables of a container.
+fn edits_env(patch: &Value) -> bool {
+    let mut paths = patch.as_array().into_iter().flatten().filter_map(|operation| operation["path"].as_str());
+    paths.any(|path| path.split('/').any(|key| key == "env"))
 }
 
 /// Adds a patch that deletes the object. Its other patches stay, for the case that it comes back.

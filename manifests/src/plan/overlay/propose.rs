@@ -4,13 +4,30 @@ use std::collections::BTreeSet;
 
 use super::compare::{self, Expected};
 use super::difference::Difference;
+use super::overrides::Override;
 use super::parts::Parts;
-use super::patch::{self, Form};
+use super::patch::{self, EnvPatch, Form};
 use super::wanted::Wanted;
 use super::{Changes, generator, images, in_place, markers, reach, remove, write};
 use crate::overlay::Overlay;
 use crate::plan::{Policy, Refusal};
 use crate::verdict::Finding;
+
+/// What to try if a plain strategic merge patch does not give the live object.
+const OTHER_FORMS: [(Form, EnvPatch); 6] = [
+    (Form::Append, EnvPatch::Merge),
+    (Form::Ordered, EnvPatch::Merge),
+    (Form::Operations, EnvPatch::Merge),
+    (Form::Ordered, EnvPatch::NewMerge),
+    (Form::Operations, EnvPatch::NewMerge),
+    (Form::Operations, EnvPatch::Json),
+];
+
+/// An edit that kustomize has confirmed.
+pub(super) struct Edited {
+    pub(super) overlay: Overlay,
+    pub(super) overrides: Vec<Override>,
+}
 
 /// An edit that is under way.
 #[derive(Clone)]
@@ -39,11 +56,23 @@ impl Proposal<'_> {
         self
     }
 
+    /// The values of a base that the patches override. The overlay supplies no value that is still open in `supplied`.
+    fn overrides(&self, supplied: &Self) -> Vec<Override> {
+        let mut overrides = Vec::new();
+        for (one, field) in &self.open {
+            let is_open = supplied.open.iter().any(|(other, open)| other.identity == one.identity && open == field);
+            if is_open && self.parts.document(one).is_none() {
+                overrides.extend(Override::of(one, field));
+            }
+        }
+        overrides
+    }
+
     /// Writes the rest into patches.
-    fn finish(mut self, policy: Policy, form: Form) -> Result<Changes, Refusal> {
+    fn finish(mut self, policy: Policy, form: Form, env_patch: EnvPatch) -> Result<Changes, Refusal> {
         for (one, field) in self.open {
             images::keeps_place(one, field)?;
-            patch::set(policy, &mut self.parts, one, field, form)?;
+            patch::set(policy, &mut self.parts, one, field, form, env_patch)?;
         }
         for one in self.deleted {
             remove::replicas(&mut self.parts, one);
@@ -54,7 +83,7 @@ impl Proposal<'_> {
 }
 
 /// Returns the overlay with an edit that gives the objects their wanted values.
-pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> Result<Overlay, Refusal> {
+pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> Result<Edited, Refusal> {
     wanted.iter().try_for_each(generator::keeps_name)?;
     let edited = first_edit(policy, Parts::read(overlay), wanted);
     let Some(Finding { path, what, .. }) = overlay.own.hidden.first().filter(|_| edited.is_err()) else {
@@ -74,7 +103,7 @@ fn names(wanted: &[Wanted<'_>]) -> String {
 }
 
 /// Several objects get only one attempt, because the form that one needs would be a poor one for the others.
-fn first_edit<'o>(policy: Policy, parts: Parts<'o>, wanted: &'o [Wanted<'o>]) -> Result<Overlay, Refusal> {
+fn first_edit<'o>(policy: Policy, parts: Parts<'o>, wanted: &'o [Wanted<'o>]) -> Result<Edited, Refusal> {
     let overlay = parts.overlay;
     let untouched = Proposal {
         parts,
@@ -85,25 +114,27 @@ fn first_edit<'o>(policy: Policy, parts: Parts<'o>, wanted: &'o [Wanted<'o>]) ->
     let nearest = supplied.clone().with_documents();
     let expected: Expected<'_> = wanted.iter().map(|one| (&one.identity, one.value.as_ref())).collect();
     let mut failed: Vec<(Changes, Refusal)> = Vec::new();
-    let mut attempt = |proposal: &Proposal<'_>, form| {
-        let files = proposal.clone().finish(policy, form)?;
+    let mut attempt = |proposal: &Proposal<'o>, form, env_patch| {
+        let files = proposal.clone().finish(policy, form, env_patch)?;
         if let Some((_, refusal)) = failed.iter().find(|(known, _)| *known == files) {
             return Err(refusal.clone());
         }
         compare::rendered(overlay, &files)
             .and_then(|after| compare::verify(overlay, &after, &files, &expected).map(|()| after))
             .and_then(|after| reach::verify(overlay, &after, &files).map(|()| after))
+            .map(|overlay| Edited { overlay, overrides: proposal.overrides(&supplied) })
             .map_err(|what| Refusal::Overlay { object: names(wanted), what })
             .inspect_err(|refusal| failed.push((files, refusal.clone())))
     };
     if wanted.len() > 1 {
-        return attempt(&nearest, Form::Merge);
+        return attempt(&nearest, Form::Merge, EnvPatch::Merge);
     }
     let mut in_any_form = |proposal| {
-        let others = [Form::Append, Form::Ordered, Form::Operations];
-        others
-            .into_iter()
-            .fold(attempt(proposal, Form::Merge), |result, form| result.or_else(|_| attempt(proposal, form)))
+        let mut result = attempt(proposal, Form::Merge, EnvPatch::Merge);
+        for (form, env_patch) in OTHER_FORMS {
+            result = result.or_else(|_| attempt(proposal, form, env_patch));
+        }
+        result
     };
     // The error of the most general form in the most natural place explains most.
     in_any_form(&nearest)

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::prod::{HEAD, Prod, WEB, list};
+use super::prod::{HEAD, Prod, WEB, list, with_sorted_env};
 use super::{Change, json, kustomize};
 
 #[test]
@@ -14,7 +14,7 @@ fn f42_a_patch_never_has_a_substituted_value() {
     let wanted = web.clone();
     list(&mut web, "env")[0]["value"] = json!("x:hunter2");
     prod.write(&[Change::Put(web.clone())]).unwrap();
-    assert_eq!(prod.get("web"), Some(wanted));
+    assert_eq!(prod.get("web").map(with_sorted_env), Some(with_sorted_env(wanted)));
     for (index, reason) in [(0, "would remove a `${…}`"), (1, "could write the substituted value")] {
         let mut web = web.clone();
         list(&mut web, "env")[index]["value"] = json!("y:hunter2");
@@ -23,7 +23,7 @@ fn f42_a_patch_never_has_a_substituted_value() {
     }
     assert!(!prod.text().contains("hunter2"), "{}", prod.text());
     // Where nothing replaces the variable, its text is an ordinary one.
-    prod.edit("web", |web| list(web, "env")[0]["value"] = json!("x:${PASSWORD} and more"));
+    prod.edit("web", |web| list(web, "env")[1]["value"] = json!("x:${PASSWORD} and more"));
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn f77_a_patch_has_only_the_change_and_the_names_that_lead_to_it() {
     let mut prod = Prod::new("", &[("prod/deployment-web.patch.yaml", "# a draft\n")]);
     prod.edit("web", |web| list(web, "env")[1]["value"] = json!("new"));
     prod.edit("web", |web| list(web, "env").truncate(2));
-    let env = json!([{"name": "A"}, {"name": "B", "value": "new"}, {"name": "C", "$patch": "delete"}]);
+    let env = json!([{"name": "B", "value": "new"}, {"name": "C", "$patch": "delete"}]);
     let patch = kustomize::documents(prod.file("deployment-web-2.patch.yaml")).remove(0);
     assert_eq!(patch["spec"], json!({"template": {"spec": {"containers": [{"name": "web", "env": env}]}}}));
     assert_eq!(prod.file("deployment-web.patch.yaml"), "# a draft\n");
@@ -115,6 +115,7 @@ proptest! {
     #[test]
     fn f77_every_series_of_edits_arrives_and_copies_no_value_of_the_base(
         steps in prop::collection::vec((0..5, 0..12_usize, 0..12_usize), 5),
+        reference in prop::sample::select(&["", "$(A)"][..]),
     ) {
         let mut prod = Prod::new("", &[]);
         let mut web = prod.get("web").unwrap();
@@ -122,11 +123,11 @@ proptest! {
             let (env, new) = (list(&mut web, "env"), json!(format!("new{number}")));
             let length = env.len();
             match what {
-                0 => env[a % length]["value"] = new,
+                0 => env[a % length]["value"] = json!(format!("new{number}{reference}")),
                 1 if length > 1 => drop(env.remove(a % length)),
                 2 => env.swap(a % length, b % length),
                 3 => list(&mut web, "args").insert(a % 3, new),
-                _ => env.insert(a % (length + 1), json!({"name": new, "value": "x"})),
+                _ => env.insert(a % (length + 1), json!({"name": new, "value": format!("x{reference}")})),
             }
             prod.put(&web);
             let text = prod.text();
@@ -162,4 +163,25 @@ fn f74_a_key_that_the_base_generates_goes_into_a_patch() {
     prod.edit("p-app", |app| app["data"]["a"] = json!("new"));
     let patch = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: app\ndata:\n  a: new\n";
     assert_eq!(prod.file("configmap-app.patch.yaml"), patch);
+}
+
+#[test]
+fn f74_only_the_first_override_of_a_value_of_a_base_is_named() {
+    let release = "apiVersion: example.com/v1\nkind: Release\nmetadata: {name: r}\nspec: {chart: {version: v1}}\n";
+    let mut prod = Prod::new("- extra.yaml\n", &[("base/settings.yaml", release), ("prod/extra.yaml", super::EXTRA)]);
+    assert_eq!(
+        prod.overrides("r", |release| release["spec"]["chart"]["version"] = json!("v2")),
+        ["spec.chart.version"]
+    );
+    assert!(prod.overrides("r", |release| release["spec"]["chart"]["version"] = json!("v3")).is_empty());
+    assert!(prod.overrides("r", |release| release["spec"]["timeout"] = json!("5m")).is_empty());
+    assert!(prod.overrides("extra", |extra| extra["data"] = json!({"other": "x"})).is_empty());
+
+    let overrides = prod.overrides("web", |web| {
+        list(web, "args").pop();
+        list(web, "env")[1]["value"] = json!("new");
+        list(web, "env")[2] = json!({"name": "D", "value": "new"});
+    });
+    let fields = ["args[1]", "env[name=B].value", "env[name=C]"];
+    assert_eq!(overrides, fields.map(|field| format!("spec.template.spec.containers[name=web].{field}")));
 }

@@ -122,6 +122,7 @@ fn f73_a_tag_of_a_base_is_not_hidden_by_a_patch() {
     for image in ["example.com/web:2.0", "mirror.example.com/web:1.0"] {
         let refusal = prod.write(&[Change::Put(with_image(&prod, image))]).unwrap_err();
         assert!(refusal.contains("a patch would hide every later release"), "{refusal}");
+        assert!(refusal.ends_with("$imagepolicy marker, must move to that entry"), "{refusal}");
     }
 }
 

@@ -1,6 +1,8 @@
 //! An overlay that is edited step by step. `kustomize build` checks each step.
 
-use nsclass_manifests::plan::NewFiles;
+use std::collections::HashSet;
+
+use nsclass_manifests::plan::{NewFiles, plan_in_full};
 
 use super::{Change, Files, Options, Policy, Value, files, kustomize, overlay, plan, world};
 
@@ -70,10 +72,24 @@ impl Prod {
         plan.refused.first().map_or(Ok(()), |(_, refusal)| Err(refusal.to_string()))
     }
 
-    /// Writes an object, which must then render exactly so.
+    /// Writes an object, which must then render so.
     pub fn put(&mut self, live: &Value) {
         self.write(&[Change::Put(live.clone())]).unwrap_or_else(|refusal| panic!("{refusal}\n{live}\n{}", self.text()));
-        assert_eq!(self.get(live["metadata"]["name"].as_str().unwrap()).as_ref(), Some(live), "{}", self.text());
+        let rendered = self.get(live["metadata"]["name"].as_str().unwrap());
+        assert_eq!(rendered.map(with_sorted_env), Some(with_sorted_env(live.clone())), "{}", self.text());
+    }
+
+    /// Makes an edit, and returns the fields of a base that it is said to override.
+    pub fn overrides(&mut self, name: &str, change: impl FnOnce(&mut Value)) -> Vec<String> {
+        let mut live = self.get(name).unwrap();
+        change(&mut live);
+        let policy = Policy { new_patches: true, ..Policy::default() };
+        let changes = [Change::Put(live.clone())];
+        let folder = overlay(&self.0, "prod");
+        let planned = plan_in_full(&folder, &super::kinds(), &Options::default(), policy, &changes, &HashSet::new());
+        self.put(&live);
+        let overrides = planned.unwrap().overrides;
+        overrides.iter().map(|field| field.to_string().split_once(": ").unwrap().1.to_owned()).collect()
     }
 
     pub fn edit(&mut self, name: &str, change: impl FnOnce(&mut Value)) {
@@ -89,4 +105,17 @@ pub fn container(web: &mut Value) -> &mut Value {
 
 pub fn list<'v>(web: &'v mut Value, key: &str) -> &'v mut Vec<Value> {
     container(web)[key].as_array_mut().unwrap()
+}
+
+/// Sorts the variables of each container, unless one refers to another. No variables are the same as no `env`.
+pub fn with_sorted_env(mut object: Value) -> Value {
+    let containers = object.pointer_mut("/spec/template/spec/containers").and_then(Value::as_array_mut);
+    for container in containers.into_iter().flatten() {
+        let mut variables = container["env"].as_array().cloned().unwrap_or_default();
+        if !container["env"].to_string().contains("$(") {
+            variables.sort_by_key(|variable| variable["name"].to_string());
+        }
+        container["env"] = variables.into();
+    }
+    object
 }

@@ -2,7 +2,8 @@
 
 use std::{collections::HashSet, sync::Arc, time::Instant};
 
-use nsclass_manifests::folder::Folder;
+use nsclass_manifests::{folder::Folder, identity::LiveId};
+use nsclass_shared::text::few;
 
 use crate::{
     branch::{
@@ -12,9 +13,12 @@ use crate::{
     },
     change::batch::{Author, Batch},
     git::GitError,
-    merge::{Agreed, Decided, Inputs, Present, decide},
+    merge::{Agreed, Decided, Inputs, Present, Unwritten, decide},
     spec::failure::Failure,
 };
+
+/// The most fields that the refusal of one object names.
+const MAX_WAITING: usize = 10;
 
 /// The plan for a batch.
 pub(super) struct BatchPlan {
@@ -37,44 +41,95 @@ pub(super) async fn plan_batch(
     batch: Arc<Batch>,
     present: Arc<Present>,
 ) -> Result<BatchPlan, GitError> {
-    let decided: Decided = {
-        let (folder, options, key, watched) =
-            (folder.clone(), entry.options.clone(), entry.key(), entry.watched.clone());
-        let (prune, recipients) = (entry.spec.prune, sealer.map(Sealer::recipients).unwrap_or_default());
+    let planner = BatchPlanner { entry, judged, sealer, folder, agreed, batch, present };
+    let (mut plan, decided) = planner.plan(HashSet::new()).await?;
+    let mut refused = plan.prepared.refused.clone();
+    refused.retain(|(_, refusal)| refusal.category == "overlay");
+
+    // Other fields may belong to a refused image. The number of replicas depends on no other field (F73).
+    let mut scaled: HashSet<LiveId> = refused.iter().map(|(id, _)| id.clone()).collect();
+    scaled.retain(|id| Unwritten::of(&decided, &planner.folder, id).has_replicas());
+    if !scaled.is_empty() {
+        (plan, _) = planner.plan(scaled).await?;
+    }
+
+    let after = plan.prepared.folder.as_ref().unwrap_or(&planner.folder);
+    for (id, mut refusal) in refused {
+        let waiting = Unwritten::of(&decided, after, &id).paths();
+        if !waiting.is_empty() {
+            refusal.message =
+                format!("{}. These fields wait: {:.1000}", refusal.message, few(waiting, MAX_WAITING, ", "));
+        }
+        plan.prepared.refused.retain(|(other, _)| *other != id);
+        plan.prepared.refused.push((id, refusal));
+    }
+    Ok(plan)
+}
+
+/// All that the plan of a batch depends on.
+struct BatchPlanner<'a> {
+    entry: &'a TargetState,
+    judged: &'a Judged,
+    sealer: Option<&'a Sealer>,
+    folder: Arc<Folder>,
+    agreed: Agreed,
+    batch: Arc<Batch>,
+    present: Arc<Present>,
+}
+
+impl BatchPlanner<'_> {
+    /// The other changes of the objects in `only_replicas` stay open.
+    async fn plan(&self, only_replicas: HashSet<LiveId>) -> Result<(BatchPlan, Decided), GitError> {
+        let decided = self.decide(only_replicas).await?;
+        let secrets = match self.sealer {
+            Some(sealer) => sealer.seal(&self.folder, &decided.steps).await,
+            None => AllSealed::new(),
+        };
+        let folder = self.folder.clone();
+        let kinds = self.judged.kinds.clone();
+        let options = self.judged.options.clone();
+        let policy = self.entry.spec.policy;
+        let key = self.entry.key();
         blocking(move || {
-            let (watched, now) = (watched.as_deref(), Instant::now());
+            let mut prepared = prepare(&folder, &*kinds, &options, policy, &decided, &secrets);
+            prepared.notes.extend(decided.notes.iter().cloned());
+            prepared.undone.clone_from(&decided.undone);
+            let refused: HashSet<_> = prepared.refused.iter().map(|(id, _)| id).collect();
+            let agreed = decided.agreed(&key, prepared.folder.as_ref().unwrap_or(&folder), &refused);
+            let replaced = prepared.written.iter().filter(|one| decided.overwritten.contains(&one.id));
+            let overwritten = replaced.map(|one| format!("{} {}", one.title, one.object)).collect();
+            (BatchPlan { prepared, agreed, overwritten, differs: decided.differs }, decided)
+        })
+        .await
+    }
+
+    async fn decide(&self, only_replicas: HashSet<LiveId>) -> Result<Decided, GitError> {
+        let folder = self.folder.clone();
+        let agreed = self.agreed.clone();
+        let batch = self.batch.clone();
+        let present = self.present.clone();
+        let options = self.entry.options.clone();
+        let key = self.entry.key();
+        let watched = self.entry.watched.clone();
+        let prune = self.entry.spec.prune;
+        let recipients = self.sealer.map(Sealer::recipients).unwrap_or_default();
+        blocking(move || {
             let inputs = Inputs {
                 folder: &folder,
                 options: &options,
                 key: &key,
                 prune,
-                watched,
+                watched: watched.as_deref(),
                 recipients: &recipients,
-                now,
+                now: Instant::now(),
                 present: &present,
                 has_author: matches!(batch.author, Author::User(_)),
                 basis: batch.basis.as_ref(),
             };
-            decide(&inputs, agreed, &batch.work)
+            decide(&inputs, agreed, &batch.work, &only_replicas)
         })
-        .await?
-    };
-    let secrets = match sealer {
-        Some(sealer) => sealer.seal(&folder, &decided.steps).await,
-        None => AllSealed::new(),
-    };
-    let (kinds, options, policy, key) = (judged.kinds.clone(), judged.options.clone(), entry.spec.policy, entry.key());
-    blocking(move || {
-        let mut prepared = prepare(&folder, &*kinds, &options, policy, &decided, &secrets);
-        prepared.notes.extend(decided.notes.iter().cloned());
-        prepared.undone.clone_from(&decided.undone);
-        let refused: HashSet<_> = prepared.refused.iter().map(|(id, _)| id).collect();
-        let agreed = decided.agreed(&key, prepared.folder.as_ref().unwrap_or(&folder), &refused);
-        let replaced = prepared.written.iter().filter(|one| decided.overwritten.contains(&one.id));
-        let overwritten = replaced.map(|one| format!("{} {}", one.title, one.object)).collect();
-        BatchPlan { prepared, agreed, overwritten, differs: decided.differs }
-    })
-    .await
+        .await
+    }
 }
 
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, GitError> {

@@ -1,7 +1,7 @@
 //! A folder and its agreed state.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, HashSet},
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -163,7 +163,7 @@ impl World {
             has_author: false,
             basis: Some(&basis),
         };
-        let decided = decide(&inputs, self.agreed.clone(), work);
+        let decided = decide(&inputs, self.agreed.clone(), work, &HashSet::new());
         let prepared =
             prepare(&folder, &self.kinds, &folder::Options::default(), Policy::default(), &decided, &AllSealed::new());
         let after = prepared.folder.as_deref().unwrap_or(&folder);
