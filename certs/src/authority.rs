@@ -83,7 +83,8 @@ impl Authority {
         params.distinguished_name.push(DnType::CommonName, format!("nsclass webhook CA of {now:.0}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        (params.not_before, params.not_after) = (date(now - BACKDATE)?, date(end(now, lifetime)?)?);
+        params.not_before = date(now - BACKDATE)?;
+        params.not_after = date(end(now, lifetime)?)?;
         Ok(PemPair { certificate: params.self_signed(&key)?.pem(), key: key.serialize_pem() })
     }
 
@@ -125,7 +126,8 @@ impl Authority {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         params.use_authority_key_identifier_extension = true;
         let until = end(now, lifetime)?.min(self.info.not_after);
-        (params.not_before, params.not_after) = (date(now - BACKDATE)?, date(until)?);
+        params.not_before = date(now - BACKDATE)?;
+        params.not_after = date(until)?;
         Ok(PemPair { certificate: params.signed_by(&key, &self.issuer)?.pem(), key: key.serialize_pem() })
     }
 

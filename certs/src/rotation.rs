@@ -1,8 +1,8 @@
 //! Plans how a CA is replaced without a failed handshake (admission.md A22).
 //!
 //! ```text
-//! create the next CA → publish a bundle with both CAs → wait until it is in use → issue the serving certificate from the next CA
-//! → wait until every replica serves it → remove the old CA
+//! create the next CA → publish a bundle with both CAs → wait until it is in use
+//! → issue the serving certificate from the next CA → wait until every replica serves it → remove the old CA
 //! ```
 //! [`plan`] is a pure function without memory. A restart, a second leader or a lost write can only delay the next step.
 //! It relies on its caller for the following; the tests in `enumeration` show that each is necessary:
@@ -98,7 +98,10 @@ pub fn plan(now: Timestamp, policy: &Policy, material: &Material, bundles: &[Pub
     if current.not_after < now {
         return Step::Promote;
     }
-    let Some(leaf) = leaf.filter(|_| is_by_next) else { return Step::Issue(next.id) };
+    let leaf = match leaf {
+        Some(leaf) if is_by_next => leaf,
+        _ => return Step::Issue(next.id),
+    };
     let settled_at = leaf.issued + policy.settle;
     if now < settled_at {
         return keep(now, policy, Some(leaf), next, settled_at, Waiting::PairSettles);

@@ -78,7 +78,7 @@ impl Cluster {
     }
 
     fn step(&mut self, now: Timestamp) -> Step {
-        let info = |authority: &Option<Authority>| authority.as_ref().map(|it| it.info().clone());
+        let info = |authority: &Option<Authority>| authority.as_ref().map(|authority| authority.info().clone());
         let leaf = self.pair.as_ref().and_then(|pair| self.leaf(pair));
         let material = Material { current: info(&self.current), next: info(&self.next), leaf };
         let bundles = [Published { authorities: bundle::trusted(self.bundle.as_bytes()), since: self.since }];
@@ -98,7 +98,7 @@ impl Cluster {
             }
             Step::Issue(by) => {
                 let authorities = self.authorities();
-                let by = authorities.iter().find(|it| it.info().id == *by).unwrap();
+                let by = authorities.iter().find(|authority| authority.info().id == *by).unwrap();
                 self.pair = Some(by.issue(&names(), now, POLICY.serving).unwrap());
             }
             Step::Promote => self.current = self.next.take(),
@@ -120,8 +120,11 @@ impl Cluster {
 
 #[test]
 fn a22_real_certificates_verify_at_every_step_of_two_rotations_with_exactly_the_expected_steps() {
-    let (mut cluster, mut now, mut steps) = (Cluster::default(), START, Vec::new());
-    let (mut waited, mut authorities) = (BTreeSet::new(), BTreeSet::new());
+    let mut cluster = Cluster::default();
+    let mut now = START;
+    let mut steps = Vec::new();
+    let mut waited = BTreeSet::new();
+    let mut authorities = BTreeSet::new();
     while now < START + POLICY.authority * 2 {
         let step = cluster.step(now);
         cluster.check(now);

@@ -14,7 +14,8 @@ struct Files {
 
 fn files(change: impl FnOnce(&mut CertificateParams)) -> Files {
     let mut params = CertificateParams::new(["localhost".to_owned(), "::1".to_owned()]).unwrap();
-    (params.not_before, params.not_after) = (date_time_ymd(2026, 1, 1), date_time_ymd(2028, 1, 1));
+    params.not_before = date_time_ymd(2026, 1, 1);
+    params.not_after = date_time_ymd(2028, 1, 1);
     change(&mut params);
     let key = KeyPair::generate().unwrap();
     Files { chain: params.self_signed(&key).unwrap().pem(), key: key.serialize_pem() }
@@ -54,15 +55,16 @@ fn a21_an_incomplete_pair_is_refused_at_every_length() {
 
 #[test]
 fn a21_a_certificate_with_the_key_of_another_is_refused() {
-    let (one, two) = (files(|_| {}), files(|_| {}));
+    let one = files(|_| {});
+    let two = files(|_| {});
     insta::assert_snapshot!(refused(&Files { chain: one.chain, key: two.key }, NOW), @"tls.key: does not match the first certificate in tls.crt; replace both files together");
 }
 
 #[test]
 fn a21_a_pair_is_refused_one_second_before_and_after_its_validity() {
     let pair = files(|_| {});
-    let (from, until): (Timestamp, Timestamp) =
-        ("2026-01-01T00:00:00Z".parse().unwrap(), "2028-01-01T00:00:00Z".parse().unwrap());
+    let from: Timestamp = "2026-01-01T00:00:00Z".parse().unwrap();
+    let until: Timestamp = "2028-01-01T00:00:00Z".parse().unwrap();
     let second = SignedDuration::from_secs(1);
     insta::assert_snapshot!(refused(&pair, from - second), @"tls.crt: certificate 1 is not valid before 2026-01-01T00:00:00Z; check the clocks of this node and of the issuer");
     insta::assert_snapshot!(refused(&pair, until + second), @"tls.crt: certificate 1 expired at 2028-01-01T00:00:00Z; issue a new pair");

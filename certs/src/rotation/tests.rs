@@ -44,7 +44,7 @@ fn reason(step: &Step) -> Option<Waiting> {
 fn a22_the_old_authority_is_removed_only_after_every_replica_serves_the_new_pair() {
     let (material, bundles) = switched();
     let plan = |served: &Served| plan(NOW, &POLICY, &material, &bundles, served);
-    let replicas = |seen: &[Option<u8>]| Served::Replicas(seen.iter().map(|it| it.map(id)).collect());
+    let replicas = |seen: &[Option<u8>]| Served::Replicas(seen.iter().map(|served| served.map(id)).collect());
     assert_eq!(plan(&replicas(&[Some(10), Some(10)])), Step::Promote);
     assert_eq!(plan(&replicas(&[])), Step::Promote, "without replicas, nothing serves the old pair");
     for held in [Served::Unknown, replicas(&[Some(10), None]), replicas(&[Some(9), Some(10)])] {

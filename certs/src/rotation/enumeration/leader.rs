@@ -96,7 +96,9 @@ impl Leader {
 
     /// The write for the next step of the plan, or `None` if the plan waits.
     fn decide(&self, world: &World, rules: Rules) -> Option<Write> {
-        let ((bundle, is_settled), serial, ca) = (self.bundle?, self.pair?, self.ca?);
+        let (bundle, is_settled) = self.bundle?;
+        let serial = self.pair?;
+        let ca = self.ca?;
         let material = Material {
             current: authority(ca.current, world),
             next: authority(ca.next, world),

@@ -133,7 +133,10 @@ impl World {
         let by = self.issuer(self.serial).unwrap_or_default();
         // A pair ages far more slowly than kubelets update.
         if by != 0 && self.aged & (1 << by) == 0 && self.old_pairs == 0 {
-            self.with(&mut all, |world| (world.is_leaf_aging, world.aged) = (true, world.aged | 1 << by));
+            self.with(&mut all, |world| {
+                world.is_leaf_aging = true;
+                world.aged |= 1 << by;
+            });
         }
         // Leaders are interchangeable, and so are replicas.
         for world in &mut all {
