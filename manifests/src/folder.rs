@@ -176,7 +176,10 @@ impl Folder {
     /// The index of a document that its reader refuses, and why. A valid folder has none.
     pub fn values(&self, file: &FolderPath) -> Result<Vec<(usize, Value)>, (usize, ValueError)> {
         let range = self.ranges.get(file).cloned().unwrap_or_default();
-        let Some(first) = self.documents.get(range.start).filter(|_| !range.is_empty()) else { return Ok(Vec::new()) };
+        if range.is_empty() {
+            return Ok(Vec::new());
+        }
+        let Some(first) = self.documents.get(range.start) else { return Ok(Vec::new()) };
         let Ok(parsed) = yaml::parse(&first.file.bytes) else { return Ok(Vec::new()) };
         let mut values = Vec::with_capacity(range.len());
         for index in range {

@@ -1,8 +1,8 @@
 //! Reads a directory of hand-written manifests, finds the document of each live object, and edits that document in
 //! place. This crate uses no Kubernetes client and no Git.
 //!
-//! A **folder** is such a directory, and a **document** describes one object in it. A **verdict** says whether the folder can be
-//! edited, and a **plan** has the changed files.
+//! A **folder** is such a directory, and a **document** describes one object in it. A **verdict** says whether the
+//! folder can be edited, and a **plan** has the changed files.
 //!
 //! It works in four steps:
 //! 1. [`scan::scan`] reads the files of a [`source`] and keeps a [`record`] of each.
@@ -17,7 +17,8 @@
 //! For this, [`yaml`] parses documents with the byte ranges of their values, and [`edit`] changes them in place.
 //!
 //! Each of these modules imports only those before it: [`record`], [`kustomization`], [`scan`], [`graph`],
-//! [`mod@render`], [`mod@overlay`], [`folder`], [`mod@judge`], [`plan`], [`changeset`]. All other modules come before `record`.
+//! [`mod@render`], [`mod@overlay`], [`folder`], [`mod@judge`], [`plan`], [`changeset`]. All other modules come before
+//! `record`.
 //!
 //! ```
 //! use nsclass_manifests::folder::Options;
@@ -29,7 +30,8 @@
 //!     file("kustomization.yaml", "namespace: team-a\nresources: [settings.yaml]\n"),
 //!     file("settings.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata:\n  level: info # or debug\n"),
 //! ]);
-//! let (kinds, options) = (KindTable::builtin(), Options::default());
+//! let kinds = KindTable::builtin();
+//! let options = Options::default();
 //! let folder = judge(scan(&source, &Limits::default()), &kinds, &options);
 //! assert!(folder.verdict().is_valid());
 //!

@@ -40,11 +40,12 @@ pub fn state_ports(object: &mut Value) {
 
 /// Puts the node ports of a live Service back into the result of [`for_document`].
 pub fn restore_ports(cleaned: &mut Value, live: &Value) {
+    if kind(live) != ("", "Service") {
+        return;
+    }
     let count = live["spec"]["ports"].as_array().map_or(0, Vec::len);
     let ports = (0..count).map(|at| (format!("/spec/ports/{at}"), "nodePort"));
-    for (path, key) in
-        ports.chain([("/spec".to_owned(), "healthCheckNodePort")]).filter(|_| kind(live) == ("", "Service"))
-    {
+    for (path, key) in ports.chain([("/spec".to_owned(), "healthCheckNodePort")]) {
         if let (Some(Value::Object(own)), Some(port)) =
             (cleaned.pointer_mut(&path), live.pointer(&format!("{path}/{key}")))
         {

@@ -1,8 +1,8 @@
 //! Overlays: kustomizations that use files outside of their own directory, patches, images and other keys, and so can
 //! only be rendered by kustomize itself (folders.md F70 to F76).
 //!
-//! [`Repository`] finds the applications of a repository and the files that they use. An [`Overlay`] is one of them, with
-//! the objects that [`Kustomize`] renders for it. [`crate::judge::or_overlay`] turns it into a folder, and
+//! [`Repository`] finds the applications of a repository and the files that they use. An [`Overlay`] is one of them,
+//! with the objects that [`Kustomize`] renders for it. [`crate::judge::or_overlay`] turns it into a folder, and
 //! [`crate::plan`] edits its files: it proposes an edit, renders, and compares.
 
 mod inspect;
@@ -105,7 +105,8 @@ impl Overlay {
         let paths: BTreeSet<&FolderPath> = own.files.iter().chain(others).collect();
         let files = repository::read(source, limits, paths.into_iter())?;
         let unused = Arc::new(repository.below(&own.directory).filter(|(path, _)| !files.contains_key(path)).collect());
-        let (own, objects) = (Arc::new(own), Arc::default());
+        let own = Arc::new(own);
+        let objects = Arc::default();
         let overlay = Self { files, own, neighbours: Arc::default(), unused, objects, kustomize };
         let with_local = |application| Application { local: overlay.local_objects(&application), ..application };
         let own = Arc::new(with_local(Application::clone(&overlay.own)));
@@ -150,7 +151,8 @@ impl Overlay {
             }
             text.push_str(&edit::new_file(&object.value));
         }
-        let (mut tree, mut interner) = (Tree::default(), Interner::default());
+        let mut tree = Tree::default();
+        let mut interner = Interner::default();
         for (path, text) in texts {
             let record = FileRecord::read(path.clone(), text.into_bytes().into(), &mut interner);
             tree.files.insert(path, Arc::new(record));

@@ -17,7 +17,8 @@ pub fn is_substituted(text: &str) -> bool {
 /// The text that substitution turns into this live text. A variable that one of the `own` texts has stays a variable.
 pub fn escape(text: &str, own: &[&str]) -> String {
     let own: Vec<&str> = own.iter().flat_map(|own| variables(own).map(|range| &own[range])).collect();
-    let (mut escaped, mut rest) = (String::new(), text);
+    let mut escaped = String::new();
+    let mut rest = text;
     while let Some(at) = rest.find('$') {
         let after = rest[at..].trim_start_matches('$');
         let signs = &rest[at..rest.len() - after.len()];
@@ -49,12 +50,19 @@ pub fn values(text: &str, live: &Value) -> Option<Vec<String>> {
         Value::Bool(_) | Value::Number(_) => live.to_string(),
         Value::Object(_) | Value::Array(_) => return None,
     };
-    let (mut rest, mut from, mut values) = (live.as_str(), None, Vec::new());
+    let mut rest = live.as_str();
+    let mut from = None;
+    let mut values = Vec::new();
     for range in variables(text) {
         let fixed = &text[from.unwrap_or_default()..range.start];
         // The text before the first variable is at the beginning. The rest is found as early as possible.
-        let at = if from.is_none() { rest.starts_with(fixed).then_some(0) } else { rest.find(fixed) }?;
-        values.extend(from.map(|_| rest[..at].to_owned()));
+        if from.is_none() && !rest.starts_with(fixed) {
+            return None;
+        }
+        let at = rest.find(fixed)?;
+        if from.is_some() {
+            values.push(rest[..at].to_owned());
+        }
         rest = &rest[at + fixed.len()..];
         from = Some(range.end);
     }
@@ -62,14 +70,15 @@ pub fn values(text: &str, live: &Value) -> Option<Vec<String>> {
     Some(values)
 }
 
-/// The ranges of the variables, which do not overlap. Each has all dollar signs before it, because `$${NAME}` is an escaped
-/// `${NAME}`.
+/// The ranges of the variables, which do not overlap. Each has all dollar signs before it, because `$${NAME}` is an
+/// escaped `${NAME}`.
 fn variables(text: &str) -> impl Iterator<Item = Range<usize>> {
     let mut from = 0;
     std::iter::from_fn(move || {
         loop {
             let before = text[from..].split_once("${")?.0;
-            let (start, inner) = (from + before.trim_end_matches('$').len(), from + before.len() + 2);
+            let start = from + before.trim_end_matches('$').len();
+            let inner = from + before.len() + 2;
             from = inner;
             if text[inner..].trim_start().starts_with(|first: char| first.is_ascii_alphabetic() || first == '_') {
                 from += length(&text[inner..]);

@@ -182,7 +182,8 @@ pub(super) fn formatting<'a>(file: &File<'a>, document: &Document<'a>) -> Format
         eol: if own.is_some_and(|line| line.ends_with('\r')) { "\r\n" } else { "\n" },
         ..Formatting::default()
     };
-    let (mut step, mut dash) = (None, None);
+    let mut step = None;
+    let mut dash = None;
     indentation(file.text, &document.root, &mut step, &mut dash);
     formatting.step = step.unwrap_or(formatting.step);
     formatting.dash = dash.unwrap_or(formatting.dash);

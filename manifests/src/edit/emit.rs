@@ -1,7 +1,7 @@
 //! Writes new values: in block style with the document's formatting, or in flow style inside a flow collection.
 
 use super::block_text::{Block, write};
-use super::quote::{self, Context};
+use super::quote::{self, ScalarContext};
 use crate::yaml::Style;
 use serde_json::Value;
 
@@ -59,16 +59,16 @@ pub(super) fn value(value: &Value, column: usize, formatting: Formatting<'_>) ->
             Some((header, body)) => {
                 Emitted { inline: format!(" {header}"), below: format!("{}{body}", formatting.eol) }
             }
-            None => Emitted { inline: format!(" {}", scalar(value, Context::Block)), below: String::new() },
+            None => Emitted { inline: format!(" {}", scalar(value, ScalarContext::Block)), below: String::new() },
         },
-        _ => Emitted { inline: format!(" {}", scalar(value, Context::Block)), below: String::new() },
+        _ => Emitted { inline: format!(" {}", scalar(value, ScalarContext::Block)), below: String::new() },
     }
 }
 
 /// Formats `key: value` at `column`, with its indentation and without the last line break.
 pub(super) fn entry(key: &str, content: &Value, style: Style, column: usize, formatting: Formatting<'_>) -> String {
     let Emitted { inline, below } = value(content, column, formatting);
-    format!("{}{}:{inline}{below}", " ".repeat(column), quote::key(key, style, Context::Block))
+    format!("{}{}:{inline}{below}", " ".repeat(column), quote::key(key, style, ScalarContext::Block))
 }
 
 /// Formats `- value` with its dash at `column`, with its indentation and without the last line break.
@@ -89,9 +89,9 @@ pub(super) fn behind_dash(content: &Value, column: usize, formatting: Formatting
         }
         Value::String(text) if text.contains('\n') => match literal(text, column, compact, formatting) {
             Some((header, body)) => return format!(" {header}{}{body}", formatting.eol),
-            None => return format!(" {}", scalar(content, Context::Block)),
+            None => return format!(" {}", scalar(content, ScalarContext::Block)),
         },
-        _ => return format!(" {}", scalar(content, Context::Block)),
+        _ => return format!(" {}", scalar(content, ScalarContext::Block)),
     };
     format!(" {}", lines.join(formatting.eol).trim_start_matches(' '))
 }
@@ -115,7 +115,7 @@ fn literal(text: &str, parent: usize, indent: usize, formatting: Formatting<'_>)
 }
 
 /// Formats a scalar or an empty collection on one line.
-pub(super) fn scalar(value: &Value, context: Context) -> String {
+pub(super) fn scalar(value: &Value, context: ScalarContext) -> String {
     match value {
         Value::String(text) => quote::string(text, Style::Plain, context),
         other => other.to_string(),
@@ -132,12 +132,12 @@ pub(super) fn flow(value: &Value, keys: Style) -> String {
         Value::Array(items) if !items.is_empty() => {
             format!("[{}]", items.iter().map(|value| flow(value, keys)).collect::<Vec<_>>().join(", "))
         }
-        Value::String(text) => quote::string(text, keys, Context::Flow),
-        other => scalar(other, Context::Flow),
+        Value::String(text) => quote::string(text, keys, ScalarContext::Flow),
+        other => scalar(other, ScalarContext::Flow),
     }
 }
 
 /// Formats `key: value` in flow style.
 pub(super) fn flow_entry(key: &str, value: &Value, keys: Style) -> String {
-    format!("{}: {}", quote::key(key, keys, Context::Flow), flow(value, keys))
+    format!("{}: {}", quote::key(key, keys, ScalarContext::Flow), flow(value, keys))
 }

@@ -5,10 +5,10 @@
 
 use super::change::{apply, ordered};
 use super::emit;
-use super::mapping::{Changes, compare, key_change_blocker};
+use super::mapping::{KeyChanges, compare, key_change_blocker};
 use super::path::Path;
 use super::refused::Reason;
-use super::sequence::Plan;
+use super::sequence::SequencePlan;
 use super::walk::{Slot, Walk, removal_blocker, same};
 use crate::yaml::lines::line_start;
 use crate::yaml::{Mapping, Node, Sequence, Style};
@@ -26,7 +26,7 @@ impl<'f, 'a> Walk<'f, 'a> {
     ) -> Value {
         let whole = || Value::Object(current.clone());
         let Some(keys) = self.keys(mapping) else { return self.refuse(path, node, Reason::Layout, &whole()) };
-        let Changes { removed, added } = compare(&keys, current, wanted);
+        let KeyChanges { removed, added } = compare(&keys, current, wanted);
         let reason = key_change_blocker(mapping, &removed, &added)
             .or_else(|| removed.iter().find_map(|index| removal_blocker(&mapping.entries[*index].value)));
         if let Some(reason) = reason {
@@ -79,7 +79,7 @@ impl<'f, 'a> Walk<'f, 'a> {
         wanted: &[Value],
     ) -> Value {
         let whole = || Value::Array(current.to_vec());
-        let plan = Plan::new(current, wanted);
+        let plan = SequencePlan::new(current, wanted);
         if let Some(reason) = plan.removed.iter().find_map(|index| removal_blocker(&sequence.items[*index].node)) {
             return self.refuse(path, node, reason, &whole());
         }

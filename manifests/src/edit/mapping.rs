@@ -24,7 +24,7 @@ impl<'f, 'a> Walk<'f, 'a> {
     ) -> Value {
         let whole = || Value::Object(current.clone());
         let Some(keys) = self.keys(mapping) else { return self.refuse(path, node, Reason::Layout, &whole()) };
-        let Changes { removed, added } = compare(&keys, current, wanted);
+        let KeyChanges { removed, added } = compare(&keys, current, wanted);
         if let Some(reason) = key_change_blocker(mapping, &removed, &added) {
             return self.refuse(path, node, reason, &whole());
         }
@@ -182,8 +182,8 @@ impl<'f, 'a> Walk<'f, 'a> {
     }
 }
 
-/// Why keys cannot be removed or added: one of them has an anchor or is an alias, or a key to remove contains a variable
-/// that is substituted later.
+/// Why keys cannot be removed or added: one of them has an anchor or is an alias, or a key to remove contains a
+/// variable that is substituted later.
 pub(super) fn key_change_blocker(
     mapping: &Mapping<'_>,
     removed: &[usize],
@@ -195,7 +195,7 @@ pub(super) fn key_change_blocker(
     let is_removed = |index: usize| removed.contains(&index);
     let mut reasons = mapping.entries.iter().enumerate().filter_map(|(index, entry)| {
         let reason = removal_blocker(&entry.key)?;
-        let text = entry.key.as_str().filter(|_| reason == Reason::LostVariable);
+        let text = if reason == Reason::LostVariable { entry.key.as_str() } else { None };
         let becomes = |(name, _): &(&String, &Value)| text.is_some_and(|text| can_become(text, &json!(name)));
         match text {
             Some(_) if !is_removed(index) => None,
@@ -207,7 +207,7 @@ pub(super) fn key_change_blocker(
 }
 
 /// The keys to remove and to add.
-pub(super) struct Changes<'w> {
+pub(super) struct KeyChanges<'w> {
     /// Entries to remove, by index.
     pub removed: Vec<usize>,
     /// Keys to add, with their values.
@@ -215,9 +215,9 @@ pub(super) struct Changes<'w> {
 }
 
 /// Compares keys. A null in the document means the same as an absent field, so it stays if it is not wanted.
-pub(super) fn compare<'w>(keys: &[String], current: &Object, wanted: &'w Object) -> Changes<'w> {
+pub(super) fn compare<'w>(keys: &[String], current: &Object, wanted: &'w Object) -> KeyChanges<'w> {
     let gone = |key: &String| !wanted.contains_key(key) && current.get(key).is_some_and(|value| !value.is_null());
     let removed = keys.iter().enumerate().filter(|(_, key)| gone(key)).map(|(index, _)| index).collect();
     let added = wanted.iter().filter(|(key, _)| !keys.contains(key)).collect();
-    Changes { removed, added }
+    KeyChanges { removed, added }
 }

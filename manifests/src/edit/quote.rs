@@ -6,13 +6,13 @@ use std::fmt::Write as _;
 
 /// Where a scalar is written. Flow collections allow fewer plain strings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Context {
+pub(super) enum ScalarContext {
     Block,
     Flow,
 }
 
 /// Writes a string in `style` if that can express it, otherwise in the simplest style that can.
-pub(super) fn string(text: &str, style: Style, context: Context) -> String {
+pub(super) fn string(text: &str, style: Style, context: ScalarContext) -> String {
     match style {
         Style::Single if fits_a_line(text) => format!("'{}'", text.replace('\'', "''")),
         Style::Plain | Style::Empty if fits_plain(text, context) => text.to_owned(),
@@ -25,7 +25,7 @@ pub(super) fn string(text: &str, style: Style, context: Context) -> String {
 }
 
 /// Writes a key, plain if possible.
-pub(super) fn key(text: &str, style: Style, context: Context) -> String {
+pub(super) fn key(text: &str, style: Style, context: ScalarContext) -> String {
     string(text, if style == Style::Double || style == Style::Single { style } else { Style::Plain }, context)
 }
 
@@ -43,18 +43,20 @@ pub(super) fn is_printable(character: char) -> bool {
     }
 }
 
-fn fits_plain(text: &str, context: Context) -> bool {
+fn fits_plain(text: &str, context: ScalarContext) -> bool {
     let mut characters = text.chars();
     let Some(first) = characters.next() else { return false };
     let second = characters.next();
     let starts = match first {
-        '-' => second.is_some_and(|next| next.is_ascii_alphanumeric() || (next == '-' && context == Context::Block)),
-        ':' | '?' => context == Context::Block && second.is_some_and(|next| next.is_ascii_alphanumeric()),
+        '-' => {
+            second.is_some_and(|next| next.is_ascii_alphanumeric() || (next == '-' && context == ScalarContext::Block))
+        }
+        ':' | '?' => context == ScalarContext::Block && second.is_some_and(|next| next.is_ascii_alphanumeric()),
         ',' | '[' | ']' | '{' | '}' | '#' | '&' | '*' | '!' | '|' | '>' | '\'' | '"' | '%' | '@' | '`' | ' ' | '='
         | '<' => false,
         _ => true,
     };
-    let flow = context == Context::Flow && (text.contains([',', '[', ']', '{', '}', '?']) || text.contains(':'));
+    let flow = context == ScalarContext::Flow && (text.contains([',', '[', ']', '{', '}', '?']) || text.contains(':'));
     starts
         && !flow
         && fits_a_line(text)

@@ -19,9 +19,12 @@ impl<'f, 'a> Walk<'f, 'a> {
         current: &Value,
         wanted: &Value,
     ) -> Value {
-        // The caller has checked the variables of a scalar that stays one.
+        // If both values are scalars, the caller has checked the variables.
         let is_checked = matches!(node.content, Content::Scalar(_)) && !is_collection(wanted);
-        if let Some(reason) = edit_blocker(node).or_else(|| removal_blocker(node).filter(|_| !is_checked)) {
+        if let Some(reason) = edit_blocker(node) {
+            return self.refuse(path, node, reason, current);
+        }
+        if !is_checked && let Some(reason) = removal_blocker(node) {
             return self.refuse(path, node, reason, current);
         }
         let span = node.span.range();
@@ -36,7 +39,7 @@ impl<'f, 'a> Walk<'f, 'a> {
             }
             Slot::Item { dash, column } => {
                 let written = emit::behind_dash(wanted, column, self.formatting);
-                let Parts { inline, below } = self.parts(node, dash + 1, column);
+                let ValueRanges { inline, below } = self.parts(node, dash + 1, column);
                 if below.is_empty() && !written.contains('\n') {
                     self.change(dash + 1..inline.end, written);
                 } else if self.has_comment(&(inline.end..below.start)) {
@@ -47,7 +50,7 @@ impl<'f, 'a> Walk<'f, 'a> {
             }
             Slot::Value { colon, column } => {
                 let Emitted { inline: on_line, below: lines } = emit::value(wanted, column, self.formatting);
-                let Parts { inline, below } = self.parts(node, colon + 1, column);
+                let ValueRanges { inline, below } = self.parts(node, colon + 1, column);
                 self.change(colon + 1..inline.end, on_line);
                 self.change(below, lines);
             }
@@ -57,7 +60,7 @@ impl<'f, 'a> Walk<'f, 'a> {
 
     /// Returns the bytes of a value on the line of its colon or dash, with the spaces before it, and the bytes on the
     /// lines below.
-    fn parts(&self, node: &Node<'_>, behind: usize, column: usize) -> Parts {
+    fn parts(&self, node: &Node<'_>, behind: usize, column: usize) -> ValueRanges {
         let text = self.text();
         let span = node.span.range();
         let first_line_end = line_end(text, behind);
@@ -70,27 +73,27 @@ impl<'f, 'a> Walk<'f, 'a> {
         // Comments in a block collection are removed with it, including the one after its last value.
         let end = if collection { below(text, span.end, column) } else { span.end };
         match style {
-            Some(Style::Empty) => Parts { inline: behind..behind, below: first_line_end..first_line_end },
+            Some(Style::Empty) => ValueRanges { inline: behind..behind, below: first_line_end..first_line_end },
             Some(style) if is_block(style) => {
                 let header =
                     text[span.start + 1..].bytes().take_while(|byte| matches!(byte, b'+' | b'-' | b'1'..=b'9')).count();
                 // An empty block scalar has only a header.
                 let line = line_end(text, span.start);
-                Parts { inline: behind..span.start + 1 + header, below: line..span.end.max(line) }
+                ValueRanges { inline: behind..span.start + 1 + header, below: line..span.end.max(line) }
             }
             // The value begins on a line below.
             _ if skip_trivia(text, behind) > first_line_end => {
-                Parts { inline: behind..behind, below: first_line_end..end }
+                ValueRanges { inline: behind..behind, below: first_line_end..end }
             }
             _ => {
                 let line = line_end(text, end);
-                Parts { inline: behind..end, below: line..line }
+                ValueRanges { inline: behind..end, below: line..line }
             }
         }
     }
 }
 
-struct Parts {
+struct ValueRanges {
     inline: Range<usize>,
     below: Range<usize>,
 }

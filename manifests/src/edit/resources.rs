@@ -3,7 +3,7 @@
 
 use super::document::{document, edit};
 use super::extent::column;
-use super::quote::{self, Context};
+use super::quote::{self, ScalarContext};
 use super::refused::{Reason, Refused};
 use super::verify::whole;
 use crate::yaml::{File, Reader, Sequence, Style, parse};
@@ -26,13 +26,13 @@ pub fn add_resource(file: &File<'_>, entry: &str) -> Result<String, Refused> {
     let text = file.text;
     let end = final_item.node.span.end as usize;
     let edited = if list.flow {
-        let written = quote::string(entry, style, Context::Flow);
+        let written = quote::string(entry, style, ScalarContext::Flow);
         format!("{}, {written}{}", &text[..end], &text[end..])
     } else {
         let dash = final_item.dash as usize;
         let eol = if text.contains("\r\n") { "\r\n" } else { "\n" };
         let blanks = &text[dash + 1..final_item.node.span.start as usize];
-        let written = quote::string(entry, style, Context::Block);
+        let written = quote::string(entry, style, ScalarContext::Block);
         let line = crate::yaml::lines::line_end(text, end);
         let indent = " ".repeat(column(text, dash));
         format!("{}{eol}{indent}-{blanks}{written}{}", &text[..line], &text[line..])

@@ -3,7 +3,7 @@
 use super::block_text::{Block, write};
 use super::emit;
 use super::path::Path;
-use super::quote::{self, Context};
+use super::quote::{self, ScalarContext};
 use super::walk::{Slot, Walk, is_block};
 use crate::yaml::lines::{line_end, next_line};
 use crate::yaml::{Node, Scalar, Style};
@@ -39,12 +39,12 @@ impl<'f, 'a> Walk<'f, 'a> {
                 self.replace(path, slot, node, current, wanted)
             }
             Value::String(text) if scalar.style != Style::Empty => {
-                let context = if slot.is_flow() { Context::Flow } else { Context::Block };
+                let context = if slot.is_flow() { ScalarContext::Flow } else { ScalarContext::Block };
                 self.change(node.span.range(), quote::string(text, scalar.style, context));
                 wanted.clone()
             }
             _ if scalar.style != Style::Empty => {
-                self.change(node.span.range(), emit::scalar(wanted, Context::Block));
+                self.change(node.span.range(), emit::scalar(wanted, ScalarContext::Block));
                 wanted.clone()
             }
             _ => self.replace(path, slot, node, current, wanted),

@@ -22,7 +22,7 @@ impl<'f, 'a> Walk<'f, 'a> {
         wanted: &[Value],
     ) -> Value {
         let whole = || Value::Array(current.to_vec());
-        let plan = Plan::new(current, wanted);
+        let plan = SequencePlan::new(current, wanted);
         if let Some(reason) = plan.removed.iter().find_map(|index| removal_blocker(&sequence.items[*index].node)) {
             return self.refuse(path, node, reason, &whole());
         }
@@ -112,7 +112,7 @@ impl<'f, 'a> Walk<'f, 'a> {
 }
 
 /// How the items of a list change.
-pub(super) struct Plan {
+pub(super) struct SequencePlan {
     /// For each wanted item, the index of the current item that it corresponds to.
     pub matched: Vec<Option<usize>>,
     /// The current items that remain, in file order. The matched items are written to their positions.
@@ -121,7 +121,7 @@ pub(super) struct Plan {
     pub removed: Vec<usize>,
 }
 
-impl Plan {
+impl SequencePlan {
     pub(super) fn new(current: &[Value], wanted: &[Value]) -> Self {
         let matched = matching(current, wanted);
         let (kept, removed) = (0..current.len()).partition(|index| matched.contains(&Some(*index)));

@@ -30,7 +30,8 @@ fn inside(case: &Case<'_>, path: &str) -> Option<FolderPath> {
 
 fn report(case: &mut Case<'_>, document: &Placed, applier: &Applier, directory: &FolderPath) {
     let record = document.record();
-    let (what, name) = (applier.what, record.name.as_deref().unwrap_or_default());
+    let what = applier.what;
+    let name = record.name.as_deref().unwrap_or_default();
     let subject = format!("{what} {name} applies {directory}");
     let narrow = "choose a path for the target that it does not change";
     let is_flux = applier.what.contains("Flux");

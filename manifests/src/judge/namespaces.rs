@@ -43,7 +43,8 @@ pub(super) struct Decided {
 
 /// Determines the namespace of every document.
 pub(super) fn judge(case: &mut Case<'_>) -> Decided {
-    let (tree, graph) = (case.tree, case.graph);
+    let tree = case.tree;
+    let graph = case.graph;
     let mut decided = Decided::default();
     decided.documents.reserve_exact(tree.files.values().map(|file| file.documents().len()).sum());
     for file in tree.files.values() {
@@ -57,7 +58,8 @@ pub(super) fn judge(case: &mut Case<'_>) -> Decided {
                 None => unknown(case, file, record, reached),
             };
             let owns = !matches!(decision.source, NamespaceSource::None | NamespaceSource::Unresolved);
-            let mut live = record.name.as_ref().filter(|_| owns).map(|name| LiveId {
+            let live_name = if owns { record.name.as_ref() } else { None };
+            let mut live = live_name.map(|name| LiveId {
                 group: record.group.clone(),
                 resource: info.map_or_else(|| record.kind.clone(), |info| info.resource.clone()),
                 namespace: decision.namespace.clone(),

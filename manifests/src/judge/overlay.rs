@@ -12,8 +12,9 @@ use crate::path::FolderPath;
 use crate::source::Source;
 use crate::verdict::{Finding, Reason, Verdict};
 
-/// Evaluates a folder again as an overlay, if it is not valid by itself. Otherwise, finds the applications that its edits must not break.
-/// `source` is the whole repository, and `directory` the folder in it. Adds the kinds of CRDs that the overlay renders.
+/// Evaluates a folder again as an overlay, if it is not valid by itself. Otherwise, finds the applications that its
+/// edits must not break. `source` is the whole repository, and `directory` the folder in it. Adds the kinds of CRDs
+/// that the overlay renders.
 pub fn or_overlay(
     folder: Folder,
     source: &dyn Source,
@@ -26,7 +27,8 @@ pub fn or_overlay(
     let repository = Repository::scan(source, limits)
         .map_err(|error| Finding::new(&FolderPath::root(), Reason::Unreadable, error.to_string(), ""));
     if folder.verdict().is_valid() {
-        let users = repository.and_then(|it| Overlay::around(source, limits, &it, directory, kustomize));
+        let users =
+            repository.and_then(|repository| Overlay::around(source, limits, &repository, directory, kustomize));
         return Folder { users: Some(Arc::new(users)), ..folder };
     }
     let overlay = match repository {

@@ -100,7 +100,8 @@ fn render(
 }
 
 fn collide(case: &mut Case<'_>, documents: &[Placed], collision: &Collision) {
-    let (first, second) = (&documents[collision.first], &documents[collision.second]);
+    let first = &documents[collision.first];
+    let second = &documents[collision.second];
     if first.live.is_some() && first.live == second.live {
         // The rule for live objects has already reported this.
         return;

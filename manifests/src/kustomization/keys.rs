@@ -1,6 +1,6 @@
 /// The type that kustomize requires for the value of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Type {
+pub(super) enum ValueType {
     Text,
     List,
     Map,
@@ -14,13 +14,13 @@ pub(super) enum Meaning {
     /// It has no effect within the supported subset. Its value is checked.
     Inert,
     /// The folder is invalid if the key has a value. The type is still checked.
-    Unsupported(Type),
+    Unsupported(ValueType),
 }
 
 /// Every key of a Kustomization in kustomize 5.8.2.
 const KEYS: &[(&str, Meaning)] = {
     use Meaning::{Inert, Supported, Unsupported};
-    use Type::{List, Map, Text};
+    use ValueType::{List, Map, Text};
     &[
         ("apiVersion", Supported),
         ("bases", Supported),

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::keys::{Meaning, Type, meaning, same_but_for_case};
+use super::keys::{Meaning, ValueType, meaning, same_but_for_case};
 use super::{Kustomization, inert};
 use crate::record::text::{Text, is_label, is_null, text};
 use crate::record::{self, Fault, When};
@@ -73,7 +73,9 @@ fn fields(mapping: &Mapping<'_>, faults: &mut Vec<Fault>) -> Kustomization {
             Some(Meaning::Supported) => says_something |= supported(key, value, &mut out, faults),
             Some(Meaning::Inert) => {
                 says_something |= !is_null(value);
-                if let Some((at, wanted)) = inert::wrong(key, value).filter(|_| !is_null(value)) {
+                if !is_null(value)
+                    && let Some((at, wanted)) = inert::wrong(key, value)
+                {
                     faults.push(fault(format!("{at} must be {wanted}"), format!("correct or remove {at}")));
                 }
             }
@@ -163,24 +165,24 @@ fn entries(key: &str, value: &Node<'_>, faults: &mut Vec<Fault>) -> Vec<String> 
 }
 
 /// Whether the value is empty, or `None` if it has the wrong type.
-fn emptiness(value: &Node<'_>, wanted: Type) -> Option<bool> {
+fn emptiness(value: &Node<'_>, wanted: ValueType) -> Option<bool> {
     if is_null(value) {
         return Some(true);
     }
     match wanted {
-        Type::Text => match text(Some(value)) {
+        ValueType::Text => match text(Some(value)) {
             Text::Is(text) => Some(text.is_empty()),
             _ => None,
         },
-        Type::List => value.as_sequence().map(|sequence| sequence.items.is_empty()),
-        Type::Map => value.as_mapping().map(|mapping| mapping.entries.is_empty()),
+        ValueType::List => value.as_sequence().map(|sequence| sequence.items.is_empty()),
+        ValueType::Map => value.as_mapping().map(|mapping| mapping.entries.is_empty()),
     }
 }
 
-fn name(wanted: Type) -> &'static str {
+fn name(wanted: ValueType) -> &'static str {
     match wanted {
-        Type::Text => "a string",
-        Type::List => "a list",
-        Type::Map => "a mapping",
+        ValueType::Text => "a string",
+        ValueType::List => "a list",
+        ValueType::Map => "a mapping",
     }
 }

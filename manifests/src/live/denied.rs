@@ -1,19 +1,19 @@
 /// Part of a live object that its author did not write.
 pub(super) enum Denied {
     /// A field.
-    Field { kinds: Kinds, path: &'static [&'static str] },
+    Field { kinds: GroupKinds, path: &'static [&'static str] },
     /// A field that the API server fills in, unless its value is `unless` or a list of only that.
-    Allocated { kinds: Kinds, path: &'static [&'static str], unless: &'static str },
+    Allocated { kinds: GroupKinds, path: &'static [&'static str], unless: &'static str },
     /// One entry of a mapping of strings.
-    Entry { kinds: Kinds, map: &'static [&'static str], key: &'static str },
+    Entry { kinds: GroupKinds, map: &'static [&'static str], key: &'static str },
     /// Every entry of a mapping of strings whose key has this prefix.
-    Prefix { kinds: Kinds, map: &'static [&'static str], prefix: &'static str },
+    Prefix { kinds: GroupKinds, map: &'static [&'static str], prefix: &'static str },
     /// One string in a list.
-    Item { kinds: Kinds, list: &'static [&'static str], text: &'static str },
+    Item { kinds: GroupKinds, list: &'static [&'static str], text: &'static str },
 }
 
 /// The kinds to which it applies, as (group, kind). Empty for every kind.
-type Kinds = &'static [(&'static str, &'static str)];
+type GroupKinds = &'static [(&'static str, &'static str)];
 
 impl Denied {
     pub(super) fn applies(&self, kind: &(&str, &str)) -> bool {
@@ -26,19 +26,20 @@ impl Denied {
     }
 }
 
-const ANY: Kinds = &[];
+const ANY: GroupKinds = &[];
 const ANNOTATIONS: &[&str] = &["metadata", "annotations"];
 const LABELS: &[&str] = &["metadata", "labels"];
-const NAMESPACE: Kinds = &[("", "Namespace")];
-const POD: Kinds = &[("", "Pod")];
-const SERVICE: Kinds = &[("", "Service")];
-const CLAIM: Kinds = &[("", "PersistentVolumeClaim")];
-const VOLUME: Kinds = &[("", "PersistentVolume")];
-const VOLUMES: Kinds = &[("", "PersistentVolumeClaim"), ("", "PersistentVolume")];
-const JOB: Kinds = &[("batch", "Job")];
+const NAMESPACE: GroupKinds = &[("", "Namespace")];
+const POD: GroupKinds = &[("", "Pod")];
+const SERVICE: GroupKinds = &[("", "Service")];
+const CLAIM: GroupKinds = &[("", "PersistentVolumeClaim")];
+const VOLUME: GroupKinds = &[("", "PersistentVolume")];
+const VOLUMES: GroupKinds = &[("", "PersistentVolumeClaim"), ("", "PersistentVolume")];
+const JOB: GroupKinds = &[("batch", "Job")];
 const JOB_LABELS: &[&str] = &["spec", "template", "metadata", "labels"];
 
-/// Fields that are written by the API server, or by controllers. [`crate::appliers`] has the keys by which tools track objects.
+/// Fields that are written by the API server, or by controllers. [`crate::appliers`] has the keys by which tools track
+/// objects.
 #[rustfmt::skip]
 pub(super) const LIST: &[Denied] = {
     use Denied::{Allocated, Entry, Field, Item, Prefix};

@@ -6,8 +6,8 @@ use crate::field_path::FieldPath;
 
 type Object = Map<String, Value>;
 
-/// Mappings whose missing entries are copied from another one: requests from limits, and those of a `LimitRange`. A copy
-/// of a copy comes first.
+/// Mappings whose missing entries are copied from another one: requests from limits, and those of a `LimitRange`. A
+/// copy of a copy comes first.
 const COPIES: [(&str, &str); 4] =
     [("requests", "limits"), ("defaultRequest", "default"), ("defaultRequest", "min"), ("default", "max")];
 

@@ -40,7 +40,8 @@ pub(super) fn keep_form(live: &mut Value, own: &Value) {
     }
 }
 
-/// The value of a quantity in billionths, which is the precision of the API server. `None` if it is not a quantity, or too large.
+/// The value of a quantity in billionths, which is the precision of the API server. `None` if it is not a quantity, or
+/// too large.
 pub fn nanos(value: &Value) -> Option<i128> {
     let text = match value {
         Value::String(text) => text.clone(),

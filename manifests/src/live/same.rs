@@ -5,7 +5,8 @@ use serde_json::Value;
 use crate::substitution::{can_become, keeps_variables};
 
 /// Whether applying a field of a rendered document can give the live value. Null is the same as absent. A text with
-/// variables is the same as every value that it can become, unless the live text shows that nothing replaces them (F42).
+/// variables is the same as every value that it can become, unless the live text shows that nothing replaces them
+/// (F42).
 pub fn means_the_same(own: Option<&Value>, live: Option<&Value>) -> bool {
     match (own.unwrap_or(&Value::Null), live.unwrap_or(&Value::Null)) {
         (own, live) if own == live => true,

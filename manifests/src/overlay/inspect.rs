@@ -101,7 +101,8 @@ fn entries(directory: &FolderPath, key: &str, keys: &mut Map<String, Value>, ins
     });
 }
 
-/// Looks at every text but the literals of generators, because later versions of kustomize can read more of them as paths.
+/// Looks at every text but the literals of generators, because later versions of kustomize can read more of them as
+/// paths.
 fn stays_inside(directory: &FolderPath, value: &Value) -> bool {
     let is_inside = |path: &str| {
         let depth = path.split('/').try_fold(directory.components().count(), |depth, name| match name.trim() {

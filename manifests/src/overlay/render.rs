@@ -55,7 +55,8 @@ fn take_origin(value: &mut Value) -> Option<String> {
 /// The identity of an object or a document, as it is written.
 pub(crate) fn identity(value: &Value) -> Option<Identity> {
     let text = |value: &Map<String, Value>, key: &str| value.get(key).and_then(Value::as_str).map(Into::into);
-    let (object, metadata) = (value.as_object()?, value.get("metadata")?.as_object()?);
+    let object = value.as_object()?;
+    let metadata = value.get("metadata")?.as_object()?;
     Some(Identity {
         api_version: text(object, "apiVersion")?,
         kind: text(object, "kind")?,

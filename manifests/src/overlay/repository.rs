@@ -15,14 +15,14 @@ use crate::verdict::{Finding, Reason, what_and_remedy};
 #[derive(Debug, Default)]
 pub struct Repository {
     listing: HashMap<FolderPath, EntryKind>,
-    parts: BTreeMap<FolderPath, Part>,
+    parts: BTreeMap<FolderPath, ScannedKustomization>,
     /// The kustomizations that use each one.
     parents: HashMap<FolderPath, Vec<FolderPath>>,
 }
 
 /// One kustomization.
 #[derive(Debug, Default)]
-struct Part {
+struct ScannedKustomization {
     is_component: bool,
     /// The files that it uses, itself included.
     files: Vec<FolderPath>,
@@ -40,7 +40,8 @@ pub(crate) struct Application {
     pub(crate) files: BTreeSet<FolderPath>,
     /// What kustomize may not load.
     pub(crate) hidden: Vec<Finding>,
-    /// Its objects before any edit, if the patches for others are left out. The patch of a deleted object must not look remote.
+    /// Its objects before any edit, if the patches for others are left out. The patch of a deleted object must not look
+    /// remote.
     pub(super) local: Option<Local>,
 }
 
@@ -85,7 +86,9 @@ impl Repository {
             let inspected = source.read(&path, limits.file_bytes).map_err(|error| error.to_string());
             let part = match inspected.and_then(|bytes| inspect(&directory, &bytes)) {
                 Ok(inspected) => repository.part(path, inspected),
-                Err(fault) => Part { files: vec![path], fault: Some(fault), ..Part::default() },
+                Err(fault) => {
+                    ScannedKustomization { files: vec![path], fault: Some(fault), ..ScannedKustomization::default() }
+                }
             };
             for used in &part.parts {
                 repository.parents.entry(used.clone()).or_default().push(directory.clone());
@@ -95,10 +98,14 @@ impl Repository {
         Ok(repository)
     }
 
-    fn part(&self, path: FolderPath, inspected: Inspected) -> Part {
+    fn part(&self, path: FolderPath, inspected: Inspected) -> ScannedKustomization {
         let directory = path.parent();
         let kind = |path: &FolderPath| if path.is_root() { Some(EntryKind::Directory) } else { self.kind(path) };
-        let mut part = Part { hidden: inspected.hidden, fault: inspected.fault, ..Part::default() };
+        let mut part = ScannedKustomization {
+            hidden: inspected.hidden,
+            fault: inspected.fault,
+            ..ScannedKustomization::default()
+        };
         part.is_component = inspected.value.get("kind").is_some_and(|kind| kind == "Component");
         for entry in inspected.entries {
             let wrong = match directory.join(&entry).ok().map(|path| (kind(&path), path)) {
@@ -134,7 +141,8 @@ impl Repository {
     /// Why kustomize cannot render it, with the place.
     pub(super) fn application(&self, directory: &FolderPath) -> Result<Application, Finding> {
         let mut application = Application::new(directory);
-        let (mut pending, mut seen) = (vec![directory], BTreeSet::new());
+        let mut pending = vec![directory];
+        let mut seen = BTreeSet::new();
         while let Some(directory) = pending.pop() {
             if !seen.insert(directory) {
                 continue;
@@ -162,10 +170,11 @@ impl Repository {
 
     /// The other applications that use one of these files.
     pub(super) fn users(&self, files: &BTreeSet<FolderPath>, except: &FolderPath) -> BTreeSet<FolderPath> {
-        let has_one = |part: &Part| part.files.iter().any(|file| files.contains(file));
+        let has_one = |part: &ScannedKustomization| part.files.iter().any(|file| files.contains(file));
         let mut pending: Vec<&FolderPath> =
             self.parts.iter().filter(|(_, part)| has_one(part)).map(|(directory, _)| directory).collect();
-        let (mut seen, mut users) = (BTreeSet::new(), BTreeSet::new());
+        let mut seen = BTreeSet::new();
+        let mut users = BTreeSet::new();
         while let Some(directory) = pending.pop() {
             if !seen.insert(directory) {
                 continue;
@@ -201,7 +210,8 @@ pub(super) fn read<'p>(
     limits: &Limits,
     paths: impl Iterator<Item = &'p FolderPath>,
 ) -> Result<Files, Finding> {
-    let (mut files, mut total) = (Files::new(), 0);
+    let mut files = Files::new();
+    let mut total = 0;
     for path in paths {
         let bytes = source.read(path, limits.file_bytes).map_err(|error| {
             let text = error.to_string();

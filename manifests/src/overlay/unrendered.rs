@@ -1,4 +1,5 @@
-//! Leaves out the patches for objects that kustomize may not load (folders.md F71). It fails if a patch without a target finds no object.
+//! Leaves out the patches for objects that kustomize may not load (folders.md F71). It fails if a patch without a
+//! target finds no object.
 
 use std::collections::BTreeSet;
 
@@ -38,15 +39,19 @@ impl Overlay {
                     entries.retain_mut(|entry| self.keep_local_patches(file, entry, local));
                 }
             }
-            changed.extend((new != *old).then(|| ((*file).clone(), new.to_string().into_bytes().into())));
+            if new != *old {
+                changed.insert((*file).clone(), new.to_string().into_bytes().into());
+            }
         }
         changed
     }
 
     /// Returns whether the entry still has a patch.
     fn keep_local_patches(&self, kustomization: &FolderPath, entry: &mut Value, local: &Local) -> bool {
-        let named = entry.get("path").or(entry.get("patch")).unwrap_or(entry).as_str();
-        let Some(named) = named.filter(|_| entry.get("target").is_none()) else { return true };
+        if entry.get("target").is_some() {
+            return true;
+        }
+        let Some(named) = entry.get("path").or(entry.get("patch")).unwrap_or(entry).as_str() else { return true };
         let text =
             kustomization.parent().join(named).ok().and_then(|file| self.text(&file)).unwrap_or(named).to_owned();
         // The text of the others stays as it is, because YAML can be read in several ways.
@@ -55,7 +60,8 @@ impl Overlay {
         let (kept, foreign): (Vec<_>, Vec<_>) = documents
             .partition(|document| document.to_value(Reader::Kustomize).map_or(true, |patch| local.may_have(&patch)));
         let kept: Vec<&str> = kept.iter().filter_map(|document| text.get(document.range.range())).collect();
-        let (is_used, patch) = (!kept.is_empty(), json!(kept.concat()));
+        let is_used = !kept.is_empty();
+        let patch = json!(kept.concat());
         if !foreign.is_empty() {
             *entry = if entry.is_string() { patch } else { json!({ "patch": patch }) };
         }

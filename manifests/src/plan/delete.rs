@@ -59,8 +59,8 @@ fn unregister(inputs: &Inputs<'_>, draft: &mut Draft, placed: &Placed) -> Result
     let path = &placed.file.path;
     let refused = |reason: String| Refusal::Entry { kustomization: record.path.clone(), file: path.clone(), reason };
     let Ok(parsed) = &record.parsed else { return Err(refused("the kustomization cannot be read".to_owned())) };
-    let is_it = |entry: &&String| resolve(&record.directory(), entry).as_ref() == Ok(path);
-    let entry = parsed.resources.iter().find(is_it);
+    let names_path = |entry: &&String| resolve(&record.directory(), entry).as_ref() == Ok(path);
+    let entry = parsed.resources.iter().find(names_path);
     let entry = entry.ok_or_else(|| refused("resources does not list it; remove the entry by hand".to_owned()))?;
     let bytes: Arc<[u8]> = draft.current(inputs.folder, &record.path).unwrap_or_default();
     let file = yaml::parse(&bytes).map_err(|error| refused(error.to_string()))?;

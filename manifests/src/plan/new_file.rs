@@ -73,7 +73,8 @@ fn context(inputs: &Inputs<'_>, id: &LiveId) -> Option<NodeId> {
     let only = |test: &dyn Fn(&Node) -> bool| {
         let all = (0..).map(NodeId).zip(&graph.nodes);
         let mut found = all.filter(|(at, node)| test(node) && fits(inputs, *at, id)).map(|(at, _)| at);
-        found.next().filter(|_| found.next().is_none())
+        let first = found.next()?;
+        if found.next().is_some() { None } else { Some(first) }
     };
     only(&|node| id.namespace.is_some() && node.namespace().is_some())
         .or_else(|| only(&|node| node.directory.is_root()))

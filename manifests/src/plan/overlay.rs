@@ -49,7 +49,8 @@ pub(super) fn plan(
             Need::Document(new) => create::admit(inputs, overlay, &new).map(|()| true),
         });
         match is_pending {
-            Ok(is_pending) => pending.extend(is_pending.then_some(at)),
+            Ok(true) => pending.push(at),
+            Ok(false) => {}
             Err(refusal) => plan.refused.push((at, refusal)),
         }
     }
@@ -86,7 +87,8 @@ fn apply(
     changes: &[&Change],
     overrides: &mut Vec<Override>,
 ) -> Result<Folder, Refusal> {
-    let (mut wanted, mut missing) = (Vec::new(), Vec::new());
+    let mut wanted = Vec::new();
+    let mut missing = Vec::new();
     for change in changes {
         match need(inputs, overlay, change)? {
             Need::Nothing => {}
@@ -110,7 +112,8 @@ fn apply(
 /// The files that differ, by their path in the folder.
 fn changed(old: &Overlay, new: &Overlay) -> BTreeMap<FolderPath, FileChange> {
     let change = |path: &FolderPath| {
-        let (before, after) = (old.files.get(path).cloned(), new.files.get(path).cloned());
+        let before = old.files.get(path).cloned();
+        let after = new.files.get(path).cloned();
         let path = FolderPath::new(path.below(old.directory())?).ok()?;
         (before != after).then_some((path, FileChange { before, after }))
     };

@@ -53,7 +53,8 @@ fn text<'v>(live: &'v Value, key: &'static str) -> Result<&'v str, Refusal> {
 
 /// Determines the identity of a live object.
 pub(super) fn identify(inputs: &Inputs<'_>, live: &Value) -> Result<LiveId, Refusal> {
-    let (api_version, kind) = (text(live, "apiVersion")?, text(live, "kind")?);
+    let api_version = text(live, "apiVersion")?;
+    let kind = text(live, "kind")?;
     let group = api_version.split_once('/').map_or("", |(group, _)| group);
     let metadata = live.get("metadata").ok_or(Refusal::NoObject("metadata"))?;
     let name = metadata.get("name").and_then(Value::as_str).ok_or(Refusal::NoObject("metadata.name"))?;
@@ -115,10 +116,12 @@ struct Written {
 fn document(inputs: &Inputs<'_>, draft: &mut Draft, file: &File<'_>, put: &Put<'_>) -> Result<Written, Refusal> {
     let folder = inputs.folder;
     let placed = &folder.documents[put.index];
-    let (record, title) = (placed.record(), placed.title());
+    let record = placed.record();
+    let title = placed.title();
     let api_version = text(put.live, "apiVersion")?;
     if api_version != &*record.api_version {
-        let (written, live) = (record.api_version.to_string(), api_version.to_owned());
+        let written = record.api_version.to_string();
+        let live = api_version.to_owned();
         return Err(Refusal::Version { document: title, written, live });
     }
     let refused = |reason: edit::Refused| Refusal::Edit { document: title.clone(), reason };

@@ -1,4 +1,5 @@
-//! Checks that the applications which use a plain folder still build after an edit, and still set its images (folders.md F34).
+//! Checks that the applications which use a plain folder still build after an edit, and still set its images
+//! (folders.md F34).
 
 use std::collections::BTreeMap;
 

@@ -19,7 +19,7 @@ pub(super) fn restore(document: &str, rendered: &Value, mut live: Value) -> Resu
     if !any_text(rendered, &has_variable) {
         return Ok(live);
     }
-    let mut walk = Walk::default();
+    let mut walk = VariableWalk::default();
     walk.value(&FieldPath::default(), None, rendered, &mut live).map_err(|path| Refusal::Edit {
         document: document.to_owned(),
         reason: edit::Refused { path: path.to_string(), position: None, reason: edit::Reason::LostVariable },
@@ -67,7 +67,7 @@ impl Substituted<'_> {
 
 /// Walks through both objects side by side. An error is the path of a variable that would be lost.
 #[derive(Default)]
-struct Walk<'r> {
+struct VariableWalk<'r> {
     substituted: Vec<Substituted<'r>>,
     /// The new and changed scalars and keys.
     written: Vec<(FieldPath, Value)>,
@@ -75,7 +75,7 @@ struct Walk<'r> {
 
 type Walked = Result<(), FieldPath>;
 
-impl<'r> Walk<'r> {
+impl<'r> VariableWalk<'r> {
     fn value(&mut self, at: &FieldPath, list: Option<&FieldPath>, old: &'r Value, live: &mut Value) -> Walked {
         match (old, live) {
             (old, live) if old == live => {}
@@ -130,10 +130,10 @@ impl<'r> Walk<'r> {
                 continue;
             };
             let is_named = ["name", "key", "mountPath"].into_iter().any(|key| {
-                let is_it = |item: &&Value| item.get(key).is_some() && item.get(key) == old[index].get(key);
-                is_it(&&live[position]) && live.iter().chain(old).filter(is_it).count() == 2
+                let has_same_name = |item: &&Value| item.get(key).is_some() && item.get(key) == old[index].get(key);
+                has_same_name(&&live[position]) && live.iter().chain(old).filter(has_same_name).count() == 2
             });
-            let list = list.or((!is_named).then_some(at));
+            let list = if is_named { list } else { list.or(Some(at)) };
             self.value(&at.then(Step::Index(index)), list, &old[index], &mut live[position])?;
         }
         Ok(())
@@ -163,7 +163,8 @@ mod tests {
 
     #[test]
     fn f42_variables_take_the_place_of_their_values() {
-        let (a, empty) = (json!({"name": "A", "value": "x:${A}"}), json!({"name": "E", "value": "${E}"}));
+        let a = json!({"name": "A", "value": "x:${A}"});
+        let empty = json!({"name": "E", "value": "${E}"});
         let rendered = json!({"replicas": "${N}", "env": [a, empty], "run": "echo ${B}"});
         let new = json!({"name": "C", "value": "3"});
         let env = json!([new, {"name": "A", "value": "x:hunter2"}, {"name": "E"}]);

@@ -62,18 +62,22 @@ fn supplied(wanted: &mut Value, live: &Value, own: &Own<'_>, path: &FieldPath, t
 /// The path of the same field in the live object. List items are matched by name and kind, because their order can
 /// change. Returns `None` if the item no longer exists.
 fn translate(path: &FieldPath, own: &Value, live: &Value) -> Option<FieldPath> {
-    let (mut there, mut own, mut live) = (FieldPath::default(), Some(own), live);
+    let mut there = FieldPath::default();
+    let mut own = Some(own);
+    let mut live = live;
     let (last, above) = path.steps().split_last()?;
     for step in above {
         let step = match step {
             Step::Key(key) => {
-                (own, live) = (own.and_then(|own| own.get(&**key)), live.get(&**key)?);
+                own = own.and_then(|own| own.get(&**key));
+                live = live.get(&**key)?;
                 step.clone()
             }
             Step::Index(index) => {
                 let item = own.and_then(|own| own.get(index));
                 let position = position(item, *index, live.as_array()?)?;
-                (own, live) = (item, live.get(position)?);
+                own = item;
+                live = live.get(position)?;
                 Step::Index(position)
             }
         };
@@ -84,11 +88,11 @@ fn translate(path: &FieldPath, own: &Value, live: &Value) -> Option<FieldPath> {
 
 fn position(item: Option<&Value>, index: usize, live: &[Value]) -> Option<usize> {
     let item = item?;
-    let is_it = |other: &Value| ["name", "kind"].iter().all(|key| item.get(key) == other.get(key));
-    if live.get(index).is_some_and(is_it) {
+    let is_same_item = |other: &Value| ["name", "kind"].iter().all(|key| item.get(key) == other.get(key));
+    if live.get(index).is_some_and(is_same_item) {
         return Some(index);
     }
-    live.iter().position(is_it)
+    live.iter().position(is_same_item)
 }
 
 /// An empty namespace stays as it is written (F05), and so does the namespace of a cluster-scoped object (F08).

@@ -42,9 +42,9 @@ pub(super) fn classify(document: &Document<'_>, source: &str, interner: &mut Int
     };
     let mut out = Extraction::new(record, interner);
     match portability::check(document, &mut out) {
-        portability::Tree::AsWritten => fields(root, source, &mut out),
+        portability::DocumentTree::AsWritten => fields(root, source, &mut out),
         // Expand the aliases, so that all fields can be found.
-        portability::Tree::Expanded(json) => match crate::yaml::parse(json.as_bytes()) {
+        portability::DocumentTree::Expanded(json) => match crate::yaml::parse(json.as_bytes()) {
             Ok(file) if file.documents.len() == 1 => {
                 out.is_expanded = true;
                 fields(&file.documents[0].root, source, &mut out);
@@ -56,7 +56,7 @@ pub(super) fn classify(document: &Document<'_>, source: &str, interner: &mut Int
                 "write the aliased values out",
             ),
         },
-        portability::Tree::Unknown => {}
+        portability::DocumentTree::Unknown => {}
     }
     Classified::Object(out.finish())
 }

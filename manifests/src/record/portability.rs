@@ -7,7 +7,7 @@ use crate::yaml::resolve::{Resolved, plain};
 use crate::yaml::{Content, Document, FeatureKind, Node, Reader, Style};
 
 /// The tree from which fields are read.
-pub(super) enum Tree {
+pub(super) enum DocumentTree {
     /// The document as it is written.
     AsWritten,
     /// The document as JSON, with expanded aliases and merge keys.
@@ -17,7 +17,7 @@ pub(super) enum Tree {
 }
 
 /// Reports what readers disagree on as faults.
-pub(super) fn check(document: &Document<'_>, out: &mut Extraction<'_>) -> Tree {
+pub(super) fn check(document: &Document<'_>, out: &mut Extraction<'_>) -> DocumentTree {
     let features = document.features();
     let mut has_aliases = false;
     for feature in &features {
@@ -34,7 +34,7 @@ pub(super) fn check(document: &Document<'_>, out: &mut Extraction<'_>) -> Tree {
         out.fault(When::InGraph, Reason::MalformedYaml, what, remedy);
     }
     if features.is_empty() && !may_be_refused(&document.root) {
-        return Tree::AsWritten;
+        return DocumentTree::AsWritten;
     }
     let kustomize = document.to_value(Reader::Kustomize);
     let kubernetes = document.to_value(Reader::Kubernetes);
@@ -46,22 +46,22 @@ pub(super) fn check(document: &Document<'_>, out: &mut Extraction<'_>) -> Tree {
         }
     }
     if !has_aliases {
-        return Tree::AsWritten;
+        return DocumentTree::AsWritten;
     }
     match (kustomize, kubernetes) {
         // Fields that are read from the expanded tree must be the same for both readers.
         (Ok(kustomize), Ok(kubernetes)) if kustomize.get("metadata") == kubernetes.get("metadata") => {
-            Tree::Expanded(kustomize.to_string())
+            DocumentTree::Expanded(kustomize.to_string())
         }
         (Ok(_), Ok(_)) => {
             let what = "kustomize and Kubernetes read its metadata differently";
             out.fault(When::Always, Reason::MalformedYaml, what, "quote the values in metadata");
-            Tree::Unknown
+            DocumentTree::Unknown
         }
         _ => {
             let what = "its aliases cannot be expanded";
             out.fault(When::Always, Reason::MalformedYaml, what, "write the aliased values out");
-            Tree::Unknown
+            DocumentTree::Unknown
         }
     }
 }

@@ -14,8 +14,14 @@ const CHART_DIRECTORIES: [&str; 3] = ["charts", "crds", "templates"];
 
 /// Scans a folder. It never fails: read errors become findings.
 pub fn scan(source: &dyn Source, limits: &Limits) -> Tree {
-    let mut walk =
-        Walk { source, limits, tree: Tree::default(), interner: Interner::default(), bytes: 0, is_full: false };
+    let mut walk = DirectoryWalk {
+        source,
+        limits,
+        tree: Tree::default(),
+        interner: Interner::default(),
+        bytes: 0,
+        is_full: false,
+    };
     let mut pending = vec![(FolderPath::root(), 0, Ignores::default())];
     while let Some((directory, depth, ignores)) = pending.pop() {
         walk.directory(&directory, depth, ignores, &mut pending);
@@ -24,7 +30,7 @@ pub fn scan(source: &dyn Source, limits: &Limits) -> Tree {
     walk.tree
 }
 
-struct Walk<'s> {
+struct DirectoryWalk<'s> {
     source: &'s dyn Source,
     limits: &'s Limits,
     tree: Tree,
@@ -34,7 +40,7 @@ struct Walk<'s> {
     is_full: bool,
 }
 
-impl Walk<'_> {
+impl DirectoryWalk<'_> {
     fn find(&mut self, finding: Finding) {
         self.tree.findings.push(finding);
     }

@@ -34,11 +34,13 @@ impl MapSource {
     }
 
     fn register(&mut self, path: &FolderPath) {
-        let (mut child, mut kind) = (path.clone(), EntryKind::File);
+        let mut child = path.clone();
+        let mut kind = EntryKind::File;
         while !child.is_root() {
             let parent = child.parent();
             self.directories.entry(parent.clone()).or_default().insert(child.name().to_owned(), kind);
-            (child, kind) = (parent, EntryKind::Directory);
+            child = parent;
+            kind = EntryKind::Directory;
         }
     }
 }

@@ -10,11 +10,11 @@ pub enum Severity {
 }
 
 macro_rules! reasons {
-    ($(#[doc = $meaning:literal] $name:ident $severity:ident $remedy:literal,)*) => {
+    ($($(#[doc = $meaning:literal])+ $name:ident $severity:ident $remedy:literal,)*) => {
         /// The kind of a finding, also the `reason` of the condition `RepositoryValid`.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Reason {
-            $(#[doc = $meaning] $name,)*
+            $($(#[doc = $meaning])+ $name,)*
         }
 
         impl Reason {
@@ -28,7 +28,7 @@ macro_rules! reasons {
 
             /// What it means, in a sentence.
             pub fn meaning(self) -> &'static str {
-                match self { $(Self::$name => $meaning.trim(),)* }
+                match self { $(Self::$name => concat!($($meaning),+).trim(),)* }
             }
 
             /// What to do, in the imperative. The remedy of a finding is more specific.
@@ -95,7 +95,8 @@ reasons! {
     NotDeployed Warning "list it in the kustomization if it should be deployed",
     /// Some objects of an overlay cannot be written back. All others are.
     NotManaged Warning "nothing to do, or correct what the message reports",
-    /// Changes to a field cannot be written, because it contains a variable that is substituted later (`substituted-value`).
+    /// Changes to a field cannot be written, because it contains a variable that is substituted later
+    /// (`substituted-value`).
     SubstitutedValue Note "nothing to do",
     /// Additional information.
     Note Note "nothing to do",

@@ -79,7 +79,7 @@ fn directive(text: &str, from: usize, marker: usize) -> Option<usize> {
 }
 
 fn root(text: &str, document: &mut Document<'_>, content: usize) -> Result<(), u32> {
-    let past = Walk { text }.node(&mut document.root, content, true)?;
+    let past = SpanWalk { text }.node(&mut document.root, content, true)?;
     let rest = skip_trivia(text, past);
     let ends = rest == text.len() || ["...", "---"].iter().any(|marker| text[rest..].starts_with(marker));
     if ends { Ok(()) } else { Err(offset(rest)) }
@@ -90,11 +90,11 @@ fn offset(at: usize) -> u32 {
 }
 
 #[derive(Clone, Copy)]
-struct Walk<'t> {
+struct SpanWalk<'t> {
     text: &'t str,
 }
 
-impl Walk<'_> {
+impl SpanWalk<'_> {
     /// Finds the spans of a node that begins at or after `from`, and returns its end. `block` is false inside a flow
     /// collection.
     fn node(self, node: &mut Node<'_>, from: usize, block: bool) -> Result<usize, u32> {

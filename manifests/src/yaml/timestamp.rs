@@ -73,7 +73,8 @@ fn zone(text: &str) -> Option<Time> {
     let number = |range: std::ops::Range<usize>| {
         text.get(range).filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))?.parse::<u32>().ok()
     };
-    let (hours, minutes) = (number(1..3)?, number(4..6)?);
+    let hours = number(1..3)?;
+    let minutes = number(4..6)?;
     match (hours, minutes) {
         (0, 0) => Some(Time::Written("Z".to_owned())),
         (..=23, ..=59) => Some(Time::Written(text.to_owned())),

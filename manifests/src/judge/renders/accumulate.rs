@@ -57,11 +57,11 @@ pub(crate) struct Collision {
 }
 
 /// kustomize identifies objects by apiVersion, kind, namespace and name. The version matters.
-type Key<'d> = (&'d str, &'d str, Arc<str>, &'d str);
+type MemberKey<'d> = (&'d str, &'d str, Arc<str>, &'d str);
 
 #[derive(Default)]
 struct Resources<'d> {
-    by_key: HashMap<Key<'d>, usize>,
+    by_key: HashMap<MemberKey<'d>, usize>,
     /// Members to which no namespace was assigned yet.
     pending: Vec<usize>,
 }
@@ -85,7 +85,8 @@ impl<'d> Accumulator<'d> {
         documents: &'d [Placed],
         ranges: &'d HashMap<FolderPath, Range<usize>>,
     ) -> Self {
-        let (members, collisions) = (Vec::new(), Vec::new());
+        let members = Vec::new();
+        let collisions = Vec::new();
         Self { graph, documents, ranges, members, collisions, default: "default".into(), none: "".into() }
     }
 
@@ -127,7 +128,7 @@ impl<'d> Accumulator<'d> {
         }
     }
 
-    fn key(&self, member: usize) -> Key<'d> {
+    fn key(&self, member: usize) -> MemberKey<'d> {
         let member = &self.members[member];
         let record = member.placed.record();
         let namespace = match &member.namespace {

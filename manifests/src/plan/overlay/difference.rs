@@ -26,12 +26,12 @@ pub(super) enum Edit {
     /// It gets this value, or is removed.
     Field(Option<Value>),
     /// The list gets these items.
-    Items(Vec<Item>),
+    Items(Vec<WantedItem>),
 }
 
 /// An item of a changed list.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Item {
+pub(super) enum WantedItem {
     /// The one that has this index now.
     Old(usize),
     New(Value),
@@ -56,13 +56,13 @@ impl Difference {
     /// Whether it only adds items at the end of a list.
     pub(super) fn appends(&self, rendered: &Value) -> bool {
         let Edit::Items(items) = &self.edit else { return false };
-        (0..self.old_items(rendered).len()).all(|index| items.get(index) == Some(&Item::Old(index)))
+        (0..self.old_items(rendered).len()).all(|index| items.get(index) == Some(&WantedItem::Old(index)))
     }
 }
 
 /// The indexes of the items that a list of this length loses.
-pub(super) fn removed(items: &[Item], length: usize) -> Vec<usize> {
-    (0..length).filter(|index| !items.contains(&Item::Old(*index))).collect()
+pub(super) fn removed(items: &[WantedItem], length: usize) -> Vec<usize> {
+    (0..length).filter(|index| !items.contains(&WantedItem::Old(*index))).collect()
 }
 
 /// The field that identifies an item of a list.
@@ -98,9 +98,9 @@ fn compare(path: FieldPath, old: &Value, new: &Value, found: &mut Vec<Difference
                 if let Some(index) = index {
                     compare(path.then(Step::Index(index)), &old[index], new, found);
                 }
-                items.push(index.map_or_else(|| Item::New(new.clone()), Item::Old));
+                items.push(index.map_or_else(|| WantedItem::New(new.clone()), WantedItem::Old));
             }
-            if !items.iter().cloned().eq((0..old.len()).map(Item::Old)) {
+            if !items.iter().cloned().eq((0..old.len()).map(WantedItem::Old)) {
                 found.push(Difference { path, edit: Edit::Items(items), is_in_unordered_env: false });
             }
         }
@@ -129,13 +129,13 @@ fn of_variables(path: FieldPath, old_env: &Value, new_env: &Value) -> Vec<Differ
     for (index, before) in old.iter().enumerate() {
         if let Some(after) = new.iter().find(|after| after["name"] == before["name"]) {
             compare(path.then(Step::Index(index)), before, after, &mut found);
-            items.push(Item::Old(index));
+            items.push(WantedItem::Old(index));
         }
     }
     let has_same_names = items.len() == old.len() && items.len() == new.len();
     for (position, after) in new.iter().enumerate() {
         if old.iter().all(|before| before["name"] != after["name"]) {
-            items.insert(position.min(items.len()), Item::New(after.clone()));
+            items.insert(position.min(items.len()), WantedItem::New(after.clone()));
         }
     }
     if !has_same_names {

@@ -1,4 +1,5 @@
-//! Changes a key of a generated `ConfigMap` in its source: a literal, a file, or a line of an env file (folders.md F73).
+//! Changes a key of a generated `ConfigMap` in its source: a literal, a file, or a line of an env file
+//! (folders.md F73).
 
 use serde_json::{Value, json};
 
@@ -114,7 +115,8 @@ fn with_line(text: &str, key: &str, new: Option<&str>) -> Option<String> {
         .iter()
         .enumerate()
         .find_map(|(at, line)| Some((at, value_of(line.trim_start_matches('\u{feff}').trim_start(), key)?)))?;
-    let (before, end) = (lines[at].strip_suffix(old)?, &old[old.trim_end_matches(['\r', '\n']).len()..]);
+    let before = lines[at].strip_suffix(old)?;
+    let end = &old[old.trim_end_matches(['\r', '\n']).len()..];
     let line = new.map(|new| format!("{before}{new}{end}")).unwrap_or_default();
     lines[at] = &line;
     Some(lines.concat())

@@ -38,16 +38,22 @@ pub(super) fn keeps_place(one: &Wanted<'_>, field: &Difference) -> Result<(), Re
 
 /// The old and the new image, if the field is one.
 fn images<'i>(one: &Wanted<'i>, field: &'i Difference) -> Option<(&'i str, &'i str)> {
-    let old = field.path.find(&one.rendered.value).filter(|_| field.path.names().last() == Some(&"image"));
-    old?.as_str().zip(field.value()?.as_str())
+    if field.path.names().last() != Some(&"image") {
+        return None;
+    }
+    let old = field.path.find(&one.rendered.value)?;
+    old.as_str().zip(field.value()?.as_str())
 }
 
-/// The only entry that pins the old image, changed to the new one. It neither gains nor loses `newTag` or `digest`, because the next
-/// release sets those that it has now.
+/// The only entry that pins the old image, changed to the new one. It neither gains nor loses `newTag` or `digest`,
+/// because the next release sets those that it has now.
 fn changed_entry(parts: &Parts<'_>, one: &Wanted<'_>, field: &Difference) -> Option<(usize, usize, Value)> {
     let (old, new) = images(one, field)?;
     let mut pinning = parts.entries("images").into_iter().filter(|(_, _, entry)| pinned(entry).as_deref() == Some(old));
-    let (at, index, entry) = pinning.next().filter(|_| pinning.next().is_none())?;
+    let (at, index, entry) = pinning.next()?;
+    if pinning.next().is_some() {
+        return None;
+    }
     let [name, tag, digest] = split(new);
     let mut entry = entry.clone();
     if name != split(old)[0] {
@@ -58,7 +64,7 @@ fn changed_entry(parts: &Parts<'_>, one: &Wanted<'_>, field: &Difference) -> Opt
     }
     if entry["newTag"].is_string() {
         // kustomize also takes a digest as the end of a tag.
-        let digest = digest.filter(|_| !entry["digest"].is_string()).map(|digest| format!("@{digest}"));
+        let digest = if entry["digest"].is_string() { None } else { digest.map(|digest| format!("@{digest}")) };
         entry["newTag"] = format!("{}{}", tag?, digest.unwrap_or_default()).into();
     }
     (pinned(&entry)? == new).then_some((at, index, entry))

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::difference::{Difference, Edit, Item, removed};
+use super::difference::{Difference, Edit, WantedItem, removed};
 use super::operations::pointer;
 use super::parts::{Part, Parts};
 use super::wanted::Wanted;
@@ -11,7 +11,8 @@ use crate::field_path::{FieldPath, Step};
 
 /// Makes the change in the first document that says what is rendered. Returns whether there is one.
 pub(super) fn set(parts: &mut Parts<'_>, one: &Wanted<'_>, field: &Difference) -> bool {
-    let (document, rendered) = (parts.document(one), &one.rendered.value);
+    let document = parts.document(one);
+    let rendered = &one.rendered.value;
     document.into_iter().chain(parts.patches(one).into_iter().rev()).any(|at| {
         let part = &mut parts.all[at];
         if part.value.is_array() {
@@ -26,13 +27,19 @@ fn set_in(part: &mut Part, is_document: bool, rendered: &Value, field: &Differen
     let there = translate(&field.path, &part.value, rendered)?;
     let own = there.find(&part.value).unwrap_or(&Value::Null);
     let new = match &field.edit {
-        Edit::Field(new) => (own == field.path.find(rendered).unwrap_or(&Value::Null)).then(|| new.clone())?,
+        Edit::Field(new) => {
+            if own != field.path.find(rendered).unwrap_or(&Value::Null) {
+                return None;
+            }
+            new.clone()
+        }
         Edit::Items(items) if field.is_unordered_env() && !is_document => {
             let variables = with_variables(own.as_array()?, field.old_items(rendered), items)?;
             (!variables.is_empty()).then_some(Value::Array(variables))
         }
         Edit::Items(items) => {
-            let (own, old) = (own.as_array()?, field.old_items(rendered));
+            let own = own.as_array()?;
+            let old = field.old_items(rendered);
             let matched = matching(own, old);
             let gone = removed(items, old.len());
             // A patch that has only some items of the list does not decide their order.
@@ -41,9 +48,9 @@ fn set_in(part: &mut Part, is_document: bool, rendered: &Value, field: &Differen
             if !can_order || !is_rendered || gone.iter().any(|index| matched[*index].is_none()) {
                 return None;
             }
-            let item = |item: &Item| match item {
-                Item::Old(index) => matched[*index].map(|index| own[index].clone()),
-                Item::New(new) => Some(new.clone()),
+            let item = |item: &WantedItem| match item {
+                WantedItem::Old(index) => matched[*index].map(|index| own[index].clone()),
+                WantedItem::New(new) => Some(new.clone()),
             };
             Some(items.iter().filter_map(item).collect())
         }
@@ -56,14 +63,14 @@ fn set_in(part: &mut Part, is_document: bool, rendered: &Value, field: &Differen
 }
 
 /// The variables of a patch after a change of the `old` ones. `None` if the patch lacks one that is removed.
-fn with_variables(in_patch: &[Value], old: &[Value], items: &[Item]) -> Option<Vec<Value>> {
+fn with_variables(in_patch: &[Value], old: &[Value], items: &[WantedItem]) -> Option<Vec<Value>> {
     let mut variables = in_patch.to_vec();
     for index in removed(items, old.len()) {
         let position = variables.iter().position(|variable| variable["name"] == old[index]["name"])?;
         variables.remove(position);
     }
     for item in items {
-        if let Item::New(new) = item {
+        if let WantedItem::New(new) = item {
             // The patch can have deleted this variable before.
             variables.retain(|variable| variable["name"] != new["name"]);
             variables.push(new.clone());
@@ -97,18 +104,23 @@ fn take_back(part: &mut Part, rendered: &Value, field: &Difference) -> Option<()
 /// The path of the same field in another form of the object, whose lists can have fewer or other items. The last step
 /// need not exist there.
 fn translate(path: &FieldPath, document: &Value, rendered: &Value) -> Option<FieldPath> {
-    let (mut there, mut document, mut rendered) = (FieldPath::default(), Some(document), Some(rendered));
+    let mut there = FieldPath::default();
+    let mut document = Some(document);
+    let mut rendered = Some(rendered);
     for step in path.steps() {
         // Only the last step may be missing.
-        let (own, all) = (document?, rendered?);
+        let own = document?;
+        let all = rendered?;
         let step = match step {
             Step::Key(key) => {
-                (document, rendered) = (own.get(&**key), all.get(&**key));
+                document = own.get(&**key);
+                rendered = all.get(&**key);
                 step.clone()
             }
             Step::Index(index) => {
                 let matched = (*matching(own.as_array()?, all.as_array()?).get(*index)?)?;
-                (document, rendered) = (own.get(matched), all.get(*index));
+                document = own.get(matched);
+                rendered = all.get(*index);
                 Step::Index(matched)
             }
         };

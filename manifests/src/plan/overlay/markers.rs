@@ -35,7 +35,8 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
     candidates.retain(|candidate| parts.sees_all || !parts.all[candidate.part].is_kustomization());
     // An image that keeps its name needs no marker there, so all that follows the name is its tag.
     let is_renamed = |(one, field): &(&Wanted<'_>, &Difference)| {
-        let [old, new] = [field.path.find(&one.rendered.value), field.value()].map(|it| Some(split(it?.as_str()?)[0]));
+        let [old, new] =
+            [field.path.find(&one.rendered.value), field.value()].map(|image| Some(split(image?.as_str()?)[0]));
         old != new
     };
     candidates.retain(|candidate| key(&candidate.path) != Some("newName") || open.iter().any(is_renamed));
@@ -49,7 +50,8 @@ pub(super) fn set(parts: &mut Parts<'_>, open: &mut Vec<(&Wanted<'_>, &Differenc
         let Some(values) = marked.and_then(|marked| solve(marked, field.value()?)) else { return true };
         // A colon or an `@` too many must not move a part of the tag into the name of an image.
         let name = field.value().and_then(Value::as_str).and_then(|image| split(image)[0]);
-        let is_name = |number: &usize| candidates.get(*number).is_some_and(|it| key(&it.path) == Some("newName"));
+        let is_name =
+            |number: &usize| candidates.get(*number).is_some_and(|candidate| key(&candidate.path) == Some("newName"));
         if values.iter().any(|(number, new)| is_name(number) && new.as_str() != name) {
             return true;
         }
@@ -77,15 +79,18 @@ fn key(path: &FieldPath) -> Option<&str> {
     path.names().pop()
 }
 
-/// The scalars that can supply one of the old values, which come with their keys. In a document or a patch they have the
-/// same key. In a kustomization they can be a part of the value, such as a tag.
+/// The scalars that can supply one of the old values, which come with their keys. In a document or a patch they have
+/// the same key. In a kustomization they can be a part of the value, such as a tag.
 fn candidates(parts: &[Part], old: &[(&str, String)]) -> Vec<Candidate> {
     let mut found = Vec::new();
     for (part, document) in parts.iter().enumerate() {
         scalars(&document.value, &FieldPath::default(), &mut |path, value| {
-            let Some(text) = text(value).filter(|_| is_editable(document, path)) else { return };
+            let Some(text) = text(value) else { return };
+            if !is_editable(document, path) {
+                return;
+            }
             let is_whole = !document.is_kustomization();
-            let literal = text.split_once('=').filter(|_| key(path) == Some("literals") && !is_whole);
+            let literal = if key(path) == Some("literals") && !is_whole { text.split_once('=') } else { None };
             let (prefix, own) = literal.map_or(("", &*text), |(key, value)| (&text[..=key.len()], value));
             let supplies = |(name, old): &(&str, String)| {
                 if is_whole {

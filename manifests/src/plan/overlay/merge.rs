@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::difference::{Difference, Edit, Item, merge_key, removed};
+use super::difference::{Difference, Edit, WantedItem, merge_key, removed};
 use crate::field_path::Step;
 
 /// Adds the difference to the patch. With `is_ordered`, the patch also names the items before a changed one, unless
@@ -21,7 +21,8 @@ pub(super) fn add(mut patch: &mut Value, mut rendered: &Value, field: &Differenc
                 }
             }
             Step::Index(index) => {
-                let (own, all) = (list(patch)?, rendered.as_array()?);
+                let own = list(patch)?;
+                let all = rendered.as_array()?;
                 rendered = all.get(*index)?;
                 if is_ordered {
                     let front = all[..=*index].iter().map(|item| take(own, item)).collect::<Option<Vec<_>>>()?;
@@ -43,7 +44,7 @@ pub(super) fn add(mut patch: &mut Value, mut rendered: &Value, field: &Differenc
     Some(())
 }
 
-fn set_items(own: &mut Vec<Value>, old: &[Value], items: &[Item], is_ordered: bool) -> Option<()> {
+fn set_items(own: &mut Vec<Value>, old: &[Value], items: &[WantedItem], is_ordered: bool) -> Option<()> {
     for index in removed(items, old.len()) {
         take(own, &old[index])?;
         let mut deletion = name(&old[index])?;
@@ -51,20 +52,22 @@ fn set_items(own: &mut Vec<Value>, old: &[Value], items: &[Item], is_ordered: bo
         own.push(deletion);
     }
     // The old items at the end that are still in their order need no name.
-    let (mut named, mut next) = (items, old.len());
-    while let Some((Item::Old(index), before)) = named.split_last()
+    let mut named = items;
+    let mut next = old.len();
+    while let Some((WantedItem::Old(index), before)) = named.split_last()
         && *index < next
     {
-        (named, next) = (before, *index);
+        named = before;
+        next = *index;
     }
     let mut front = Vec::new();
     for item in named {
         match item {
-            Item::Old(index) if is_ordered || position(own, &old[*index]).is_some() => {
+            WantedItem::Old(index) if is_ordered || position(own, &old[*index]).is_some() => {
                 front.push(take(own, &old[*index])?);
             }
-            Item::Old(_) => {}
-            Item::New(new) => {
+            WantedItem::Old(_) => {}
+            WantedItem::New(new) => {
                 // The patch can have deleted this item before.
                 take(own, new)?;
                 front.push(new.clone());

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use super::difference::{Difference, Edit, Item, merge_key, removed};
+use super::difference::{Difference, Edit, WantedItem, merge_key, removed};
 use crate::field_path::{FieldPath, Step};
 
 /// Adds the operations for the difference to the patch.
@@ -14,12 +14,13 @@ pub(super) fn add(operations: &mut Vec<Value>, rendered: &Value, field: &Differe
         let list = at.find(rendered).and_then(Value::as_array);
         at = at.then(step.clone());
         let (Some(list), Some(item)) = (list, at.find(rendered)) else { continue };
-        let is_unique = |path: &FieldPath| list.iter().filter(|it| path.find(it) == path.find(item)).count() == 1;
+        let is_unique = |path: &FieldPath| list.iter().filter(|other| path.find(other) == path.find(item)).count() == 1;
         if merge_key(item).is_some_and(|key| is_unique(&FieldPath::default().key(key))) {
             test(operations, &at, item);
             continue;
         }
-        // Any other item is recognized by the value that changes, and by another one that its neighbours lack if it can be.
+        // Any other item is recognized by the value that changes, and by another one that its neighbours lack if it can
+        // be.
         let whole = |path: &FieldPath| path.steps().iter().fold(at.clone(), |at, step| at.then(step.clone()));
         let mut others = scalars(FieldPath::default(), item);
         others.retain(|(path, _)| !whole(path).steps().starts_with(field.path.steps()));
@@ -47,17 +48,17 @@ pub(super) fn add(operations: &mut Vec<Value>, rendered: &Value, field: &Differe
 fn scalars(at: FieldPath, value: &Value) -> Vec<(FieldPath, &Value)> {
     match value {
         Value::Object(map) => {
-            map.iter().flat_map(|(key, it)| scalars(at.then(Step::Key(key.clone().into())), it)).collect()
+            map.iter().flat_map(|(key, child)| scalars(at.then(Step::Key(key.clone().into())), child)).collect()
         }
         Value::Array(items) => {
-            (0..).zip(items).flat_map(|(index, it)| scalars(at.then(Step::Index(index)), it)).collect()
+            (0..).zip(items).flat_map(|(index, item)| scalars(at.then(Step::Index(index)), item)).collect()
         }
         Value::Null => Vec::new(),
         _ => vec![(at, value)],
     }
 }
 
-fn set_items(operations: &mut Vec<Value>, list: &FieldPath, old: &[Value], items: &[Item]) {
+fn set_items(operations: &mut Vec<Value>, list: &FieldPath, old: &[Value], items: &[WantedItem]) {
     let at = |index| list.then(Step::Index(index));
     // The old items that are not in their place yet.
     let mut rest: Vec<usize> = (0..old.len()).collect();
@@ -73,8 +74,8 @@ fn set_items(operations: &mut Vec<Value>, list: &FieldPath, old: &[Value], items
     for (position, item) in items.iter().enumerate() {
         let path = pointer(&if rest.is_empty() { list.key("-") } else { at(position) });
         match item {
-            Item::New(new) => operations.push(json!({"op": "add", "path": path, "value": new})),
-            Item::Old(index) => {
+            WantedItem::New(new) => operations.push(json!({"op": "add", "path": path, "value": new})),
+            WantedItem::Old(index) => {
                 let distance = rest.iter().take_while(|other| *other != index).count();
                 rest.retain(|other| other != index);
                 if distance > 0 {

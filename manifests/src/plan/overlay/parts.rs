@@ -95,8 +95,10 @@ impl<'o> Parts<'o> {
 
     /// The contents of a file that may be edited.
     pub(super) fn text(&self, file: &FolderPath) -> Option<&str> {
-        let text = self.texts.get(file).map(String::as_str).or_else(|| self.overlay.text(file));
-        text.filter(|_| file.is_within(self.overlay.directory()))
+        if !file.is_within(self.overlay.directory()) {
+            return None;
+        }
+        self.texts.get(file).map(String::as_str).or_else(|| self.overlay.text(file))
     }
 
     /// The kustomizations, the overlay's own one first.
@@ -118,8 +120,8 @@ impl<'o> Parts<'o> {
     }
 
     /// Removes entries of a list from all kustomizations.
-    pub(super) fn unlist(&mut self, list: &str, is_it: impl Fn(&Part, &Value) -> bool) {
-        let found = self.entries(list).into_iter().filter(|(at, _, entry)| is_it(&self.all[*at], entry));
+    pub(super) fn unlist(&mut self, list: &str, is_match: impl Fn(&Part, &Value) -> bool) {
+        let found = self.entries(list).into_iter().filter(|(at, _, entry)| is_match(&self.all[*at], entry));
         let found: Vec<_> = found.map(|(at, index, _)| (at, index)).collect();
         for (at, index) in found {
             self.all[at].unlist(list, index);
@@ -159,11 +161,11 @@ impl<'o> Parts<'o> {
         for outer in self.kustomizations().into_iter().rev().map(|at| &self.all[at]) {
             for (text, entry) in patches(outer) {
                 let file = file_of(outer, entry);
-                let is_it = |at: &usize| match &self.all[*at] {
+                let is_match = |at: &usize| match &self.all[*at] {
                     Part { text: Some(own), file, .. } => *own == text && *file == outer.file,
                     part => Some(&part.file) == file.as_ref(),
                 };
-                found.extend((0..self.all.len()).filter(is_it).map(|at| (at, entry.get("target"))));
+                found.extend((0..self.all.len()).filter(is_match).map(|at| (at, entry.get("target"))));
             }
         }
         found

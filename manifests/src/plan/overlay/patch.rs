@@ -46,7 +46,8 @@ pub(super) fn set(
     form: Form,
     env_patch: EnvPatch,
 ) -> Result<(), Refusal> {
-    let (rendered, path) = (&one.rendered.value, &field.path);
+    let rendered = &one.rendered.value;
+    let path = &field.path;
     let mut patches = parts.patches(one);
     if let (Some(copy), true) = (&one.as_copy, policy.new_patches) {
         patches.retain(|at| parts.names(*at, copy));
@@ -55,7 +56,7 @@ pub(super) fn set(
     let keys = path.steps().iter().take_while(|step| matches!(step, Step::Key(_)));
     let list = keys.fold(FieldPath::default(), |list, step| list.then(step.clone()));
     let hides_base = (list != *path || matches!(field.edit, Edit::Items(_)))
-        && !is_builtin(one.written.api_version.split_once('/').map_or("", |it| it.0), &one.written.kind)
+        && !is_builtin(one.written.api_version.split_once('/').map_or("", |(group, _)| group), &one.written.kind)
         && !patches.iter().any(|at| list.find(&parts.all[*at].value).is_some());
     let needs_json = if field.is_in_unordered_env {
         // That new patches are not allowed is no reason to put the first variable into a JSON patch.

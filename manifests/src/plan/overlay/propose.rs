@@ -24,7 +24,7 @@ const OTHER_FORMS: [(Form, EnvPatch); 6] = [
 ];
 
 /// An edit that kustomize has confirmed.
-pub(super) struct Edited {
+pub(super) struct EditedOverlay {
     pub(super) overlay: Overlay,
     pub(super) overrides: Vec<Override>,
 }
@@ -83,10 +83,13 @@ impl Proposal<'_> {
 }
 
 /// Returns the overlay with an edit that gives the objects their wanted values.
-pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> Result<Edited, Refusal> {
+pub(super) fn edit(policy: Policy, overlay: &Overlay, wanted: &[Wanted<'_>]) -> Result<EditedOverlay, Refusal> {
     wanted.iter().try_for_each(generator::keeps_name)?;
     let edited = first_edit(policy, Parts::read(overlay), wanted);
-    let Some(Finding { path, what, .. }) = overlay.own.hidden.first().filter(|_| edited.is_err()) else {
+    if edited.is_ok() {
+        return edited;
+    }
+    let Some(Finding { path, what, .. }) = overlay.own.hidden.first() else {
         return edited;
     };
     // If it would work without the part that is left out, that part is the cause.
@@ -103,7 +106,7 @@ fn names(wanted: &[Wanted<'_>]) -> String {
 }
 
 /// Several objects get only one attempt, because the form that one needs would be a poor one for the others.
-fn first_edit<'o>(policy: Policy, parts: Parts<'o>, wanted: &'o [Wanted<'o>]) -> Result<Edited, Refusal> {
+fn first_edit<'o>(policy: Policy, parts: Parts<'o>, wanted: &'o [Wanted<'o>]) -> Result<EditedOverlay, Refusal> {
     let overlay = parts.overlay;
     let untouched = Proposal {
         parts,
@@ -122,7 +125,7 @@ fn first_edit<'o>(policy: Policy, parts: Parts<'o>, wanted: &'o [Wanted<'o>]) ->
         compare::rendered(overlay, &files)
             .and_then(|after| compare::verify(overlay, &after, &files, &expected).map(|()| after))
             .and_then(|after| reach::verify(overlay, &after, &files).map(|()| after))
-            .map(|overlay| Edited { overlay, overrides: proposal.overrides(&supplied) })
+            .map(|overlay| EditedOverlay { overlay, overrides: proposal.overrides(&supplied) })
             .map_err(|what| Refusal::Overlay { object: names(wanted), what })
             .inspect_err(|refusal| failed.push((files, refusal.clone())))
     };

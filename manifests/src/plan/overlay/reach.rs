@@ -1,5 +1,6 @@
-//! Checks that the entries of `images` reach their containers after an edit (folders.md F73). A document or a patch with the rendered
-//! image looks right today, but the entry does not match it, and the container misses every later release.
+//! Checks that the entries of `images` reach their containers after an edit (folders.md F73). A document or a patch
+//! with the rendered image looks right today, but the entry does not match it, and the container misses every later
+//! release.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,8 @@ pub(in crate::plan) fn verify(before: &Overlay, after: &Overlay, files: &Changes
     if files.keys().all(|file| lines(before, file) == lines(after, file)) {
         return Ok(());
     }
-    let (old, new) = (images_with_new_tags(before, &before.own)?, images_with_new_tags(after, &after.own)?);
+    let old = images_with_new_tags(before, &before.own)?;
+    let new = images_with_new_tags(after, &after.own)?;
     keep_entries(&old, &new)?;
     for user in after.neighbours.iter().flatten().filter(|user| files.keys().any(|file| user.files.contains(file))) {
         // Other checks find the users that cannot be rendered.
@@ -35,9 +37,18 @@ pub(in crate::plan) fn verify(before: &Overlay, after: &Overlay, files: &Changes
     for (place, image) in images(&after.objects) {
         let name = split(&image)[0];
         let is_new = had.get(&place).is_none_or(|old| split(old)[0] != name);
-        let gives = |entry: &&Value| pinned(entry).map_or(entry["newName"].as_str() == name, |it| it == image);
-        let giving = kustomizations.iter().filter_map(|(_, it)| it["images"].as_array()).flatten().find(gives);
-        if let Some(giving) = giving.filter(|_| is_new && new.get(&place).is_some_and(|it| !it.contains(TAG))) {
+        let gives = |entry: &&Value| {
+            pinned(entry).map_or(entry["newName"].as_str() == name, |pinned_image| pinned_image == image)
+        };
+        let giving = kustomizations
+            .iter()
+            .filter_map(|(_, kustomization)| kustomization["images"].as_array())
+            .flatten()
+            .find(gives);
+        if let Some(giving) = giving
+            && is_new
+            && new.get(&place).is_some_and(|retagged| !retagged.contains(TAG))
+        {
             let written = &giving["name"];
             return Err(format!(
                 "{place} would not follow the entry of images that gives {image}; add it by hand where that entry applies, with the image {written}"
@@ -63,7 +74,11 @@ fn keep_entries(old: &BTreeMap<String, String>, new: &BTreeMap<String, String>) 
 
 /// The kustomizations that have entries of `images`.
 fn with_entries<'a>(overlay: &Overlay, application: &'a Application) -> Vec<(&'a FolderPath, Value)> {
-    overlay.kustomizations(application).into_iter().filter(|(_, it)| it["images"][0].is_object()).collect()
+    overlay
+        .kustomizations(application)
+        .into_iter()
+        .filter(|(_, kustomization)| kustomization["images"][0].is_object())
+        .collect()
 }
 
 /// The images by place, after each entry has got a tag of its own. Empty if there is no entry.

@@ -96,7 +96,8 @@ pub(super) fn need<'o>(inputs: &Inputs<'_>, overlay: &'o Overlay, change: &'o Ch
     let document = identity.to_string();
     let api_version = live["apiVersion"].as_str().unwrap_or_default();
     if api_version != &*identity.api_version {
-        let (written, live) = (identity.api_version.to_string(), api_version.to_owned());
+        let written = identity.api_version.to_string();
+        let live = api_version.to_owned();
         return Err(Refusal::Version { document, written, live });
     }
     let mut value = live::for_document(live, Some(&rendered.value));
