@@ -3,8 +3,8 @@
 //! ```text
 //! Home ──upkeep──▶ patches, deletions ──admit──▶ new namespaces ──▶ the status of each claim
 //! ```
-//! The namespaces with the label `nsclass.io/home` are the only record. The caller reads them live, carries out the writes of a
-//! [`Decision`], notes their results in [`Home`], and decides again until there is no write.
+//! The namespaces with the label `nsclass.io/home` are the only record. The caller reads them live, carries out the
+//! writes of a [`Decision`], notes their results in [`Home`], and decides again until there is no write.
 
 mod admit;
 mod amounts;
@@ -122,18 +122,22 @@ pub struct Decision {
 impl Home {
     /// The revisions that the costs can depend on, besides the last one of each class.
     pub fn earlier_revisions(&self, Rules { catalog, settings, .. }: Rules<'_>) -> BTreeSet<(String, Revision)> {
-        if !self.namespace.iter().any(|it| it.annotations().contains_key(BUDGET_ANNOTATION)) {
+        if !self.namespace.iter().any(|home| home.annotations().contains_key(BUDGET_ANNOTATION)) {
             return BTreeSet::new();
         }
-        let has = self.bindings.values().filter_map(|it| Some((&*it.spec.class_name, it.status.as_ref()?.revision?)));
+        let has = self
+            .bindings
+            .values()
+            .filter_map(|binding| Some((&*binding.spec.class_name, binding.status.as_ref()?.revision?)));
         let mut all: BTreeSet<_> = has.collect();
         let classes =
-            self.members.values().filter_map(class_of).chain(self.claims.values().map(|it| &*it.spec.class_name));
+            self.members.values().filter_map(class_of).chain(self.claims.values().map(|claim| &*claim.spec.class_name));
         for class in classes.collect::<BTreeSet<_>>() {
-            let status = catalog.get(class).and_then(|it| ClassStatus::of(&it)).unwrap_or_default();
-            all.extend(status.revision.into_iter().chain(status.rollout.map(|it| it.previous)).map(|it| (class, it)));
+            let status = catalog.get(class).and_then(|object| ClassStatus::of(&object)).unwrap_or_default();
+            let previous = status.rollout.map(|rollout| rollout.previous);
+            all.extend(status.revision.into_iter().chain(previous).map(|revision| (class, revision)));
         }
-        let last = |class| catalog.get(class).map(|it| catalog.composed(&it, &settings.guarded));
+        let last = |class| catalog.get(class).map(|object| catalog.composed(&object, &settings.guarded));
         all.retain(|(class, revision)| {
             last(class).is_some_and(|last| last.rollout.is_some() && last.revision != *revision)
         });
@@ -159,7 +163,7 @@ impl Home {
             return decision;
         }
         let mut claims: Vec<_> =
-            self.claims.iter().filter(|(_, it)| it.metadata.deletion_timestamp.is_none()).collect();
+            self.claims.iter().filter(|(_, claim)| claim.metadata.deletion_timestamp.is_none()).collect();
         claims.sort_by_key(|(_, claim)| &claim.metadata.creation_timestamp);
         let mut usage = Usage::of(self, rules);
         for (name, claim) in claims {

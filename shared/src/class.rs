@@ -131,7 +131,9 @@ impl<'t> CompiledClass<'t> {
             return Self::over_budget(name, broken);
         }
         let mut findings: Vec<Finding> = too_long(name).into_iter().collect();
-        let (mut items, mut bytes, mut room) = (Vec::with_capacity(resources.len()), 0, MAX_TEMPLATE_PATHS);
+        let mut items = Vec::with_capacity(resources.len());
+        let mut bytes = 0;
+        let mut room = MAX_TEMPLATE_PATHS;
         for resource in &mut resources {
             item::fill(resource, declared);
         }
@@ -237,7 +239,7 @@ impl<'t> CompiledClass<'t> {
             || self
                 .templates()
                 .flat_map(Template::transformed)
-                .any(|it| matches!(it, Variable::NamespaceName | Variable::NamespaceUid))
+                .any(|variable| matches!(variable, Variable::NamespaceName | Variable::NamespaceUid))
     }
 
     /// Whether an input, a template or a list uses an annotation of the namespace.

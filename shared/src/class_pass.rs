@@ -1,7 +1,7 @@
 //! The reconcile of a class, without I/O: its finalizer, its revisions, its rollout and its status.
 //!
 //! ```text
-//! caches ──ClassPass::begin──▶ finalizer ──▶ awaited objects ──▶ outcome: the revisions to store, the status, when to look again
+//! caches ──ClassPass::begin──▶ finalizer ──▶ awaited objects ──▶ revisions to store, status, next reconcile
 //! ```
 //! The finalizer comes first and needs no discovery, so that a class can be deleted while an API server is away.
 
@@ -34,7 +34,7 @@ use crate::scope::{Snapshot, Verdict};
 use crate::wanted::{Catalog, ParsedClass, has_finalizer};
 pub use canaries::Awaited;
 use messages::Messages;
-use usage::Usage;
+use usage::ClassUsage;
 pub use usage::other_instance;
 
 /// The classes, the namespaces and the configuration, at one time.
@@ -92,9 +92,11 @@ pub struct KeptRevisions {
     pub used: BTreeSet<Revision>,
     /// What the latest revision stores about its rollout.
     pub checkpoint: Option<Checkpoint>,
-    /// Whether a stored checkpoint is out of date. It stays after a rollout that ended only because no namespace was left.
+    /// Whether a stored checkpoint is out of date. It stays after a rollout that ended only because no namespace was
+    /// left.
     pub is_rolled_out: bool,
-    /// Of the last revision and the one that it replaces, those whose rollout has not taken its last step (class.md C74).
+    /// Of the last revision and the one that it replaces, those whose rollout has not taken its last step
+    /// (class.md C74).
     pub unfinished: BTreeSet<Revision>,
 }
 
@@ -104,7 +106,7 @@ pub struct ClassPass<'a> {
     class: &'a DynamicObject,
     name: String,
     latest: ParsedClass,
-    usage: Usage,
+    usage: ClassUsage,
     /// The status that the class has.
     stored: Option<FullClassStatus>,
     /// Only for programs that call `set_unhealthy`.
@@ -119,7 +121,8 @@ impl<'a> ClassPass<'a> {
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
         let latest = caches.catalog.composed(class, &caches.settings.guarded);
-        let (usage, stored) = (Usage::of(caches, class, &latest, bindings), FullClassStatus::of(class));
+        let usage = ClassUsage::of(caches, class, &latest, bindings);
+        let stored = FullClassStatus::of(class);
         Self { caches, class, name: class.name_any(), latest, usage, stored, unhealthy: Vec::new() }
     }
 
@@ -135,8 +138,9 @@ impl<'a> ClassPass<'a> {
 
     /// What to do about our finalizer (class.md C03).
     pub fn finalizer(&self, definition_is_going: bool) -> FinalizerChange {
-        let Usage { requested, requested_elsewhere, bound, .. } = self.usage;
-        let (deleting, protected) = (self.class.metadata.deletion_timestamp.is_some(), has_finalizer(self.class));
+        let ClassUsage { requested, requested_elsewhere, bound, .. } = self.usage;
+        let deleting = self.class.metadata.deletion_timestamp.is_some();
+        let protected = has_finalizer(self.class);
         let withdrawn = deleting && definition_is_going;
         FinalizerFacts { deleting, withdrawn, protected, requested, requested_elsewhere, bound }.change()
     }
@@ -159,7 +163,8 @@ impl<'a> ClassPass<'a> {
         self.unhealthy = unhealthy;
     }
 
-    /// Whether the health of the canaries counts after this outcome, or can end a halt. No event tells the class if that changes.
+    /// Whether the health of the canaries counts after this outcome, or can end a halt. No event tells the class if
+    /// that changes.
     pub fn awaits_health(&self, outcome: &ClassOutcome) -> bool {
         self.latest.waiting_for_health().is_some()
             && outcome.full_status.as_ref().or(self.stored.as_ref()).is_some_and(|status| {
@@ -207,7 +212,8 @@ impl<'a> ClassPass<'a> {
                 step: progress.step,
                 halted_by: standing.halted_by.clone(),
             }),
-            is_rolled_out: progress.is_none() && usage.namespaces.iter().any(|it| it.revision == Some(latest.revision)),
+            is_rolled_out: progress.is_none()
+                && usage.namespaces.iter().any(|summary| summary.revision == Some(latest.revision)),
             unfinished: progress.map(|_| latest.revision).into_iter().chain(replaced).collect(),
         };
         let holds_until = if let Wait::Holding(until) = wait { Some(until) } else { None };
@@ -321,7 +327,8 @@ impl<'a> ClassPass<'a> {
     fn unlabelled(&self, state: &ClassNow<'_>) -> Vec<NamespaceSummary> {
         let mut summary = NamespaceSummary::default();
         if state.selection.as_ref().is_some_and(|selection| selection.refused.is_some()) {
-            (summary.ready, summary.reason) = (Some(false), Remark::SelectionRefused.to_string());
+            summary.ready = Some(false);
+            summary.reason = Remark::SelectionRefused.to_string();
         }
         let waiting = usage::unlabelled(self.caches, self.class).into_iter();
         waiting.map(|namespace| NamespaceSummary { namespace, ..summary.clone() }).collect()

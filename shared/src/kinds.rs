@@ -1,4 +1,5 @@
-//! Whether a kind is served, and whether it is namespaced. The caller provides this, so that the rules need no API server.
+//! Whether a kind is served, and whether it is namespaced. The caller provides this, so that the rules need no API
+//! server.
 
 use crate::identity::Gvk;
 

@@ -1,4 +1,5 @@
-//! The rules of Namespace Class, for the controller, the webhook and the command line. Only the module `runtime` does I/O.
+//! The rules of Namespace Class, for the controller, the webhook and the command line. Only the module `runtime` does
+//! I/O.
 //!
 //! - A **class** is a list of manifests with variables. Rendering it for a namespace gives its objects.
 //! - The **scope** says which namespaces are managed. Each process has a snapshot of it.
@@ -32,7 +33,8 @@
 //!         "data": { "team": "{{ .Inputs.team }}" },
 //!     }],
 //! }))?;
-//! let (labels, annotations) = (BTreeMap::from([("var.nsclass.io/team".into(), "shop".into())]), BTreeMap::new());
+//! let labels = BTreeMap::from([("var.nsclass.io/team".into(), "shop".into())]);
+//! let annotations = BTreeMap::new();
 //! let namespace = Variables::live("checkout", "its-uid", &labels, &annotations, "standard");
 //! let kinds = |_: &Gvk| Scope::Namespaced;
 //!

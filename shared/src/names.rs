@@ -57,7 +57,8 @@ pub const ALLOW_EMPTY_ANNOTATION: &str = "nsclass.io/allow-empty";
 pub const WAIT_FOR_ANNOTATION: &str = "nsclass.io/wait-for";
 /// On such an item: how long a canary may lack that condition before it counts as failing.
 pub const WAIT_TIMEOUT_ANNOTATION: &str = "nsclass.io/wait-timeout";
-/// On a locked object: the included class that had its item when it was last written. Only the message of the lock uses it.
+/// On a locked object: the included class that had its item when it was last written. Only the message of the lock uses
+/// it.
 pub const ITEM_CLASS_ANNOTATION: &str = "nsclass.io/item-class";
 /// A mark of an object that is in another namespace than the one that it belongs to (class.md C26).
 pub const ELSEWHERE_ANNOTATION: &str = "nsclass.io/elsewhere";
@@ -66,8 +67,8 @@ pub const ADOPT_FOR_ANNOTATION: &str = "nsclass.io/adopt-for";
 
 /// Annotation on a copy: the keys that it takes from its source, as `KEY` or `KEY=NEW`, with commas (class.md C68).
 pub const KEYS_ANNOTATION: &str = "nsclass.io/keys";
-/// Annotation on an item: the guarded key with a list. Each element gives one object (class.md C69). As a key in an element
-/// of a list, it repeats that element (C76).
+/// Annotation on an item: the guarded key with a list. Each element gives one object (class.md C69). As a key in an
+/// element of a list, it repeats that element (C76).
 pub const FOR_EACH_ANNOTATION: &str = "nsclass.io/for-each";
 /// Some of the annotations under `nsclass.io/` that an item can have.
 #[deprecated(since = "0.5.0", note = "incomplete; use `class::is_item_annotation`")]
@@ -83,7 +84,8 @@ pub const ITEM_ANNOTATIONS: [&str; 7] = [
 
 /// Annotation on a class or a namespace: removals are not slowed down until this time (RFC 3339; class.md C47).
 pub const ALLOW_REMOVALS_ANNOTATION: &str = "nsclass.io/allow-removals-until";
-/// Annotation on a namespace: the objects that its class does not manage there, as `KIND/NAME` with commas (class.md C77).
+/// Annotation on a namespace: the objects that its class does not manage there, as `KIND/NAME` with commas
+/// (class.md C77).
 pub const EXCEPT_ANNOTATION: &str = "nsclass.io/except";
 /// Annotation on a class or a namespace: `"true"` suspends writes (class.md C39).
 pub const SUSPEND_ANNOTATION: &str = "nsclass.io/suspend";
@@ -98,11 +100,12 @@ pub const NAMESPACE_METADATA_ANNOTATION: &str = "nsclass.io/namespace-metadata";
 /// the class label only while both are equal (class.md C66).
 pub const SELECTED_ANNOTATION: &str = "nsclass.io/selected";
 
-/// Label on a namespace whose guardrails exist; its value is always `"true"`. The policy nsclass-protect-first denies new
-/// pods without it (class.md C67).
+/// Label on a namespace whose guardrails exist; its value is always `"true"`. The policy nsclass-protect-first denies
+/// new pods without it (class.md C67).
 pub const PROTECTED_LABEL: &str = "nsclass.io/protected";
 
-/// Prefix of the labels of a home. The rest is a class, and the value says how many namespaces it can claim (class.md C110).
+/// Prefix of the labels of a home. The rest is a class, and the value says how many namespaces it can claim
+/// (class.md C110).
 pub const CLAIMS_PREFIX: &str = "claims.nsclass.io/";
 /// Annotation on a home: the sum of the quotas that its namespaces can have, as `RESOURCE=QUANTITY` with commas.
 pub const BUDGET_ANNOTATION: &str = "nsclass.io/budget";
@@ -114,7 +117,8 @@ pub const TTL_ANNOTATION: &str = "nsclass.io/ttl";
 pub const EXPIRES_ANNOTATION: &str = "nsclass.io/expires-at";
 /// Annotation on a namespace with a ttl: the `renewal` of its claim that set the expiry.
 pub const RENEWAL_ANNOTATION: &str = "nsclass.io/renewal";
-/// Annotation on a claimed namespace: the last ttl that it got from its claim, a comma, and the ttl that set the expiry.
+/// Annotation on a claimed namespace: the last ttl that it got from its claim, a comma, and the ttl that set the
+/// expiry.
 pub const TTLS_ANNOTATION: &str = "nsclass.io/known-ttls";
 /// Annotation on a claimed namespace and on its claim: an admin has removed the ttl, and keeps it for good.
 pub const KEPT_ANNOTATION: &str = "nsclass.io/kept";
@@ -122,8 +126,8 @@ pub const KEPT_ANNOTATION: &str = "nsclass.io/kept";
 pub const EXPIRED_ANNOTATION: &str = "nsclass.io/expired";
 /// Annotation on a home: its limits and their use as JSON, for its team.
 pub const HOME_USAGE_ANNOTATION: &str = "nsclass.io/usage";
-/// Annotation on a claimed namespace: the keys that were copied from its home, with commas. `annotation:KEY` follows for an
-/// annotation, and then `label:KEY` if it is a label too.
+/// Annotation on a claimed namespace: the keys that were copied from its home, with commas. `annotation:KEY` follows
+/// for an annotation, and then `label:KEY` if it is a label too.
 pub const INHERITED_ANNOTATION: &str = "nsclass.io/inherited-keys";
 
 /// Label on a `ControllerRevision`: the class that it is a revision of.

@@ -1,8 +1,8 @@
-//! The reconcile of a namespace. It is deterministic: it has no I/O and no clock of its own, and sends its requests to a
-//! [`Cluster`]. The controller, `nsclass plan` and the histories each implement that trait, and call [`reconcile`].
+//! The reconcile of a namespace. It is deterministic: it has no I/O and no clock of its own, and sends its requests to
+//! a [`Cluster`]. The controller, `nsclass plan` and the histories each implement that trait, and call [`reconcile`].
 //!
-//! Read `pass.rs` first, which has the order of things, and then `record/rules.rs`, which says when something is deleted.
-//! `access.rs` says when a group loses access.
+//! Read `pass.rs` first, which has the order of things, and then `record/rules.rs`, which says when something is
+//! deleted. `access.rs` says when a group loses access.
 //!
 //! | folder | its part |
 //! | --- | --- |
@@ -14,13 +14,16 @@
 //! | `status` | the binding that is written, and the [`Report`] |
 //! | `live` | reading and comparing the objects of the API server |
 //!
-//! A pass can stop before or after any request, because the process dies. Nothing in memory is needed then: the next pass starts
-//! from the binding. These invariants make that safe, and `tests/histories/tests/histories/crashes.rs` checks them:
+//! A pass can stop before or after any request, because the process dies. Nothing in memory is needed then: the next
+//! pass starts from the binding. These invariants make that safe, and `tests/histories/tests/histories/crashes.rs`
+//! checks them:
 //! - An object is in the stored inventory before it is created, and leaves it only after it is gone or released.
-//! - Before an object is removed, its entry forgets what was applied. A pass that wants the object again then looks whether it exists.
-//! - Each delete has a UID as precondition. It is only for an object whose marks name the object itself, or for one that has taken the
-//!   name of a guardrail, grant or copy of ours and cannot be overwritten.
-//! - In the desired state there are no requests. A pass that is interrupted and repeated has the result of an uninterrupted one.
+//! - Before an object is removed, its entry forgets what was applied. A pass that wants the object again then looks
+//!   whether it exists.
+//! - Each delete has a UID as precondition. It is only for an object whose marks name the object itself, or for one
+//!   that has taken the name of a guardrail, grant or copy of ours and cannot be overwritten.
+//! - In the desired state there are no requests. A pass that is interrupted and repeated has the result of an
+//!   uninterrupted one.
 
 mod access;
 mod compatibility;

@@ -1,6 +1,6 @@
 //! The reasons of conditions, each with its meaning and remedy (class.md C37). [`Reason`]s belong to the condition
-//! `Ready` of bindings, [`Remark`]s to all other conditions of classes and bindings. The write-back kinds have their own
-//! reasons in the crate `writeback`.
+//! `Ready` of bindings, [`Remark`]s to all other conditions of classes and bindings. The write-back kinds have their
+//! own reasons in the crate `writeback`.
 
 mod by_kind;
 mod hint;
@@ -20,7 +20,8 @@ vocabulary! {
         Applying,
         /// The class does not exist or is being deleted.
         ClassNotFound,
-        /// The class is invalid as a whole, so namespaces keep what they have. A new one gets only the guardrails and `namespaceMetadata` of the latest accepted revision.
+        /// The class is invalid as a whole, so namespaces keep what they have. A new one gets only the guardrails and
+        /// `namespaceMetadata` of the latest accepted revision.
         ClassInvalid,
         /// The class label or the class was removed; the objects are deleted after optOutDelay.
         OptingOut,
@@ -85,8 +86,8 @@ impl Reason {
     pub(crate) const ON_HOLD: [Self; 5] =
         [Self::OptingOut, Self::Suspended, Self::LicenceRequired, Self::ClassNotFound, Self::ClassInvalid];
 
-    /// Whether something is wrong that nobody has asked for. The alert `NsclassNamespacesFailing` and both dashboards count these.
-    /// The licence has an alert of its own.
+    /// Whether something is wrong that nobody has asked for. The alert `NsclassNamespacesFailing` and both dashboards
+    /// count these. The licence has an alert of its own.
     pub fn is_failure(self) -> bool {
         !matches!(
             self,
@@ -222,7 +223,8 @@ mod tests {
     #[test]
     fn c37_every_reason_of_a_condition_is_in_a_vocabulary() {
         let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-        let (mut files, mut seen) = (Vec::new(), 0);
+        let mut files = Vec::new();
+        let mut seen = 0;
         for part in ["shared", "controller", "webhook", "writeback"] {
             sources(&std::path::Path::new(root).join(part).join("src"), &mut files);
         }

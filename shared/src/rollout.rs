@@ -1,7 +1,7 @@
 //! Decides which namespaces get an edit of a class, step by step (class.md C70).
 //!
-//! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and after
-//! every restart. `advance.rs` decides when the next step is taken.
+//! Namespaces are ordered by a hash of their names, so that a namespace belongs to the same step for every replica and
+//! after every restart. `advance.rs` decides when the next step is taken.
 
 pub(crate) mod advance;
 pub(crate) mod summary;
@@ -27,7 +27,8 @@ pub struct RolloutState {
     pub progress: Option<RolloutProgress>,
 }
 
-/// What the latest revision of a class stores about its rollout. Backups have it, although they lack the status of the class.
+/// What the latest revision of a class stores about its rollout. Backups have it, although they lack the status of the
+/// class.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -70,8 +71,8 @@ pub fn left_scope_note(count: usize) -> String {
     }
 }
 
-/// The place of a namespace in the order of the class. It differs between classes, so that not always the same namespaces
-/// come first.
+/// The place of a namespace in the order of the class. It differs between classes, so that not always the same
+/// namespaces come first.
 fn place(class: &str, namespace: &str) -> u32 {
     let hash = Sha256::digest(format!("{class}/{namespace}"));
     u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]])
@@ -83,8 +84,8 @@ impl RolloutState {
         Self { revision: status.revision, progress: status.rollout.clone() }
     }
 
-    /// The revision that a namespace should have. `has` is the revision of this class that it has. `None` stands for the
-    /// class as it is.
+    /// The revision that a namespace should have. `has` is the revision of this class that it has. `None` stands for
+    /// the class as it is.
     pub fn wanted(&self, class: &str, namespace: &str, is_canary: bool, has: Option<Revision>) -> Option<Revision> {
         match &self.progress {
             Some(progress) if !progress.has_reached(class, namespace, is_canary) => {
@@ -94,8 +95,8 @@ impl RolloutState {
         }
     }
 
-    /// The revision of a namespace until this state is about the last edit of the class: its own, or else the one before the
-    /// rollout. The edit replaces a rollout that is under way, so no further namespace gets that.
+    /// The revision of a namespace until this state is about the last edit of the class: its own, or else the one
+    /// before the rollout. The edit replaces a rollout that is under way, so no further namespace gets that.
     pub(crate) fn before_edit(&self, has: Option<Revision>) -> Option<Revision> {
         has.or(self.progress.as_ref().map(|progress| progress.previous)).or(self.revision)
     }
@@ -134,7 +135,8 @@ impl RolloutState {
         }
     }
 
-    /// The state of a class without status, whose latest revision has this checkpoint. What the bindings say comes first.
+    /// The state of a class without status, whose latest revision has this checkpoint. What the bindings say comes
+    /// first.
     pub(crate) fn restored(
         checkpoint: &Checkpoint,
         class: &str,
@@ -149,7 +151,8 @@ impl RolloutState {
             below: below(rollout, step, &places(class, namespaces)),
             ready_since: None,
         };
-        let is_open = !checkpoint.halted_by.is_empty() || namespaces.iter().any(|it| it.revision != Some(revision));
+        let is_open =
+            !checkpoint.halted_by.is_empty() || namespaces.iter().any(|summary| summary.revision != Some(revision));
         let progress = recovered(class, rollout, revision, namespaces).or(is_open.then_some(stored));
         Self { revision: Some(revision), progress }
     }
@@ -172,7 +175,9 @@ fn recovered(
     namespaces: &[NamespaceSummary],
 ) -> Option<RolloutProgress> {
     // While a switch is being applied, the binding still has the revision of another class.
-    let earlier = |it: &NamespaceSummary| it.revision.filter(|has| *has != revision && !it.says(&[Reason::Applying]));
+    let earlier = |summary: &NamespaceSummary| {
+        summary.revision.filter(|has| *has != revision && !summary.says(&[Reason::Applying]))
+    };
     let mut counts: BTreeMap<Revision, usize> = BTreeMap::new();
     for has in namespaces.iter().filter_map(earlier) {
         *counts.entry(has).or_default() += 1;
@@ -182,10 +187,9 @@ fn recovered(
     let mut progress = RolloutProgress { previous, step: 0, below: 0, ready_since: None };
     for step in (1..).take(rollout.steps.len()) {
         let next = RolloutProgress { step, below: below(rollout, step, &places), ..progress.clone() };
-        if namespaces
-            .iter()
-            .any(|it| it.revision != Some(revision) && next.has_reached(class, &it.namespace, it.is_canary))
-        {
+        if namespaces.iter().any(|summary| {
+            summary.revision != Some(revision) && next.has_reached(class, &summary.namespace, summary.is_canary)
+        }) {
             break;
         }
         progress = next;
@@ -195,7 +199,7 @@ fn recovered(
 
 /// The places of the namespaces that are not canaries.
 fn places(class: &str, namespaces: &[NamespaceSummary]) -> Vec<u32> {
-    namespaces.iter().filter(|it| !it.is_canary).map(|it| place(class, &it.namespace)).collect()
+    namespaces.iter().filter(|summary| !summary.is_canary).map(|summary| place(class, &summary.namespace)).collect()
 }
 
 impl RolloutProgress {

@@ -1,8 +1,14 @@
 //! Decides which namespaces are managed (scope.md).
 //!
+//! - The **scope** is the set of namespaces that the operator manages. A [`ScopeRule`] from the configuration selects
+//!   them.
+//! - An **observation** is a namespace as a watch event or a list reports it. The [`Index`] collects observations.
+//! - A [`Snapshot`] is the scope at one time. It gives a [`Verdict`] for each namespace: in scope, out of scope or
+//!   unknown.
+//!
 //! ```text
 //! observations ──▶ Index (one writer) ──publish──▶ Snapshot (immutable, shared) ──verdict──▶ readers
-//! └──────▶ changes: the namespaces that differ from before
+//!                                        └──────▶ changes: the namespaces that differ from before
 //! ```
 //! Invariants, each a property test in `scope/laws.rs`:
 //! - the result does not depend on the order of events or on incomplete lists, and equals that of a rebuild (S08);

@@ -4,8 +4,8 @@
 //! classes, revisions, namespace, binding ──Wanted::of──▶ Wanted ──situation──▶ Situation ──▶ plan::reconcile
 //!                                                          └──▶ the caller looks up kinds and sources ──┘
 //! ```
-//! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A new
-//! feature of classes is an input here, and an event of the histories in `tests/histories`.
+//! There is no I/O. It takes two calls, because the revision decides which kinds and sources the caller must look up. A
+//! new feature of classes is an input here, and an event of the histories in `tests/histories`.
 
 mod basis;
 mod catalog;
@@ -92,8 +92,12 @@ impl<'a> Wanted<'a> {
         let mut wanted =
             Self { catalog, settings, subject, target: None, requested: None, left: None, own: None, undone: None };
         let is_managed = subject.scope == Verdict::InScope && !settings.is_reserved(subject.name);
-        let Some(namespace) = subject.namespace.filter(|_| is_managed) else { return Ok(wanted) };
-        let (target, label) = (Target::of(namespace, subject.binding.map(Arc::as_ref)), class_of(namespace));
+        if !is_managed {
+            return Ok(wanted);
+        }
+        let Some(namespace) = subject.namespace else { return Ok(wanted) };
+        let target = Target::of(namespace, subject.binding.map(Arc::as_ref));
+        let label = class_of(namespace);
         wanted.target = Some(target);
         if let Some(class) = label {
             let version = Version::of(catalog, history, settings, class, target)?;
@@ -102,7 +106,10 @@ impl<'a> Wanted<'a> {
         }
         wanted.left = target.bound().filter(|bound| Some(*bound) != label).map(|bound| version::left(catalog, bound));
         let may_wait = wanted.class().is_none_or(|class| wanted.left.is_some() && class.has_inputs());
-        if let Some(binding) = target.binding.filter(|_| target.bound().is_some() && may_wait) {
+        if let Some(binding) = target.binding
+            && target.bound().is_some()
+            && may_wait
+        {
             wanted.own = OwnRevision::of(catalog, history, settings, binding)?;
         }
         Ok(wanted)
@@ -113,8 +120,8 @@ impl<'a> Wanted<'a> {
         self.classes().next()
     }
 
-    /// That class, during a switch the one that the namespace may have to keep, and during an undo the revision that it has.
-    /// [`Lookups`] must have their kinds and sources.
+    /// That class, during a switch the one that the namespace may have to keep, and during an undo the revision that it
+    /// has. [`Lookups`] must have their kinds and sources.
     pub fn classes(&self) -> impl Iterator<Item = &CompiledClass<'static>> {
         let requested = self.requested.as_ref().and_then(|(_, version)| version.class());
         let undone = self.undone.as_ref().and_then(Version::class);
@@ -124,14 +131,14 @@ impl<'a> Wanted<'a> {
     /// Whether [`Lookups::annotations`] matters: the class uses an annotation, or the one before it did.
     pub fn reads_annotations(&self) -> bool {
         let mut recorded =
-            self.subject.binding.iter().flat_map(|it| &it.status).flat_map(|status| status.values.keys());
+            self.subject.binding.iter().flat_map(|binding| &binding.status).flat_map(|status| status.values.keys());
         self.classes().any(CompiledClass::reads_annotations)
             || (self.class().is_some()
                 && recorded.any(|key| matches!(Variable::parse(key), Ok(Variable::NamespaceAnnotation(_)))))
     }
 
-    /// Renders with the labels that were read together with [`Lookups::annotations`], if the class has inputs. With cached labels,
-    /// a key that has just moved from an annotation to a label would seem absent, and give its default.
+    /// Renders with the labels that were read together with [`Lookups::annotations`], if the class has inputs. With
+    /// cached labels, a key that has just moved from an annotation to a label would seem absent, and give its default.
     #[must_use]
     pub fn with_labels(self, labels: &'a BTreeMap<String, String>) -> Self {
         if !self.class().is_some_and(CompiledClass::has_inputs) {
@@ -143,15 +150,17 @@ impl<'a> Wanted<'a> {
     /// Whether a class of the namespace is being deleted, so that [`Lookups::definition_is_going`] matters.
     pub fn has_deleted_class(&self) -> bool {
         matches!(self.left, Some(ClassState::Deleting(_)))
-            || self.requested.as_ref().is_some_and(|(_, it)| it.is_deleting())
+            || self.requested.as_ref().is_some_and(|(_, version)| version.is_deleting())
     }
 
     /// The input of a pass. The caller adds what only it knows: drift, refusals, and the licence.
     pub fn situation(&self, lookups: &Lookups<'_>, now: Timestamp) -> Situation {
         let Self { catalog, settings, subject, target, .. } = *self;
         let latest = self.latest();
-        let (mut requested, mut items, mut bad_values, mut waiting_switch) =
-            (None, ItemFacts::default(), Vec::new(), None);
+        let mut requested = None;
+        let mut items = ItemFacts::default();
+        let mut bad_values = Vec::new();
+        let mut waiting_switch = None;
         if let Some(((name, version), target)) = self.requested.as_ref().zip(target) {
             let mut state = ClassState::Unprotected;
             bad_values =
@@ -167,7 +176,7 @@ impl<'a> Wanted<'a> {
         }
         let applied =
             self.requested.as_ref().and_then(|(_, version)| version.class()).filter(|_| waiting_switch.is_none());
-        let own = self.own.as_ref().filter(|_| applied.is_none()).zip(target);
+        let own = if applied.is_none() { self.own.as_ref().zip(target) } else { None };
         let protected =
             own.filter(|_| subject.has_suspects).map(|(own, target)| target.as_recorded(&own.class, lookups, settings));
         let losing = subject.binding.and_then(|binding| catalog.get(binding.losing_class()));
@@ -177,26 +186,28 @@ impl<'a> Wanted<'a> {
             instance: settings.config.instance.clone(),
             namespace: subject
                 .namespace
-                .map_or(NamespaceState::Gone, |it| NamespaceState::Present(NamespaceFacts::of(it))),
+                .map_or(NamespaceState::Gone, |namespace| NamespaceState::Present(NamespaceFacts::of(namespace))),
             scope: subject.scope,
             reserved: settings.is_reserved(subject.name),
             requested,
             bound: self.left.as_ref().map(|state| lookups.unless_withdrawn(state)),
             unlicensed: None,
-            suspended: subject.namespace.and_then(|it| suspension(catalog, it, subject.binding.map(Arc::as_ref))),
+            suspended: subject
+                .namespace
+                .and_then(|namespace| suspension(catalog, namespace, subject.binding.map(Arc::as_ref))),
             namespace_finalizer: settings.config.controller.namespace_finalizer,
             mark_protected: settings.config.controller.mark_protected,
             binding: subject.binding.cloned(),
             suspects: BTreeMap::new(),
             contested: BTreeMap::new(),
             coverage: Coverage::default(),
-            unpaced: subject.namespace.is_some_and(|it| allows_removals(it.annotations(), now))
+            unpaced: subject.namespace.is_some_and(|namespace| allows_removals(namespace.annotations(), now))
                 || losing.is_some_and(|class| allows_removals(class.annotations(), now)),
             protected: protected.unwrap_or_default(),
             search: None,
             refused: BTreeMap::new(),
         });
-        situation.home = subject.namespace.and_then(|it| it.labels().get(HOME_LABEL).cloned());
+        situation.home = subject.namespace.and_then(|namespace| namespace.labels().get(HOME_LABEL).cloned());
         situation.guardrails_first = situation.home.is_some() || settings.config.controller.guardrails_first;
         if let Some(namespace) = subject.namespace {
             // What was looked up is newer. Keys that changed together with an exception must not reach its object.
@@ -214,7 +225,11 @@ impl<'a> Wanted<'a> {
             if let Some(class) = applied.or(own.map(|(own, _)| &*own.class)) {
                 situation.bad_values = if bad_values.is_empty() { class.bad_values(&today) } else { bad_values };
                 situation.note_failed_items(class, &today);
-                let withdrawn = subject.namespace.into_iter().flat_map(|it| withdrawn_keys(it.annotations())).collect();
+                let withdrawn = subject
+                    .namespace
+                    .into_iter()
+                    .flat_map(|namespace| withdrawn_keys(namespace.annotations()))
+                    .collect();
                 records::note_withdrawn_keys(&mut situation, class, settings, &withdrawn, &today);
                 records::note_elsewhere(&mut situation, class, settings, target, &today.in_class(class.name()));
             }
@@ -224,31 +239,40 @@ impl<'a> Wanted<'a> {
             let access =
                 if situation.is_leaving_class { OwnRevision::access_without_additions } else { OwnRevision::access };
             let (access, of_own) = access(own, target, lookups, settings, latest.as_deref()).unzip();
-            (situation.own_access, items) = (access.map(Arc::new), of_own.unwrap_or_default());
+            situation.own_access = access.map(Arc::new);
+            items = of_own.unwrap_or_default();
         }
-        (situation.items, situation.waiting_switch) = (items, waiting_switch);
+        situation.items = items;
+        situation.waiting_switch = waiting_switch;
         if let Some(((class, _), namespace)) = self.requested.as_ref().zip(subject.namespace) {
             situation.slips = slips::of(catalog, settings, class, namespace);
         }
-        let stays = subject.namespace.filter(|_| self.left.is_none());
+        let stays = if self.left.is_none() { subject.namespace } else { None };
         situation.successor = stays.and_then(|namespace| label::successor(catalog, settings, namespace));
         situation
     }
 
     /// The latest revision of the requested class, if the namespace has inputs that it can judge differently.
     fn latest(&self) -> Option<Arc<CompiledClass<'static>>> {
-        let (name, _) = self.requested.as_ref().filter(|_| self.classes().any(CompiledClass::has_inputs))?;
+        let (name, _) = self.requested.as_ref()?;
+        if !self.classes().any(CompiledClass::has_inputs) {
+            return None;
+        }
         let guarded = &self.settings.guarded;
         self.catalog.composed(&*self.catalog.get(name)?, guarded).usable(guarded).ok().map(|(_, class)| class)
     }
 
-    /// A namespace that has objects of one class gets another only with valid inputs. Otherwise it would lose its grants, and get no
-    /// new ones (class.md C50, rule 4).
+    /// A namespace that has objects of one class gets another only with valid inputs. Otherwise it would lose its
+    /// grants, and get no new ones (class.md C50, rule 4).
     fn waiting_switch(&self, class: &str, state: &ClassState, bad_values: &[BadValue]) -> Option<WaitingSwitch> {
         let ClassState::Accepted(_, new) = state else { return None };
-        let binding = self.subject.binding.filter(|_| self.left.is_some() && !bad_values.is_empty())?;
+        if self.left.is_none() || bad_values.is_empty() {
+            return None;
+        }
+        let binding = self.subject.binding?;
         binding.status.as_ref().filter(|status| !status.is_empty())?;
-        let (old, why) = (&binding.spec.class_name, first_few(bad_values, "; "));
+        let old = &binding.spec.class_name;
+        let why = first_few(bad_values, "; ");
         let message = format!(
             "the switch to NamespaceClass {class} waits for valid inputs: {why}; the objects of NamespaceClass {old} stay meanwhile"
         );
@@ -256,11 +280,11 @@ impl<'a> Wanted<'a> {
         Some(WaitingSwitch { message, lacks_guardrail: new.lacks_key(None) || new.waiting.iter().any(is_guardrail) })
     }
 
-    /// Whether the class lets the namespace go as soon as its status says that this version is accepted. The namespace then waits, or it
-    /// would get an edit that is not meant for it (class.md C66).
+    /// Whether the class lets the namespace go as soon as its status says that this version is accepted. The namespace
+    /// then waits, or it would get an edit that is not meant for it (class.md C66).
     fn is_about_to_leave(&self, class: &str, version: &Version, lookups: &Lookups<'_>) -> bool {
         let Self { catalog, settings, subject, .. } = *self;
-        subject.namespace.is_some_and(|it| is_deselected(catalog, settings, it))
+        subject.namespace.is_some_and(|namespace| is_deselected(catalog, settings, namespace))
             && catalog.get(class).filter(|class| !catalog.is_accepted(class)).is_some_and(|class| {
                 let last = catalog.composed(&class, &settings.guarded);
                 version.revision() == Some(last.revision)
@@ -278,7 +302,8 @@ pub fn suspension(
     if is_suspended(namespace.annotations()) {
         return Some(Suspended::Namespace);
     }
-    let of_binding = binding.into_iter().flat_map(|it| it.waiting_classes().chain([it.spec.class_name.as_str()]));
+    let of_binding =
+        binding.into_iter().flat_map(|binding| binding.waiting_classes().chain([binding.spec.class_name.as_str()]));
     let mut classes: Vec<&str> = of_binding.chain(class_of(namespace)).collect();
     classes.dedup();
     classes.into_iter().find_map(|class| catalog.suspended_part(class)).map(Suspended::Class)

@@ -121,8 +121,8 @@ pub struct BindingStatus {
     /// The revision of the class that was last applied here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<Revision>,
-    /// The revision with which the namespace began to fail, as long as it fails. If it gets that revision a second time, this is the
-    /// revision that it had in between.
+    /// The revision with which the namespace began to fail, as long as it fails. If it gets that revision a second
+    /// time, this is the revision that it had in between.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failing_since: Option<Revision>,
     /// The variables and values that the last successful rendering used.
@@ -135,14 +135,15 @@ pub struct BindingStatus {
     /// `from`, the class that set it instead; `class`, the previous class of an object that waits to be removed;
     /// `renewed`, if it was in an earlier namespace with this name;
     /// `revoked`, if it is a grant that was withdrawn; `awaitsRole`, if it is a role binding
-    /// whose new role has not been seen yet; `elsewhere`, if it is in another namespace; `lost`, the elements that have left its keys
-    /// and that such an object may still have; and `going`, if its removal has begun.
+    /// whose new role has not been seen yet; `elsewhere`, if it is in another namespace; `lost`, the elements that have
+    /// left its keys and that such an object may still have; and `going`, if its removal has begun.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(schema_with = "inventory_schema")]
     pub inventory: Vec<InventoryEntry>,
-    /// Every field that the operator set on the namespace itself or on its service account `default`, or is about to set.
-    /// Each entry has `kind`, `field`, `key` and `value`. It can also have `pending`, until the value is known to be set;
-    /// `found`, if the value was there before and therefore stays; and `onDelete`, `from`, `going` and `class` as in the inventory.
+    /// Every field that the operator set on the namespace itself or on its service account `default`, or is about to
+    /// set. Each entry has `kind`, `field`, `key` and `value`. It can also have `pending`, until the value is known to
+    /// be set; `found`, if the value was there before and therefore stays; and `onDelete`, `from`, `going` and `class`
+    /// as in the inventory.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
     #[schemars(schema_with = "fields_schema")]
     pub fields: Vec<FieldEntry>,
@@ -152,8 +153,8 @@ pub struct BindingStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "readable")]
     #[schemars(schema_with = "fields_schema")]
     pub exceptions: Vec<Exception>,
-    /// Set while a namespace with the label `nsclass.io/protected` changes its class, until it has the new guardrails or
-    /// loses the label.
+    /// Set while a namespace with the label `nsclass.io/protected` changes its class, until it has the new guardrails
+    /// or loses the label.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub switching: bool,
     /// The number of objects in the inventory.
@@ -176,7 +177,8 @@ pub struct BindingStatus {
 impl BindingStatus {
     /// The message of the condition `AccessRemains`, if access that should be gone is not.
     pub fn remaining_access(&self) -> Option<&str> {
-        super::get_condition(&self.conditions, super::conditions::ACCESS_REMAINS).map(|it| it.message.as_str())
+        super::get_condition(&self.conditions, super::conditions::ACCESS_REMAINS)
+            .map(|condition| condition.message.as_str())
     }
 
     /// Whether it records fields of the `ServiceAccount` `default`.
@@ -208,7 +210,8 @@ impl NamespaceClassBinding {
 
     /// When the objects of its class are removed, if the namespace leaves that class without asking for another one.
     pub fn leaves_at(&self) -> Option<Timestamp> {
-        let status = self.status.as_ref().filter(|it| ["", &self.spec.class_name].contains(&&*it.requested_class))?;
+        let status =
+            self.status.as_ref().filter(|status| ["", &self.spec.class_name].contains(&&*status.requested_class))?;
         status.objects_go.as_ref().map(|gone| gone.at.0)
     }
 
@@ -312,8 +315,8 @@ pub struct InventoryEntry {
     /// can edit the live object could otherwise keep it from being deleted.
     #[serde(default, rename = "onDelete", skip_serializing_if = "Option::is_none")]
     pub on_delete: Option<OnDelete>,
-    /// The class whose `onDelete` was recorded, unless the item's annotation was. It is asked again before the object is
-    /// deleted.
+    /// The class whose `onDelete` was recorded, unless the item's annotation was. It is asked again before the object
+    /// is deleted.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub from: String,
     /// The object existed in an earlier namespace with this name, so a backup may have brought it back.

@@ -67,8 +67,9 @@ pub struct ClaimSpec {
     /// The class of the namespace. The home needs the label `claims.nsclass.io/<class>`. It cannot change.
     #[schemars(length(min = 1, max = 63))]
     pub class_name: String,
-    /// How long the namespace lives after its creation or last renewal, such as `24h`. Then it is deleted with everything in it.
-    /// Without it, the namespace is permanent. It cannot be added or removed. A new value counts from the next renewal.
+    /// How long the namespace lives after its creation or last renewal, such as `24h`. Then it is deleted with
+    /// everything in it. Without it, the namespace is permanent. It cannot be added or removed. A new value counts from
+    /// the next renewal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl: Option<Ttl>,
     /// Any text, such as a commit. A new value restarts the ttl, or gives a new namespace if the last one is gone.
@@ -104,14 +105,15 @@ impl NamespaceClaim {
     /// The condition `Ready`, if it is for the current spec.
     pub fn ready(&self) -> Option<&Condition> {
         get_condition(&self.status.as_ref()?.conditions, conditions::READY)
-            .filter(|it| it.observed_generation == self.metadata.generation)
+            .filter(|ready| ready.observed_generation == self.metadata.generation)
     }
 }
 
 /// Rules of a class for claims.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClaimRules {
-    /// Claims must have a ttl, and at most this one. It is checked when a namespace is created, and when a claim changes its ttl.
+    /// Claims must have a ttl, and at most this one. It is checked when a namespace is created, and when a claim
+    /// changes its ttl.
     #[serde(default, rename = "maxTTL", skip_serializing_if = "Option::is_none")]
     pub max_ttl: Option<Ttl>,
 }

@@ -84,23 +84,25 @@ pub struct ClassSpec {
     #[schemars(length(min = 1, max = 20), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub includes: Vec<String>,
     /// The manifests of the objects that each namespace of the class gets: at most 100 items and 1 MiB in total,
-    /// including those of `includes`. If several items are for the same object (group, kind, namespace and name), the first
-    /// whose `nsclass.io/when` matches is used. If the class is larger than 256 KiB, use `kubectl apply --server-side`.
+    /// including those of `includes`. If several items are for the same object (group, kind, namespace and name), the
+    /// first whose `nsclass.io/when` matches is used. If the class is larger than 256 KiB, use
+    /// `kubectl apply --server-side`.
     ///
-    /// String values can contain variables in double braces: `.Inputs.<name>`, `.Values.<key>`, `.Namespace.Name`, `.Namespace.UID`,
-    /// `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default for a label or
-    /// annotation that some namespaces do not have: `{{ .Namespace.Labels.tier | default "small" }}`. If the expression
-    /// is the whole value, it can end in `| int` or `| bool` to produce a number or a boolean.
+    /// String values can contain variables in double braces: `.Inputs.<name>`, `.Values.<key>`, `.Namespace.Name`,
+    /// `.Namespace.UID`, `.Namespace.Labels.<key>`, `.Namespace.Annotations.<key>` and `.Class.Name`. Give a default
+    /// for a label or annotation that some namespaces do not have: `{{ .Namespace.Labels.tier | default "small" }}`. If
+    /// the expression is the whole value, it can end in `| int` or `| bool` to produce a number or a boolean.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1, max = 100), extend("x-kubernetes-list-type" = "atomic"))]
     pub resources: Vec<Item>,
-    /// Constants that the items and `namespaceMetadata` of this class use as `.Values.<key>`. At most 100, each with at most
-    /// 4096 characters. Each is a string or an integer, so put booleans and decimal fractions in quotes.
+    /// Constants that the items and `namespaceMetadata` of this class use as `.Values.<key>`. At most 100, each with at
+    /// most 4096 characters. Each is a string or an integer, so put booleans and decimal fractions in quotes.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = MAX_DECLARATIONS))]
     pub values: BTreeMap<String, Literal>,
-    /// What this class takes from each namespace, at most 100. The input NAME is the annotation or label `var.nsclass.io/NAME`, which
-    /// tenants cannot set. Items and `namespaceMetadata` use it as `.Inputs.NAME`. An item that reads a bad value is not applied.
+    /// What this class takes from each namespace, at most 100. The input NAME is the annotation or label
+    /// `var.nsclass.io/NAME`, which tenants cannot set. Items and `namespaceMetadata` use it as `.Inputs.NAME`. An item
+    /// that reads a bad value is not applied.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = MAX_DECLARATIONS))]
     pub inputs: BTreeMap<String, InputSpec>,
@@ -115,13 +117,14 @@ pub struct ClassSpec {
     #[serde(default, skip_serializing_if = "NamespaceMetadata::is_empty")]
     pub namespace_metadata: NamespaceMetadata,
     /// Namespaces that get this class by their labels. Each managed namespace that matches and has no label
-    /// `nsclass.io/name` gets that label, as long as it matches. To keep a namespace out, set its label to another class or
-    /// to an empty value. `{}` selects all managed namespaces, without reserved ones. If several classes match, the oldest
-    /// is used.
+    /// `nsclass.io/name` gets that label, as long as it matches. To keep a namespace out, set its label to another
+    /// class or to an empty value. `{}` selects all managed namespaces, without reserved ones. If several classes
+    /// match, the oldest is used.
     ///
-    /// Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be able
-    /// to patch namespaces. You also need the verb `use` on this class, and so does the controller (value
-    /// `rbac.namespaceSelectors` of the chart). Values of `kubernetes.io/metadata.name` can be patterns, such as `team-*`.
+    /// Only labels that tenants cannot set are allowed: guarded keys and `kubernetes.io/metadata.name`. You need to be
+    /// able to patch namespaces. You also need the verb `use` on this class, and so does the controller (value
+    /// `rbac.namespaceSelectors` of the chart). Values of `kubernetes.io/metadata.name` can be patterns, such as
+    /// `team-*`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace_selector: Option<LabelSelector>,
     /// What to do if an object with the name of an item already exists and is not from this class. `Refuse` leaves it
@@ -140,9 +143,10 @@ pub struct ClassSpec {
     #[serde(default)]
     pub on_delete: OnDelete,
     /// What to do when an edit of the class changes an immutable field, such as the `type` of a `Secret`.
-    /// `Report` leaves the object unchanged and reports `ImmutableField`. `Recreate` deletes the object with all that it
-    /// owns, such as its pods, and creates it again. It never deletes an object that holds data, or a `StatefulSet` whose
-    /// retention policy for volume claims says `Delete`. A role binding that gets another role is always created again.
+    /// `Report` leaves the object unchanged and reports `ImmutableField`. `Recreate` deletes the object with all that
+    /// it owns, such as its pods, and creates it again. It never deletes an object that holds data, or a `StatefulSet`
+    /// whose retention policy for volume claims says `Delete`. A role binding that gets another role is always created
+    /// again.
     #[serde(default)]
     pub immutable: Immutable,
     /// How long to keep the objects after a namespace loses its class label or the class is deleted. If the label or
@@ -150,9 +154,9 @@ pub struct ClassSpec {
     /// `90s`, `5m` or `1h30m`, up to `720h`.
     #[serde(default)]
     pub opt_out_delay: OptOutDelay,
-    /// How an edit of this class, or of a class that it includes, reaches the namespaces. Without it, all get it at once.
-    /// With it, they get it in steps, and the others keep the previous revision until then. Changes of `rollout` and
-    /// `namespaceSelector` apply at once.
+    /// How an edit of this class, or of a class that it includes, reaches the namespaces. Without it, all get it at
+    /// once. With it, they get it in steps, and the others keep the previous revision until then. Changes of `rollout`
+    /// and `namespaceSelector` apply at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<Rollout>,
     /// Rules for the namespaces that teams claim with this class. Classes that include this one do not get them.

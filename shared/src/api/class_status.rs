@@ -19,15 +19,16 @@ pub struct FullClassStatus {
     /// The counts, the revision and the conditions.
     #[serde(flatten)]
     pub basic: ClassStatus,
-    /// How many namespaces have left the operator's scope with this class, if any. They keep their objects, are not updated, and do not
-    /// count in `namespaces`.
+    /// How many namespaces have left the operator's scope with this class, if any. They keep their objects, are not
+    /// updated, and do not count in `namespaces`.
     #[serde(default)]
     #[schemars(with = "Option<i32>", range(min = 0))]
     pub out_of_scope: Option<u32>,
     /// What the controller remembers about the rollouts of this class.
     #[serde(default)]
     pub rollout_record: Option<RolloutRecord>,
-    /// A request of `nsclass rollout promote`. The controller removes it when it has acted on it, or when its step is over.
+    /// A request of `nsclass rollout promote`. The controller removes it when it has acted on it, or when its step is
+    /// over.
     #[serde(default)]
     pub promotion: Option<Promotion>,
 }
@@ -60,9 +61,9 @@ pub struct ClassStatus {
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub halted_by: Option<Vec<String>>,
     /// `Accepted` tells whether the operator found no mistake; an item with one is not applied. `Ready` tells whether
-    /// every namespace of the class has its latest revision: it is `Unknown` while an edit is on its way, and `False` if
-    /// something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not accepted or
-    /// its rollout is halted.
+    /// every namespace of the class has its latest revision: it is `Unknown` while an edit is on its way, and `False`
+    /// if something fails. `Reconciling` is true while an edit is on its way, and `Stalled` if the class is not
+    /// accepted or its rollout is halted.
     /// `CanariesHealthy` exists only while the rollout waits for an item with `nsclass.io/wait-for`.
     /// `NamespacesSelected` tells what `namespaceSelector` does. `RemovalsWaiting` tells how many namespaces wait for
     /// their objects to be removed, and how to stop the removal or speed it up.
@@ -113,7 +114,8 @@ pub struct RolloutRecord {
     /// When the current rollout began, or the first of those that it has replaced.
     #[serde(default)]
     pub started_at: Option<Time>,
-    /// Namespaces that fail with this revision and do not count: a promotion has passed them, or they failed before the rollout began.
+    /// Namespaces that fail with this revision and do not count: a promotion has passed them, or they failed before the
+    /// rollout began.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub passed: Vec<String>,

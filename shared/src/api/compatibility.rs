@@ -18,7 +18,8 @@ use super::{
     OptOutDelay, Rollout,
 };
 
-/// The spec of a class without `values` and `inputs`. A program that reads a class with it and writes it back deletes them.
+/// The spec of a class without `values` and `inputs`. A program that reads a class with it and writes it back deletes
+/// them.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(from = "CompleteSpec", into = "CompleteSpec")]
 #[deprecated(since = "0.5.0", note = "drops `values` and `inputs`; use `api::v1alpha1::ClassSpec`")]

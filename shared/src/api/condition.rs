@@ -132,8 +132,9 @@ mod tests {
 
     #[test]
     fn only_a_change_of_status_moves_the_transition_time() {
-        let (t1, t2, t3) =
-            (Timestamp::from_second(1).unwrap(), Timestamp::from_second(2).unwrap(), Timestamp::UNIX_EPOCH);
+        let t1 = Timestamp::from_second(1).unwrap();
+        let t2 = Timestamp::from_second(2).unwrap();
+        let t3 = Timestamp::UNIX_EPOCH;
         let mut conditions = vec![];
         assert!(set_condition(&mut conditions, "Ready", &verdict(false, "A"), Some(1), t1));
         assert!(set_condition(&mut conditions, "Ready", &verdict(false, "B"), Some(1), t2));

@@ -18,14 +18,15 @@ pub const CANARIES_HEALTHY: &str = "CanariesHealthy";
 pub const REMOVALS_WAITING: &str = "RemovalsWaiting";
 /// Of a binding, and only while it is true: access that should be gone is not.
 pub const ACCESS_REMAINS: &str = "AccessRemains";
-/// Of a binding, and only while it is true: the namespace has keys that nothing reads, and that are close to keys which its class reads.
+/// Of a binding, and only while it is true: the namespace has keys that nothing reads, and that are close to keys which
+/// its class reads.
 pub const MISTYPED_KEYS: &str = "MistypedKeys";
 /// Of a class: some of its namespaces need a licence.
 pub const LICENCE_REQUIRED: &str = "LicenceRequired";
 /// Of a class, followed by a dot and the name of an instance: some of its namespaces belong to another one.
 pub const OTHER_INSTANCE: &str = "OtherInstance";
-/// Of a binding: whether this instance of the operator manages the namespace. Of write-back, followed by a dot and the name of an
-/// instance: the same.
+/// Of a binding: whether this instance of the operator manages the namespace. Of write-back, followed by a dot and the
+/// name of an instance: the same.
 pub const IN_SCOPE: &str = "InScope";
 /// Of write-back: whether the specification is valid.
 pub const VALIDATED: &str = "Validated";

@@ -50,8 +50,8 @@ fn polished(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
     crd
 }
 
-/// Gives a new object the status `observedGeneration: -1`. Tools that follow kstatus, such as Flux, take an object without
-/// a status for healthy.
+/// Gives a new object the status `observedGeneration: -1`. Tools that follow kstatus, such as Flux, take an object
+/// without a status for healthy.
 fn default_status(schema: &mut JSONSchemaProps) {
     let Some(status) = schema.properties.as_mut().and_then(|fields| fields.get_mut("status")) else { return };
     if status.properties.as_ref().is_some_and(|fields| fields.contains_key("observedGeneration")) {

@@ -64,7 +64,9 @@ impl TryFrom<String> for OptOutDelay {
 impl fmt::Display for OptOutDelay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let seconds = self.0.as_secs();
-        let (h, m, s) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
+        let h = seconds / 3600;
+        let m = seconds / 60 % 60;
+        let s = seconds % 60;
         if h > 0 {
             write!(f, "{h}h")?;
         }

@@ -99,12 +99,13 @@ pub struct GitTargetSpec {
     /// reports the conflict until both agree. `KeepLive` writes the live value.
     #[serde(default)]
     pub conflicts: Conflicts,
-    /// Whether the tool that applies the folder replaces `${NAME}`, as Flux does with `postBuild`. A live `${NAME}` is then
-    /// written as `$${NAME}`. Without this, the operator does so once it has seen a replaced variable in the folder.
+    /// Whether the tool that applies the folder replaces `${NAME}`, as Flux does with `postBuild`. A live `${NAME}` is
+    /// then written as `$${NAME}`. Without this, the operator does so once it has seen a replaced variable in the
+    /// folder.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub substituted: bool,
-    /// Field managers whose changes are not written, besides those of Flux, Argo CD and autoscalers. List the manager of
-    /// any other tool that applies this folder.
+    /// Field managers whose changes are not written, besides those of Flux, Argo CD and autoscalers. List the manager
+    /// of any other tool that applies this folder.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(min = 1, max = 128)), extend("x-kubernetes-list-type" = "set"))]
     pub ignore_managers: Vec<String>,

@@ -17,8 +17,9 @@ pub struct InputSpec {
     #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "type_schema")]
     pub type_: Option<InputType>,
-    /// The value for a namespace without the key: a string, an integer, a boolean or a list. It can use `.Values.<key>`. That of a
-    /// list, or of a string without `enum`, can also use `.Namespace.Name`. It never replaces a bad value.
+    /// The value for a namespace without the key: a string, an integer, a boolean or a list. It can use
+    /// `.Values.<key>`. That of a list, or of a string without `enum`, can also use `.Namespace.Name`. It never
+    /// replaces a bad value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "default_schema")]
     pub default: Option<Literal>,

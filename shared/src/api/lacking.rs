@@ -10,7 +10,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 /// The first version or field of `needed` that `live` does not have.
 pub fn lacking(needed: &CustomResourceDefinition, live: &CustomResourceDefinition) -> Option<String> {
     needed.spec.versions.iter().filter(|version| version.served).find_map(|version| {
-        let found = live.spec.versions.iter().find(|it| it.name == version.name && it.served);
+        let found = live.spec.versions.iter().find(|installed| installed.name == version.name && installed.served);
         let Some(found) = found else { return Some(format!("version {}", version.name)) };
         let schemas = [version, found].map(|version| version.schema.as_ref()?.open_api_v3_schema.as_ref());
         // Without a schema, the API server prunes everything but the standard fields.

@@ -15,20 +15,20 @@ use super::OptOutDelay;
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct Rollout {
-    /// The namespaces that get an edit first, all at once. Only labels that tenants cannot set are allowed: guarded keys
-    /// and `kubernetes.io/metadata.name`.
+    /// The namespaces that get an edit first, all at once. Only labels that tenants cannot set are allowed: guarded
+    /// keys and `kubernetes.io/metadata.name`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<LabelSelector>,
-    /// How many of the other namespaces have the edit after each further step: numbers, or percentages such as `10%`. After
-    /// the last step, all get it.
+    /// How many of the other namespaces have the edit after each further step: numbers, or percentages such as `10%`.
+    /// After the last step, all get it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 20), extend("x-kubernetes-list-type" = "atomic"))]
     pub steps: Vec<Share>,
     /// How long all namespaces that have the edit must be ready before the next step. Written like `optOutDelay`.
     #[serde(default = "default_pause")]
     pub pause: OptOutDelay,
-    /// How many namespaces can fail because of the edit. If there are more, there is no further step until they are ready
-    /// or the class is edited again. Nothing is undone automatically.
+    /// How many namespaces can fail because of the edit. If there are more, there is no further step until they are
+    /// ready or the class is edited again. Nothing is undone automatically.
     #[serde(default)]
     #[schemars(with = "i32", range(min = 0))]
     pub max_failing: u32,
@@ -190,8 +190,8 @@ impl JsonSchema for Revision {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutProgress {
-    /// The revision before the edit. Namespaces that do not have the edit yet keep the revision that they have, and new ones
-    /// get this one.
+    /// The revision before the edit. Namespaces that do not have the edit yet keep the revision that they have, and new
+    /// ones get this one.
     pub previous: Revision,
     /// How many entries of `steps` were taken. Zero while only the canaries have the edit.
     #[serde(default)]

@@ -26,8 +26,9 @@ impl FromStr for Ttl {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let is_valid = |it: &SignedDuration| (1..=8760 * 3600).contains(&it.as_secs()) && it.subsec_nanos() == 0;
-        text.parse().ok().filter(is_valid).map(|it| Self(it.unsigned_abs())).ok_or(FORM)
+        let is_valid =
+            |duration: &SignedDuration| (1..=8760 * 3600).contains(&duration.as_secs()) && duration.subsec_nanos() == 0;
+        text.parse().ok().filter(is_valid).map(|duration| Self(duration.unsigned_abs())).ok_or(FORM)
     }
 }
 

@@ -13,7 +13,10 @@ pub struct FieldConflict {
 }
 
 pub(super) fn rule(reading: Reading<'_>) -> Option<ApiError> {
-    let details = reading.status.details.as_ref().filter(|_| reading.code() == 409)?;
+    if reading.code() != 409 {
+        return None;
+    }
+    let details = reading.status.details.as_ref()?;
     let mut conflicts: Vec<FieldConflict> =
         details.causes.iter().filter(|cause| cause.reason == "FieldManagerConflict").map(field_conflict).collect();
     // The server's order is random, and each change of the message would be another write of the condition.

@@ -16,8 +16,9 @@ pub(super) fn admit(
     usage: &mut Usage,
     rules: Rules<'_>,
 ) -> Result<ObjectMeta, Assessment> {
-    let (name, class) = (claim.name_any(), &claim.spec.class_name);
-    let own = home.namespace.as_ref().filter(|it| it.metadata.deletion_timestamp.is_none());
+    let name = claim.name_any();
+    let class = &claim.spec.class_name;
+    let own = home.namespace.as_ref().filter(|namespace| namespace.metadata.deletion_timestamp.is_none());
     let own = own.ok_or_else(|| NotAllowed.because("the home is being deleted"))?;
     if home_of(&name) != Some(&home.name) || !is_dns_label(&name) {
         return Err(NotAllowed

@@ -48,10 +48,11 @@ pub fn amount(resource: &str, quantity: &Value) -> Option<(String, i128)> {
     Some((name, nanos(quantity).filter(|amount| *amount >= 0 && is_qualified_name(resource))?))
 }
 
-/// The most that a namespace can have of each resource: with the latest revision of its class, with the one that it has, or with
-/// the one that a rollout gives it.
+/// The most that a namespace can have of each resource: with the latest revision of its class, with the one that it
+/// has, or with the one that a rollout gives it.
 pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) -> Amounts {
-    let (Rules { catalog, settings, .. }, Some(name)) = (rules, class_of(namespace)) else { return Amounts::new() };
+    let Rules { catalog, settings, .. } = rules;
+    let Some(name) = class_of(namespace) else { return Amounts::new() };
     let class = catalog.get(name).filter(|class| catalog.is_accepted(class));
     let Some(last) = class.and_then(|class| catalog.composed(&class, &settings.guarded).compiled.ok()) else {
         return Amounts::new();
@@ -62,7 +63,8 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
     }
     let stored = |class: &str, revision| home.revisions.get(&(class.to_owned(), revision)).cloned();
     let binding = home.bindings.get(&namespace.name_any()).map(Arc::as_ref);
-    let has = binding.and_then(|it| stored(&it.spec.class_name, it.status.as_ref()?.revision?)?.compiled.ok());
+    let has =
+        binding.and_then(|binding| stored(&binding.spec.class_name, binding.status.as_ref()?.revision?)?.compiled.ok());
     let history = |class: &str, revision| Ok::<_, Infallible>(stored(class, revision));
     let Ok(gets) = Version::of(catalog, &history, settings, name, Target::of(namespace, binding));
     for class in has.as_deref().into_iter().chain(gets.class()) {
@@ -74,7 +76,8 @@ pub(super) fn cost(home: &Home, namespace: &WatchedNamespace, rules: Rules<'_>) 
 
 /// The smallest limits in the quotas that a class gives a namespace. Only quotas count that a tenant cannot get around.
 fn smallest(class: &CompiledClass<'_>, namespace: &WatchedNamespace, guarded: &GuardedKeys) -> Amounts {
-    let (mut cost, name) = (Amounts::new(), namespace.name_any());
+    let mut cost = Amounts::new();
+    let name = namespace.name_any();
     let variables = Variables::live(&name, "", namespace.labels(), namespace.annotations(), class.name());
     let is_firm = |object: &&RenderedObject| {
         let leaves = class

@@ -59,8 +59,8 @@ impl<'a> Life<'a> {
 
 /// Whether an admin has removed the ttl of a claimed namespace, and has set no new one.
 ///
-/// The mark replaces all other annotations of the expiry. So a ttl beside it is an admin's, unless a restore has brought it
-/// together with a renewal.
+/// The mark replaces all other annotations of the expiry. So a ttl beside it is an admin's, unless a restore has
+/// brought it together with a renewal.
 pub fn is_kept(namespace: &WatchedNamespace) -> bool {
     let has = |key| annotation(namespace, key).is_some();
     is_claimed(namespace)
@@ -89,8 +89,8 @@ pub(super) fn fits(namespace: &WatchedNamespace, claim: &NamespaceClaim) -> bool
         || (was_claimed_with_ttl && claim.spec.ttl.is_some())
 }
 
-/// Whether the claim has changed its ttl, and no admin has set that of the namespace. The policy that confines the controller
-/// compares the same texts.
+/// Whether the claim has changed its ttl, and no admin has set that of the namespace. The policy that confines the
+/// controller compares the same texts.
 pub(super) fn asks_for_other_ttl(namespace: &WatchedNamespace, claim: &NamespaceClaim) -> bool {
     let own = annotation(namespace, TTL_ANNOTATION).unwrap_or_default();
     annotation(namespace, TTLS_ANNOTATION) == Some(&format!("{own},{own}"))
@@ -101,7 +101,8 @@ pub(super) fn asks_for_other_ttl(namespace: &WatchedNamespace, claim: &Namespace
 /// The other ttl that a renewal brings, if the class allows it.
 fn next_ttl(namespace: &WatchedNamespace, claim: Option<&NamespaceClaim>, rules: Rules<'_>) -> Option<Ttl> {
     let claim = claim.filter(|claim| asks_for_other_ttl(namespace, claim) && class::check(claim, rules).is_ok())?;
-    claim.spec.ttl.filter(|_| Life::of(namespace).is_some_and(|life| life.renewal != claim.spec.renewal))
+    let is_renewed = Life::of(namespace).is_some_and(|life| life.renewal != claim.spec.renewal);
+    if is_renewed { claim.spec.ttl } else { None }
 }
 
 fn take_ttl(namespace: &mut WatchedNamespace, of_claim: Ttl) {
@@ -126,10 +127,10 @@ fn renew(namespace: &mut WatchedNamespace, at: Timestamp, renewal: &str) {
     namespace.annotations_mut().remove(KEPT_ANNOTATION);
 }
 
-/// Whether a restore has brought the claim of a kept namespace, and not that namespace. The mark of any other claim ends with its
-/// namespace.
+/// Whether a restore has brought the claim of a kept namespace, and not that namespace. The mark of any other claim
+/// ends with its namespace.
 pub(super) fn awaits_kept(claim: &NamespaceClaim) -> bool {
-    claim.annotations().contains_key(KEPT_ANNOTATION) && claim.status.iter().all(|it| it.namespace.is_none())
+    claim.annotations().contains_key(KEPT_ANNOTATION) && claim.status.iter().all(|status| status.namespace.is_none())
 }
 
 /// Gives a new namespace its expiry.
@@ -152,12 +153,12 @@ pub(super) fn expiry(
     let ttl = next_ttl(namespace, claim, rules).unwrap_or(life.ttl);
     let has_new_ttl = known_ttls(namespace).is_some_and(|[_, counted]| counted != Some(life.ttl));
     let renewed = claim.filter(|claim| claim.spec.renewal != life.renewal).map(|claim| {
-        let status = claim.status.as_ref().filter(|it| it.served_renewal.as_ref() == Some(&claim.spec.renewal));
-        status.and_then(|it| Some(it.expires_at.as_ref()?.0)).filter(|recorded| Some(*recorded) > life.expires)
+        let status = claim.status.as_ref().filter(|status| status.served_renewal.as_ref() == Some(&claim.spec.renewal));
+        status.and_then(|status| Some(status.expires_at.as_ref()?.0)).filter(|recorded| Some(*recorded) > life.expires)
     });
     let starts_now = has_new_ttl || life.expires.is_none() || renewed == Some(None);
     // A time that cannot be read does not undo the one that the claim has announced.
-    let announced = || Some(claim?.status.as_ref().filter(|it| it.namespace.is_some())?.expires_at.as_ref()?.0);
+    let announced = || Some(claim?.status.as_ref().filter(|status| status.namespace.is_some())?.expires_at.as_ref()?.0);
     [life.expires.or_else(announced), renewed.flatten(), starts_now.then(|| rules.now + ttl.duration())]
         .into_iter()
         .max()
@@ -176,7 +177,8 @@ pub(super) fn upkeep(
     }
     let Some((life, at)) = Life::of(namespace).zip(expiry(namespace, claim, rules)) else { return false };
     let next = next_ttl(namespace, claim, rules);
-    let (ttl, renewal) = (next.unwrap_or(life.ttl), claim.map_or(life.renewal, |claim| &claim.spec.renewal).to_owned());
+    let ttl = next.unwrap_or(life.ttl);
+    let renewal = claim.map_or(life.renewal, |claim| &claim.spec.renewal).to_owned();
     let [claimed, counted] = known_ttls(namespace).unwrap_or([claim.and_then(|claim| claim.spec.ttl), Some(ttl)]);
     let is_counted = counted == Some(ttl);
     if life.expires != Some(at) || renewal != life.renewal || !is_counted {
@@ -190,7 +192,9 @@ pub(super) fn upkeep(
     if rules.now < at {
         let notice = at - NOTICE.min(Duration::from_secs(ttl.duration().as_secs().div_ceil(4)));
         decision.times.insert(if rules.now < notice { notice } else { at });
-        decision.expiring.extend((notice <= rules.now).then(|| (namespace.name_any(), at)));
+        if notice <= rules.now {
+            decision.expiring.insert((namespace.name_any(), at));
+        }
     }
     at <= rules.now
 }

@@ -38,8 +38,8 @@ pub(super) fn new(home: &WatchedNamespace, claim: &NamespaceClaim, rules: Rules<
     namespace
 }
 
-/// Passes on the guarded keys of the home. A former home only withdraws. One that is newer than the namespace can be a stranger
-/// with the same name, and changes nothing.
+/// Passes on the guarded keys of the home. A former home only withdraws. One that is newer than the namespace can be a
+/// stranger with the same name, and changes nothing.
 pub(super) fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace, rules: Rules<'_>) {
     if is_home(home) {
         copy_keys(namespace, home, rules);
@@ -50,7 +50,8 @@ pub(super) fn inherit(namespace: &mut WatchedNamespace, home: &WatchedNamespace,
     }
 }
 
-/// The keys of the inputs that name no subject. Without such a value, the namespace could lose a guardrail or get another grant.
+/// The keys of the inputs that name no subject. Without such a value, the namespace could lose a guardrail or get
+/// another grant.
 fn settings(namespace: &WatchedNamespace, rules: Rules<'_>) -> BTreeSet<String> {
     let specs = class_of(namespace).map(|class| rules.catalog.specs(class)).unwrap_or_default();
     let class = class_of(namespace).and_then(|class| rules.catalog.get(class));
@@ -62,7 +63,8 @@ fn settings(namespace: &WatchedNamespace, rules: Rules<'_>) -> BTreeSet<String> 
     class.iter().flat_map(|class| class.deciding_keys()).chain(typed).collect()
 }
 
-/// Records the keys in which the namespace does not follow its former home, so that its binding can report what they still give.
+/// Records the keys in which the namespace does not follow its former home, so that its binding can report what they
+/// still give.
 fn note_withdrawn_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, settings: &BTreeSet<String>) {
     let value = |of: &WatchedNamespace, key: &str| of.annotations().get(key).or(of.labels().get(key)).cloned();
     let recorded = namespace.annotations().get(INHERITED_ANNOTATION).cloned().unwrap_or_default();
@@ -95,7 +97,8 @@ fn without_additions(
     let has_default = |name: &str| specs.values().any(|spec| !spec["inputs"][name]["default"].is_null());
     let inherited = namespace.annotations().get(INHERITED_ANNOTATION).map_or("", String::as_str);
     let [labels, annotations] = [ResourceExt::labels, ResourceExt::annotations].map(|of| {
-        let (theirs, own): (&BTreeMap<String, String>, _) = (of(home), of(namespace));
+        let theirs: &BTreeMap<String, String> = of(home);
+        let own = of(namespace);
         let kept = |key: &str| {
             let own = own.get(key)?;
             if settings.contains(key) {
@@ -146,7 +149,9 @@ fn copy_keys(namespace: &mut WatchedNamespace, home: &WatchedNamespace, rules: R
     }
     for (key, value) in home.annotations().iter().filter(|(key, _)| is_passed_on(key)) {
         keys.extend([key.clone(), format!("annotation:{key}")]);
-        keys.extend(home.labels().contains_key(key).then(|| format!("label:{key}")));
+        if home.labels().contains_key(key) {
+            keys.insert(format!("label:{key}"));
+        }
         namespace.annotations_mut().insert(key.clone(), value.clone());
     }
     if !keys.is_empty() {
@@ -164,7 +169,7 @@ pub(super) fn held(
     let name = namespace.name_any();
     let both = || home.namespace.iter().chain([namespace]);
     if settings.is_reserved(&name)
-        || both().any(|it| settings.scope.judge(&it.name_any(), it.labels()) != Verdict::InScope)
+        || both().any(|namespace| settings.scope.judge(&namespace.name_any(), namespace.labels()) != Verdict::InScope)
     {
         let message = format!(
             "this instance of the operator does not manage a namespace {name}; ask an admin to check its scope"
@@ -176,7 +181,9 @@ pub(super) fn held(
     {
         return Some(ClaimReason::LicenceRequired.because(why));
     }
-    let suspended = both().find(|it| is_suspended(it.annotations())).map(|it| format!("namespace {}", it.name_any()));
+    let suspended = both()
+        .find(|namespace| is_suspended(namespace.annotations()))
+        .map(|namespace| format!("namespace {}", namespace.name_any()));
     let suspended =
         suspended.or_else(|| Some(format!("NamespaceClass {}", catalog.suspended_part(class_of(namespace)?)?)))?;
     Some(
@@ -212,7 +219,8 @@ pub(super) fn upkeep(
         inherit(&mut wanted, home, rules);
     }
     let [labels, annotations] = [ResourceExt::labels, ResourceExt::annotations].map(|of| {
-        let (old, new): (&BTreeMap<_, _>, _) = (of(namespace), of(&wanted));
+        let old: &BTreeMap<_, _> = of(namespace);
+        let new = of(&wanted);
         old.keys()
             .chain(new.keys())
             .filter(|key| old.get(*key) != new.get(*key))

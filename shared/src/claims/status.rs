@@ -26,11 +26,12 @@ pub(super) fn of_served(
     rules: Rules<'_>,
     decision: &mut Decision,
 ) -> Option<ClaimStatus> {
-    let (name, served_renewal) = (claim.name_any(), Some(claim.spec.renewal.clone()));
-    let (member, whole) =
-        (home.members.get(&name), |at: Timestamp| Timestamp::from_second(at.as_second()).ok().map(Time));
+    let name = claim.name_any();
+    let served_renewal = Some(claim.spec.renewal.clone());
+    let member = home.members.get(&name);
+    let whole = |at: Timestamp| Timestamp::from_second(at.as_second()).ok().map(Time);
     let expires_at = member.and_then(|namespace| whole(Life::of(namespace)?.expires?));
-    if let Some(namespace) = member.filter(|it| it.metadata.deletion_timestamp.is_none()) {
+    if let Some(namespace) = member.filter(|member| member.metadata.deletion_timestamp.is_none()) {
         let ready = within_limits(readiness(home, claim, namespace, usage, rules), usage, &home.name);
         decision.is_waiting |= home.unenforced.contains_key(&name);
         // A renewal that could not be written is recorded here. One that is held starts when the hold ends.
@@ -41,7 +42,8 @@ pub(super) fn of_served(
         let status = ClaimStatus { namespace: Some(name), served_renewal, expires_at, ..ClaimStatus::default() };
         return Some(with(claim, status, &ready, rules));
     }
-    let before = claim.status.as_ref().filter(|it| it.served_renewal == served_renewal && !home.taken.contains(&name));
+    let before =
+        claim.status.as_ref().filter(|status| status.served_renewal == served_renewal && !home.taken.contains(&name));
     let ended = expired_mark(claim).or(waits_until(claim).filter(|until| *until <= rules.now));
     before.map(drop).or(ended.map(drop))?;
     // An admin can have shortened the time on the namespace.
@@ -54,7 +56,7 @@ pub(super) fn of_served(
                 decision.times.insert(at + KEPT);
             } else if !home.failed.contains_key(&name)
                 && !matches!(home.unlicensed, Some(Unlicensed::All(_)))
-                && !home.namespace.iter().any(|it| is_suspended(it.annotations()))
+                && !home.namespace.iter().any(|namespace| is_suspended(namespace.annotations()))
             {
                 decision.writes.push((name, Write::Forget));
             }
@@ -82,7 +84,7 @@ pub(super) fn of_waiting(
 }
 
 fn waits_until(claim: &NamespaceClaim) -> Option<Timestamp> {
-    let status = claim.status.as_ref().filter(|it| it.observed_generation == claim.metadata.generation)?;
+    let status = claim.status.as_ref().filter(|status| status.observed_generation == claim.metadata.generation)?;
     Some(status.waits_until.as_ref()?.0)
 }
 
@@ -94,10 +96,11 @@ fn expired_mark(claim: &NamespaceClaim) -> Option<Timestamp> {
 
 /// The annotations of a claim that change, for what a restore must not lose.
 pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -> Option<Value> {
-    let is_expired = get_condition(&status.conditions, conditions::READY).is_some_and(|it| it.reason == Expired.word());
+    let is_expired =
+        get_condition(&status.conditions, conditions::READY).is_some_and(|ready| ready.reason == Expired.word());
     let expired =
         status.expires_at.as_ref().filter(|_| is_expired).map(|at| format!("{} {}", at.0, claim.spec.renewal));
-    let member = home.members.get(&claim.name_any()).filter(|it| it.metadata.deletion_timestamp.is_none());
+    let member = home.members.get(&claim.name_any()).filter(|member| member.metadata.deletion_timestamp.is_none());
     let is_kept = member.map_or_else(|| life::awaits_kept(claim), life::is_kept);
     let wanted = [(EXPIRED_ANNOTATION, expired), (KEPT_ANNOTATION, is_kept.then(|| "true".to_owned()))];
     let changed = wanted.into_iter().filter(|(key, value)| claim.annotations().get(*key) != value.as_ref());
@@ -106,7 +109,8 @@ pub(super) fn marks(home: &Home, claim: &NamespaceClaim, status: &ClaimStatus) -
 
 /// A namespace stays in use if its home is over a limit, but its claim says so.
 fn within_limits(ready: Assessment, usage: &Usage, home: &str) -> Assessment {
-    let (budget, others) = (usage.over_budget(), [usage.over_count(), usage.unknown()].concat());
+    let budget = usage.over_budget();
+    let others = [usage.over_count(), usage.unknown()].concat();
     let remedy = super::usage::make_room(home);
     match (budget.first(), others.first()) {
         _ if ready.status != Some(true) => ready,
@@ -121,9 +125,10 @@ fn within_limits(ready: Assessment, usage: &Usage, home: &str) -> Assessment {
 /// The status with this condition.
 fn with(claim: &NamespaceClaim, mut status: ClaimStatus, ready: &Assessment, rules: Rules<'_>) -> ClaimStatus {
     status.observed_generation = claim.metadata.generation;
-    status.conditions = claim.status.as_ref().map(|it| it.conditions.clone()).unwrap_or_default();
+    status.conditions = claim.status.as_ref().map(|stored| stored.conditions.clone()).unwrap_or_default();
     // A denial can have another text each time, and each new status causes the next try.
-    let repeats = claim.ready().is_some_and(|it| it.reason == WriteFailed.word() && it.reason == ready.reason);
+    let repeats =
+        claim.ready().is_some_and(|stored| stored.reason == WriteFailed.word() && stored.reason == ready.reason);
     if !repeats {
         set_condition(&mut status.conditions, conditions::READY, ready, claim.metadata.generation, rules.now);
     }
@@ -137,17 +142,17 @@ fn readiness(
     usage: &Usage,
     rules: Rules<'_>,
 ) -> Assessment {
-    let (name, class, ttl) = (claim.name_any(), class_of(namespace), Life::of(namespace).map(|life| life.ttl));
+    let name = claim.name_any();
+    let class = class_of(namespace);
+    let ttl = Life::of(namespace).map(|life| life.ttl);
     if class != Some(&claim.spec.class_name) || !life::fits(namespace, claim) {
         let remedy = if class.is_some_and(|class| usage.limits.contains_key(class)) {
             "create the claim again with these, or with another name"
         } else {
             "the home cannot claim that, so ask an admin to give it the class and ttl of the claim, or claim another name"
         };
-        let (class, ttl) = (
-            class.map_or("no class".into(), |it| format!("class {it}")),
-            ttl.map_or("no ttl".into(), |it| format!("ttl {it}")),
-        );
+        let class = class.map_or("no class".into(), |class| format!("class {class}"));
+        let ttl = ttl.map_or("no ttl".into(), |ttl| format!("ttl {ttl}"));
         return Mismatch.because(format!("the namespace has {class} and {ttl}, and keeps them; {remedy}"));
     }
     if let Some(why) =
@@ -161,15 +166,16 @@ fn readiness(
         return why;
     }
     let binding = home.bindings.get(&name).and_then(|binding| binding.status.as_ref());
-    let current = binding.filter(|it| namespace.metadata.uid.as_ref() == Some(&it.observed_namespace_uid));
-    match (current.and_then(|it| get_condition(&it.conditions, conditions::READY)), home.unenforced.get(&name)) {
+    let current = binding.filter(|status| namespace.metadata.uid.as_ref() == Some(&status.observed_namespace_uid));
+    match (current.and_then(|status| get_condition(&status.conditions, conditions::READY)), home.unenforced.get(&name))
+    {
         (None, _) => Creating.because("the objects of its class are being created"),
         // Its grants wait for the quota (class.md C79).
-        (Some(it), Some(why)) if it.reason == Reason::Applying.as_str() => QuotaNotEnforced.because(why),
-        (Some(it), _) if it.status != "True" => Assessment {
-            status: (it.status == "False").then_some(false),
-            reason: it.reason.clone(),
-            message: it.message.clone(),
+        (Some(ready), Some(why)) if ready.reason == Reason::Applying.as_str() => QuotaNotEnforced.because(why),
+        (Some(ready), _) if ready.status != "True" => Assessment {
+            status: (ready.status == "False").then_some(false),
+            reason: ready.reason.clone(),
+            message: ready.message.clone(),
         },
         (_, Some(why)) => QuotaNotEnforced.because(why),
         _ if rules.settings.config.controller.mark_protected && !namespace.labels().contains_key(PROTECTED_LABEL) => {

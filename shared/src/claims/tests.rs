@@ -41,7 +41,7 @@ fn class() -> Value {
 }
 
 fn said(decision: &Decision) -> String {
-    decision.statuses.values().map(|it| it.conditions[0].message.as_str()).collect()
+    decision.statuses.values().map(|status| status.conditions[0].message.as_str()).collect()
 }
 
 #[test]
@@ -90,8 +90,8 @@ fn c110_c111_the_controller_refuses_without_the_policies_too() {
 
 #[test]
 fn c112_c114_a_namespace_gets_the_keys_of_its_home_and_its_claim_goes_a_week_after_it() {
-    let (mut home, config) =
-        (home("cpu=9", &["blue--a"]), "scope: { namespaceSelector: { matchLabels: { zone: a } } }");
+    let mut home = home("cpu=9", &["blue--a"]);
+    let config = "scope: { namespaceSelector: { matchLabels: { zone: a } } }";
     let (name, Write::Create(metadata)) = decide(&home, &class(), config, 0).writes.remove(0) else { panic!() };
     let namespace = WatchedNamespace { metadata: *metadata, ..WatchedNamespace::default() };
     let keys = ["kubernetes.io/metadata.name", "nsclass.io/home", "nsclass.io/name", "var.nsclass.io/cpu", "zone"];
@@ -158,7 +158,8 @@ fn merge(map: &mut BTreeMap<String, String>, patch: &Value) {
 
 #[test]
 fn c112_a_home_removes_only_the_keys_that_it_has_copied() {
-    let (mut home, key) = (home("cpu=9", &["blue--a"]), "var.nsclass.io/team");
+    let mut home = home("cpu=9", &["blue--a"]);
+    let key = "var.nsclass.io/team";
     merge(home.namespace.as_mut().unwrap().annotations_mut(), &json!({ key: "home" }));
     settle(&mut home, &class(), 0);
     merge(home.members.get_mut("blue--a").unwrap().labels_mut(), &json!({ key: "own" }));
@@ -173,7 +174,7 @@ fn c112_a_home_removes_only_the_keys_that_it_has_copied() {
         settle(&mut home, &class(), 0);
         let member = &home.members["blue--a"];
         assert_eq!(
-            [member.labels(), member.annotations()].map(|it| it.get(key).map(String::as_str)),
+            [member.labels(), member.annotations()].map(|keys| keys.get(key).map(String::as_str)),
             [expected, annotation]
         );
     }
@@ -219,7 +220,11 @@ fn c114_waiting_ends_with_the_ttl_and_a_restored_expired_claim_stays_expired() {
             (home.members.len(), said.matches("the ttl ended").count()),
             if hours < 2 { (1, 0) } else { (0, 2) }
         );
-        home.claims.values_mut().filter(|_| hours == 2).for_each(|claim| claim.status = None);
+        if hours == 2 {
+            for claim in home.claims.values_mut() {
+                claim.status = None;
+            }
+        }
     }
     home.claims.get_mut("blue--b").unwrap().spec.renewal = "again".into();
     settle(&mut home, &class(), 3);
@@ -268,7 +273,8 @@ fn c117_a_renewal_that_cannot_be_written_counts_once() {
 
 #[test]
 fn c112_a_former_home_only_withdraws_unless_it_is_newer_than_the_namespace() {
-    let (key, new) = ("var.nsclass.io/readers", "var.nsclass.io/new");
+    let key = "var.nsclass.io/readers";
+    let new = "var.nsclass.io/new";
     for (before, created, value, expected) in [
         ("a, b", 0, Some("a, b"), Some("a, b")),
         ("a, b", 0, Some("c,b,a"), Some("a,b")),
@@ -305,7 +311,8 @@ fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_un
         .as_array_mut()
         .unwrap()
         .push(json!({ "apiVersion": "v1", "kind": "LimitRange", "metadata": metadata }));
-    let [readers, zone] = ["var.nsclass.io/readers", "var.nsclass.io/zone"];
+    let readers = "var.nsclass.io/readers";
+    let zone = "var.nsclass.io/zone";
     for (key, value, expected) in [
         (readers, Some("b"), ""),
         (readers, None, ""),
@@ -329,10 +336,12 @@ fn c112_a_former_home_gives_no_default_and_withdraws_neither_a_setting_nor_an_un
     }
 }
 
-/// Changes the claim `blue--a`, whose class allows 9 hours. Returns the ttl of its namespace, the hour of its end, and the reason.
+/// Changes the claim `blue--a`, whose class allows 9 hours. Returns the ttl of its namespace, the hour of its end, and
+/// the reason.
 fn push(home: &mut Home, ttl: &str, renewal: &str, hours: i64) -> String {
     let spec = &mut home.claims.get_mut("blue--a").unwrap().spec;
-    (spec.ttl, spec.renewal) = (ttl.parse().ok(), renewal.into());
+    spec.ttl = ttl.parse().ok();
+    spec.renewal = renewal.into();
     let decision = settle(home, &json!({ "resources": class()["resources"], "claims": { "maxTTL": "9h" } }), hours);
     let life = Life::of(&home.members["blue--a"]).unwrap();
     let reason = &decision.statuses["blue--a"].conditions[0].reason;

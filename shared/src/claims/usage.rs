@@ -48,7 +48,7 @@ impl Usage {
         let limits = labels
             .filter_map(|(key, value)| Some((key.strip_prefix(CLAIMS_PREFIX)?.to_owned(), value.parse().ok())))
             .collect();
-        let budget = home.namespace.as_ref().and_then(|it| it.annotations().get(BUDGET_ANNOTATION));
+        let budget = home.namespace.as_ref().and_then(|namespace| namespace.annotations().get(BUDGET_ANNOTATION));
         let budget = budget.map_or(Ok(Amounts::new()), |text| amounts::budget(text));
         let budget =
             budget.map_err(|why| format!("the annotation {BUDGET_ANNOTATION} of the home cannot be read: {why}"));
@@ -199,7 +199,8 @@ impl Usage {
     }
 }
 
-/// The remedy of `OverBudget`. Deleting only a claim frees nothing, because its namespace stays. The user chooses which one goes.
+/// The remedy of `OverBudget`. Deleting only a claim frees nothing, because its namespace stays. The user chooses which
+/// one goes.
 pub(super) fn make_room(home: &str) -> String {
     format!(
         "ask an admin for more, or delete a namespace that you no longer need with: nsclass claim delete NAME -n {home}"

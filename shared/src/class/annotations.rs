@@ -44,7 +44,8 @@ pub(super) fn strip(metadata: &mut Map<'_>) {
     }
 }
 
-/// Names inputs by their keys in the annotations of an object, so that it stays the same when its class is rewritten with inputs.
+/// Names inputs by their keys in the annotations of an object, so that it stays the same when its class is rewritten
+/// with inputs.
 pub(super) fn spell_out_inputs(manifest: &mut Value) {
     let Some(annotations) = manifest.get_mut("metadata").and_then(|metadata| metadata.get_mut("annotations")) else {
         return;

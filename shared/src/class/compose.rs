@@ -22,8 +22,8 @@ pub type Find<'f> = dyn Fn(&str) -> Result<Shared, String> + 'f;
 
 /// A class with its own items and `namespaceMetadata`, and those of all classes that it includes, each class once.
 ///
-/// An included class that cannot be used is an error of the whole class. The items of the others are there nevertheless,
-/// so that their objects are still repaired.
+/// An included class that cannot be used is an error of the whole class. The items of the others are there
+/// nevertheless, so that their objects are still repaired.
 pub fn compose(class: &Shared, guarded: &GuardedKeys, find: &Find<'_>) -> Shared {
     if class.includes.is_empty() {
         return class.clone();
@@ -38,11 +38,11 @@ struct Composition<'f> {
     guarded: &'f GuardedKeys,
     /// The names of the classes that are being added. Each includes the next one.
     path: Vec<String>,
-    parts: BTreeMap<String, Part>,
+    parts: BTreeMap<String, ClassPart>,
     findings: Vec<Finding>,
 }
 
-struct Part {
+struct ClassPart {
     class: Shared,
     /// The names of all classes that it includes, directly or through others.
     includes: BTreeSet<String>,
@@ -69,7 +69,7 @@ impl Composition<'_> {
             }
         }
         self.path.pop();
-        self.parts.insert(class.name.clone(), Part { class: class.clone(), includes: below });
+        self.parts.insert(class.name.clone(), ClassPart { class: class.clone(), includes: below });
     }
 
     /// The class to include, or why it cannot be included.
@@ -89,7 +89,8 @@ impl Composition<'_> {
     }
 
     fn merge(mut self, class: &Shared) -> CompiledClass<'static> {
-        let (mut findings, mut items) = (class.findings.clone(), class.items.clone());
+        let mut findings = class.findings.clone();
+        let mut items = class.items.clone();
         findings.append(&mut self.findings);
         if let Some(broken) = too_many_items(self.parts.values().map(|part| part.class.items.len()).sum()) {
             findings.push(broken);
@@ -180,7 +181,7 @@ impl Composition<'_> {
 }
 
 /// Whether a class that includes the class `from` of this item replaces it in all namespaces.
-fn is_replaced(item: &CompiledItem<'static>, from: &str, parts: &BTreeMap<String, Part>) -> bool {
+fn is_replaced(item: &CompiledItem<'static>, from: &str, parts: &BTreeMap<String, ClassPart>) -> bool {
     let mut above = parts.values().filter(|part| part.includes.contains(from));
     above.any(|part| part.class.items.iter().any(|other| other.hides(item)))
 }

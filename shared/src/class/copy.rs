@@ -140,7 +140,8 @@ impl Content {
     /// # Errors
     /// The keys that the source lacks.
     pub(super) fn only(&self, keys: &str) -> Result<Self, String> {
-        let (mut data, mut missing) = (Map::new(), Vec::new());
+        let mut data = Map::new();
+        let mut missing = Vec::new();
         for (to, from) in keys::parse(keys)? {
             match self.data.iter().find_map(|(field, entries)| Some((field, entries.get(from)?))) {
                 Some((field, value)) => data.entry(field).or_insert(Value::Null)[to] = value.clone(),
@@ -171,13 +172,18 @@ impl Content {
         manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION] =
             json!(format!("{}/{}", self.uid, self.version));
         let is_partial = manifest["kind"] == "Secret" && manifest.text(&keys::PATH).is_some();
-        let own_type =
-            manifest.get("type").filter(|it| !it.is_null()).cloned().or_else(|| is_partial.then(|| json!("Opaque")));
+        let own_type = manifest
+            .get("type")
+            .filter(|written| !written.is_null())
+            .cloned()
+            .or_else(|| is_partial.then(|| json!("Opaque")));
         if let Some(fields) = manifest.as_object_mut() {
             fields.extend(self.settings.clone());
         }
         // A token keeps its type, because the policy denies it by that.
-        if let Some(own) = own_type.filter(|_| manifest["type"] != "kubernetes.io/service-account-token") {
+        if let Some(own) = own_type
+            && manifest["type"] != "kubernetes.io/service-account-token"
+        {
             manifest["type"] = own;
         }
     }

@@ -6,8 +6,8 @@ use super::item::{CompiledItem, Earlier};
 use crate::class::finding::{Finding, ItemRef, Reason};
 use crate::class::path::FieldPath;
 
-/// Lets each item yield to those for the same object that come before it: the earlier ones of its class, and those of classes
-/// that include its class. Reports the items that can never count, and those between which there is no order.
+/// Lets each item yield to those for the same object that come before it: the earlier ones of its class, and those of
+/// classes that include its class. Reports the items that can never count, and those between which there is no order.
 ///
 /// `is_above` says whether the class of the first item includes that of the second.
 pub(super) fn resolve<'t>(
@@ -16,11 +16,13 @@ pub(super) fn resolve<'t>(
 ) -> Vec<Finding> {
     let mut keys: Vec<_> = items.iter().enumerate().filter_map(|(at, item)| Some((item.static_key()?, at))).collect();
     keys.sort_unstable();
-    let (mut findings, mut yields) = (BTreeMap::new(), Vec::new());
+    let mut findings = BTreeMap::new();
+    let mut yields = Vec::new();
     for same in keys.chunk_by(|a, b| a.0 == b.0).filter(|same| same.len() > 1) {
         let pairs = same.iter().flat_map(|a| same.iter().map(|b| (a.1, b.1))).filter(|(a, b)| a < b);
         for (first, second) in pairs {
-            let (a, b) = (&items[first], &items[second]);
+            let a = &items[first];
+            let b = &items[second];
             let only_in = match (a.target(), b.target()) {
                 (Some(one), Some(other)) if one != other => continue,
                 (one, other) => one.xor(other),
@@ -46,8 +48,8 @@ pub(super) fn resolve<'t>(
 /// Reports that two items are the same object.
 pub(crate) fn finding(item: &ItemRef, other: &ItemRef) -> Finding {
     if item == other {
-        let (message, remedy) =
-            ("two elements of its list give the same name", "remove one of them from the namespace");
+        let message = "two elements of its list give the same name";
+        let remedy = "remove one of them from the namespace";
         return item.error(Reason::DuplicateResource, &FieldPath::default(), message, remedy);
     }
     let message = format!("is the same object as {} ({})", other.root(), other.label);

@@ -106,8 +106,8 @@ impl Finding {
         self.severity == Severity::Error
     }
 
-    /// Whether this is a warning that a correct class cannot avoid. It has no remedy, or is about who else may own an object, which
-    /// no class can know.
+    /// Whether this is a warning that a correct class cannot avoid. It has no remedy, or is about who else may own an
+    /// object, which no class can know.
     pub fn is_note(&self) -> bool {
         !self.is_error() && (self.remedy.is_empty() || self.reason == Reason::NotOwned)
     }

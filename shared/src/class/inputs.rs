@@ -157,7 +157,8 @@ impl Input {
         format!("needs a valid {}", self.key())
     }
 
-    /// Whether what reads it fails. A list that is missing or set twice is still used, so that a group can always leave.
+    /// Whether what reads it fails. A list that is missing or set twice is still used, so that a group can always
+    /// leave.
     pub(super) fn is_bad(&self, variables: &Variables<'_>) -> bool {
         self.check(variables).is_some()
             && (self.kind != InputType::List || variables.input(self).is_some_and(|text| !self.allows(&text)))

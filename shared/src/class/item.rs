@@ -10,7 +10,7 @@ use super::{
     condition::{Condition, Holds},
     copy::{self, Source},
     guarded::GuardedKeys,
-    leaves::{self, Found},
+    leaves::{self, ItemTemplates},
     list::List,
     metadata,
     optional::{self, OptionalElement},
@@ -113,7 +113,8 @@ impl<'t> CompiledItem<'t> {
     /// The keys of the labels and annotations that it needs, and that a namespace lacks.
     pub fn lacking_keys(&self, variables: &Variables<'_>) -> Vec<String> {
         let kept = self.kept(variables);
-        let errors = kept.leaves().filter_map(|leaf| leaf.template.evaluate(0, |it| variables.get(it)).err());
+        let errors =
+            kept.leaves().filter_map(|leaf| leaf.template.evaluate(0, |variable| variables.get(variable)).err());
         let key =
             |error| if let EvaluateError::Missing(variable) = error { variable.key().map(str::to_owned) } else { None };
         errors.flatten().filter_map(key).collect()
@@ -150,7 +151,8 @@ impl<'t> CompiledItem<'t> {
         text.filter(|text| !text.is_empty())
     }
 
-    /// The namespace that it names without variables. For every other namespace, its object is elsewhere (class.md C26).
+    /// The namespace that it names without variables. For every other namespace, its object is elsewhere
+    /// (class.md C26).
     pub fn target(&self) -> Option<String> {
         self.constant(&["metadata", "namespace"])
     }
@@ -165,7 +167,8 @@ impl<'t> CompiledItem<'t> {
         &self.when.selector
     }
 
-    /// Whether a namespace gets it: its condition holds, and that of no earlier item for the same object (class.md C17, C60).
+    /// Whether a namespace gets it: its condition holds, and that of no earlier item for the same object (class.md C17,
+    /// C60).
     pub(super) fn applies(&self, variables: &Variables<'_>, guarded: &GuardedKeys) -> Holds {
         let earlier = self
             .yields_to
@@ -251,8 +254,8 @@ impl<'t> CompiledItem<'t> {
         self.included_from.as_deref()
     }
 
-    /// The variables for this item. `.Class.Name` is the class that it is from, because the author of another class could
-    /// otherwise choose a name that the item grants rights to (class.md C62).
+    /// The variables for this item. `.Class.Name` is the class that it is from, because the author of another class
+    /// could otherwise choose a name that the item grants rights to (class.md C62).
     pub(super) fn variables<'a>(&'a self, variables: &Variables<'a>) -> Variables<'a> {
         self.included_from.as_ref().map_or(*variables, |class| variables.in_class(class))
     }
@@ -344,7 +347,7 @@ impl<'t> Name<'t> {
 }
 
 /// The result of parsing one item.
-pub(super) struct Outcome<'t> {
+pub(super) struct ParsedItem<'t> {
     /// `None` if the kind cannot be read, or if the item is nested too deeply.
     pub(super) item: Option<CompiledItem<'t>>,
     pub(super) findings: Vec<Finding>,
@@ -368,11 +371,11 @@ pub(super) fn compile<'t>(
     declared: &Declarations,
     counted: bool,
     room: &mut usize,
-) -> Outcome<'t> {
+) -> ParsedItem<'t> {
     let mut item = ItemRef { index, label: String::new() };
     // This must come before all functions that recurse.
     if manifest.is_deeper_than(MAX_LEVELS) {
-        return Outcome { item: None, findings: vec![too_deep(&item)], bytes: 0 };
+        return ParsedItem { item: None, findings: vec![too_deep(&item)], bytes: 0 };
     }
     let mut findings = Vec::new();
     let gvk = Gvk::of_manifest(&manifest);
@@ -400,12 +403,12 @@ pub(super) fn compile<'t>(
     let is_template = metadata::is_template(&manifest);
     let wait_for = wait_for::read(&item, &manifest, &mut findings);
     metadata::strip(&mut manifest);
-    let found = if is_template { leaves::find(&item, &manifest, declared, room) } else { Found::default() };
-    let Found { leaves, conditions, findings: mistakes, warning, uncounted } = found;
+    let found = if is_template { leaves::find(&item, &manifest, declared, room) } else { ItemTemplates::default() };
+    let ItemTemplates { leaves, conditions, findings: mistakes, warning, uncounted } = found;
     let group = gvk.as_ref().map_or("", |gvk| &gvk.group);
     let (repeats, misplaced) = repeat::find(&item, group, &manifest, &leaves, declared);
     let (repeats, repeat_lists): (Vec<_>, _) = repeats.into_iter().unzip();
-    let reader = gvk.as_ref().ok().map(|gvk| optional::Reader { item: &item, gvk, manifest: &manifest, declared });
+    let reader = gvk.as_ref().ok().map(|gvk| optional::PartsReader { item: &item, gvk, manifest: &manifest, declared });
     let (optional, refused) = match reader.map(|reader| reader.read(conditions, &leaves, &repeats)).transpose() {
         Ok(elements) => (elements.unwrap_or_default(), None),
         Err(finding) => (Vec::new(), Some(finding)),
@@ -414,7 +417,9 @@ pub(super) fn compile<'t>(
     let marked = repeats.iter().chain(optional.iter().map(|element| &element.place));
     let wrong =
         wrong.or(misplaced).or(refused).or_else(|| repeat::check_allowed_empty(&item, group, &manifest, marked));
-    findings.extend(wrong.filter(|_| mistakes.is_empty()));
+    if mistakes.is_empty() {
+        findings.extend(wrong);
+    }
     findings.extend(mistakes.into_iter().chain(warning));
     let name = name.and_then(|name| Name::of(&name, is_template, declared));
     let compiled = gvk.ok().map(|gvk| {
@@ -437,7 +442,7 @@ pub(super) fn compile<'t>(
             included_from: None,
         }
     });
-    Outcome { item: compiled, findings: most_of_many(findings, uncounted), bytes }
+    ParsedItem { item: compiled, findings: most_of_many(findings, uncounted), bytes }
 }
 
 /// Reports an item that is nested too deeply to be processed recursively.

@@ -29,24 +29,24 @@ pub struct ClassKeys {
     second_choices: BTreeSet<Variable>,
     /// The labels of `namespaceSelector`, which it reads in every namespace.
     selected_by: BTreeSet<Variable>,
-    readers: Vec<Reader>,
+    readers: Vec<InputReader>,
 }
 
 /// An item, or a key of `namespaceMetadata`. If an including class replaces it, its inputs do not count.
 #[derive(Debug, Clone, PartialEq)]
-struct Reader {
+struct InputReader {
     /// A hash of what it defines.
     object: u64,
     when: Condition,
     inputs: Vec<Arc<Input>>,
     /// The item, if it is kept for its lists.
-    item: Option<Item>,
+    item: Option<ComparableItem>,
 }
 
 #[derive(Debug, Clone)]
-struct Item(CompiledItem<'static>);
+struct ComparableItem(CompiledItem<'static>);
 
-impl PartialEq for Item {
+impl PartialEq for ComparableItem {
     fn eq(&self, other: &Self) -> bool {
         self.0.is_same_as(&other.0)
     }
@@ -80,7 +80,7 @@ impl ClassKeys {
                 }
             }
             let inputs = item.inputs().into_iter().cloned().collect();
-            keys.readers.push(Reader {
+            keys.readers.push(InputReader {
                 object: hash((item.static_key(), item.target())),
                 when: item.when.clone(),
                 inputs,
@@ -89,7 +89,12 @@ impl ClassKeys {
         }
         for (field, (key, _)) in super::namespace_metadata::entries(&class.namespace_metadata) {
             let inputs = class.key_template(field, key).into_iter().flat_map(Template::inputs).cloned().collect();
-            keys.readers.push(Reader { object: hash((field, key)), when: Condition::default(), inputs, item: None });
+            keys.readers.push(InputReader {
+                object: hash((field, key)),
+                when: Condition::default(),
+                inputs,
+                item: None,
+            });
         }
         keys
     }
@@ -98,7 +103,7 @@ impl ClassKeys {
     pub fn with_lists(class: &CompiledClass<'_>) -> Self {
         let mut keys = Self::of(class);
         for (reader, item) in keys.readers.iter_mut().zip(&class.items) {
-            reader.item = item.can_leave_out().then(|| Item(item.owned()));
+            reader.item = item.can_leave_out().then(|| ComparableItem(item.owned()));
         }
         keys
     }
@@ -153,16 +158,22 @@ impl<'c> FromIterator<&'c ClassKeys> for KeyCatalog<'c> {
     }
 }
 
-type Keys = BTreeMap<String, String>;
+type KeyValues = BTreeMap<String, String>;
 
 impl<'c> KeyCatalog<'c> {
     /// The slips of a namespace that has this class.
-    pub fn slips(&self, class: &str, labels: &Keys, annotations: &Keys, guarded: &GuardedKeys) -> Vec<Slip> {
+    pub fn slips(&self, class: &str, labels: &KeyValues, annotations: &KeyValues, guarded: &GuardedKeys) -> Vec<Slip> {
         self.unread(class, labels, annotations, guarded).into_iter().filter_map(|(_, slip)| slip).collect()
     }
 
     /// Its other keys under `var.nsclass.io/` that nothing reads. A home has none while it can claim an unknown class.
-    pub fn unread_keys(&self, class: &str, labels: &Keys, annotations: &Keys, guarded: &GuardedKeys) -> Vec<Variable> {
+    pub fn unread_keys(
+        &self,
+        class: &str,
+        labels: &KeyValues,
+        annotations: &KeyValues,
+        guarded: &GuardedKeys,
+    ) -> Vec<Variable> {
         if claimable(labels).any(|class| !self.0.contains_key(class)) {
             return Vec::new();
         }
@@ -178,8 +189,8 @@ impl<'c> KeyCatalog<'c> {
     fn unread(
         &self,
         class: &str,
-        labels: &Keys,
-        annotations: &Keys,
+        labels: &KeyValues,
+        annotations: &KeyValues,
         guarded: &GuardedKeys,
     ) -> Vec<(Variable, Option<Slip>)> {
         let variables = Variables::live("", "", labels, annotations, class);
@@ -207,7 +218,8 @@ impl<'c> KeyCatalog<'c> {
                 let typos = typos(key.strip_prefix(GUARDED_PREFIX)?, other.strip_prefix(GUARDED_PREFIX)?, is_set)?;
                 Some((typos, place(meant) != place(&variable), *meant))
             });
-            let (meant, value) = (candidates.min().map(|(.., meant)| meant), variables.get(&variable)?);
+            let meant = candidates.min().map(|(.., meant)| meant);
+            let value = variables.get(&variable)?;
             // A label that repeats its annotation, or the reverse, does no harm.
             let is_copy = meant.is_some_and(|meant| meant.key() == Some(key) && variables.get(meant) == Some(value));
             let slip = meant.map(|meant| Slip {
@@ -224,22 +236,23 @@ impl<'c> KeyCatalog<'c> {
     }
 
     /// The same as [`CompiledClass::bad_values`], for a caller that has no items.
-    pub fn bad_values(&self, class: &str, labels: &Keys, annotations: &Keys) -> Vec<BadValue> {
+    pub fn bad_values(&self, class: &str, labels: &KeyValues, annotations: &KeyValues) -> Vec<BadValue> {
         let used: BTreeSet<_> = self.readers(class).into_iter().flat_map(|reader| &reader.inputs).collect();
         inputs::bad_values(used, &Variables::live("", "", labels, annotations, class))
     }
 
-    /// The same as [`CompiledClass::left_out_elements`], for classes that were read [with their lists](ClassKeys::with_lists).
+    /// The same as [`CompiledClass::left_out_elements`], for classes that were read [with their
+    /// lists](ClassKeys::with_lists).
     pub fn left_out_elements(&self, class: &str, variables: &Variables<'_>, guarded: &GuardedKeys) -> Vec<BadValue> {
         let items = self.readers(class).into_iter().filter_map(|reader| Some(&reader.item.as_ref()?.0));
         render::left_out_elements(items, variables, guarded)
     }
 
     /// The readers of a class and of those that it includes, if they have inputs or lists.
-    fn readers(&self, class: &str) -> Vec<&'c Reader> {
+    fn readers(&self, class: &str) -> Vec<&'c InputReader> {
         let parts = self.with_included([class]);
-        let is_replaced = |reader: &Reader, from: &ClassKeys| {
-            let hides = |other: &Reader| {
+        let is_replaced = |reader: &InputReader, from: &ClassKeys| {
+            let hides = |other: &InputReader| {
                 other.object == reader.object && (other.when.selector.is_everything() || other.when == reader.when)
             };
             let mut rivals = parts.iter().filter(|part| part.name != from.name && part.readers.iter().any(hides));
@@ -264,16 +277,17 @@ impl<'c> KeyCatalog<'c> {
     }
 }
 
-fn claimable(labels: &Keys) -> impl Iterator<Item = &str> {
+fn claimable(labels: &KeyValues) -> impl Iterator<Item = &str> {
     labels.keys().filter_map(|key| key.strip_prefix(CLAIMS_PREFIX))
 }
 
-fn ours(keys: &Keys) -> impl Iterator<Item = String> {
+fn ours(keys: &KeyValues) -> impl Iterator<Item = String> {
     keys.keys().filter(|key| key.starts_with(GUARDED_PREFIX) && is_qualified_name(key)).take(MAX_CHECKED).cloned()
 }
 
-/// How many letters of `name` are wrong, if it is likely that `meant` was meant. A false warning fails strict checks, so this is
-/// narrower beside a key that is set: `gpu` beside `cpu` and `zone2` beside `zone1` are other keys, but `gruops` is a typo.
+/// How many letters of `name` are wrong, if it is likely that `meant` was meant. A false warning fails strict checks,
+/// so this is narrower beside a key that is set: `gpu` beside `cpu` and `zone2` beside `zone1` are other keys, but
+/// `gruops` is a typo.
 fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
     let typos = distance(name, meant)?;
     let [letters, right_letters] = [name, meant].map(|text| text.replace(|letter: char| letter.is_ascii_digit(), ""));
@@ -286,7 +300,8 @@ fn typos(name: &str, meant: &str, is_set: bool) -> Option<usize> {
     is_likely.then_some(typos)
 }
 
-/// How an entry of `nsclass.io/inherited-keys` begins if its key no longer has the value of the former home (class.md C112).
+/// How an entry of `nsclass.io/inherited-keys` begins if its key no longer has the value of the former home
+/// (class.md C112).
 pub(crate) const WITHDRAWN: &str = "withdrawn:";
 
 /// These keys of a claimed namespace.

@@ -10,7 +10,7 @@ use crate::text::excerpt;
 
 /// The templates of a manifest.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct ItemTemplates {
     pub(super) leaves: Vec<Leaf>,
     /// The elements of lists that have a condition.
     pub(super) conditions: Vec<FieldPath>,
@@ -23,8 +23,8 @@ pub(super) struct Found {
 }
 
 /// Every template in the manifest. Stops when their paths take more than `room`.
-pub(super) fn find(item: &ItemRef, manifest: &Json<'_>, declared: &Declarations, room: &mut usize) -> Found {
-    let mut walk = Walk { item, declared, path: Vec::new(), room, found: Found::default() };
+pub(super) fn find(item: &ItemRef, manifest: &Json<'_>, declared: &Declarations, room: &mut usize) -> ItemTemplates {
+    let mut walk = TemplateWalk { item, declared, path: Vec::new(), room, found: ItemTemplates::default() };
     if walk.value(manifest).is_none() {
         let message = "there are too many variables, or they are nested too deeply";
         let remedy = "use fewer variables, or shorter keys and fewer levels above them";
@@ -39,42 +39,42 @@ pub(super) fn has_open(text: &str) -> bool {
     text.as_bytes().contains(&b'{') && text.contains(OPEN)
 }
 
-struct Walk<'i, 'v> {
+struct TemplateWalk<'i, 'v> {
     item: &'i ItemRef,
     declared: &'i Declarations,
     /// Borrowed, because only few of the many paths are kept.
-    path: Vec<At<'v>>,
+    path: Vec<ManifestStep<'v>>,
     room: &'i mut usize,
-    found: Found,
+    found: ItemTemplates,
 }
 
-enum At<'v> {
+enum ManifestStep<'v> {
     Key(&'v str),
     Index(usize),
 }
 
-impl At<'_> {
+impl ManifestStep<'_> {
     /// The memory that this step of a path takes.
     fn bytes(&self) -> usize {
         size_of::<Step>() + if let Self::Key(key) = self { key.len() } else { 0 }
     }
 }
 
-impl<'v> Walk<'_, 'v> {
+impl<'v> TemplateWalk<'_, 'v> {
     /// `None` if there is no room left.
     fn value(&mut self, value: &'v Json<'_>) -> Option<()> {
         match value {
             Json::Text(text) if has_open(text) => {
-                *self.room = self.room.checked_sub(self.path.iter().map(At::bytes).sum())?;
+                *self.room = self.room.checked_sub(self.path.iter().map(ManifestStep::bytes).sum())?;
                 self.text(self.here(), text);
             }
             Json::Map(map) => {
                 for (key, inner) in map.iter() {
-                    self.path.push(At::Key(key));
+                    self.path.push(ManifestStep::Key(key));
                     if self.found.warning.is_none() && has_open(key) {
                         // Without the key in its path, the warning fits into what a client shows.
-                        let (message, mut map) =
-                            ("a key keeps its braces, because it cannot have variables", self.here());
+                        let message = "a key keeps its braces, because it cannot have variables";
+                        let mut map = self.here();
                         map.pop();
                         let remedy = format!("variables work only in values, not in {}", excerpt(key));
                         self.found.warning = Some(self.item.warning(Reason::RenderFailed, &map, message, remedy));
@@ -88,7 +88,7 @@ impl<'v> Walk<'_, 'v> {
             }
             Json::List(list) => {
                 for (index, inner) in list.iter().enumerate() {
-                    self.path.push(At::Index(index));
+                    self.path.push(ManifestStep::Index(index));
                     self.value(inner)?;
                     self.path.pop();
                 }
@@ -100,8 +100,8 @@ impl<'v> Walk<'_, 'v> {
 
     /// Notes the key `nsclass.io/when` at the end of the path. `None` if there is no room left.
     fn condition(&mut self) -> Option<()> {
-        if let [.., At::Index(_), _] = self.path[..] {
-            *self.room = self.room.checked_sub(self.path.iter().map(At::bytes).sum())?;
+        if let [.., ManifestStep::Index(_), _] = self.path[..] {
+            *self.room = self.room.checked_sub(self.path.iter().map(ManifestStep::bytes).sum())?;
             let mut element = self.here();
             element.pop();
             self.found.conditions.push(element);
@@ -117,8 +117,8 @@ impl<'v> Walk<'_, 'v> {
         let mut path = FieldPath::default();
         for at in &self.path {
             path.push(match at {
-                At::Key(key) => Step::Key((*key).to_owned()),
-                At::Index(index) => Step::Index(*index),
+                ManifestStep::Key(key) => Step::Key((*key).to_owned()),
+                ManifestStep::Index(index) => Step::Index(*index),
             });
         }
         path
@@ -137,7 +137,9 @@ impl<'v> Walk<'_, 'v> {
             }
             Ok(template) => self.found.leaves.push(Leaf { path, template }),
             Err(mistakes) => {
-                if let Some((message, remedy)) = helm_block(text).filter(|_| self.found.findings.len() <= MAX_OF_ITEM) {
+                if let Some((message, remedy)) = helm_block(text)
+                    && self.found.findings.len() <= MAX_OF_ITEM
+                {
                     return self.found.findings.push(self.item.error(Reason::RenderFailed, &path, message, remedy));
                 }
                 let said = mistakes.len().min((MAX_OF_ITEM + 1).saturating_sub(self.found.findings.len()));

@@ -146,7 +146,8 @@ impl List {
 /// Reports an item with a list whose name does not use `.Item`.
 fn check_name(item: &ItemRef, leaves: &[Leaf]) -> Option<Finding> {
     let name = FieldPath::of(["metadata", "name"]);
-    let (message, remedy) = ("all elements of the list would give the same object", "add {{ .Item }} to the name");
+    let message = "all elements of the list would give the same object";
+    let remedy = "add {{ .Item }} to the name";
     let is_named = leaves.iter().any(|leaf| leaf.path == name && leaf.uses_item());
     (!is_named).then(|| item.error(Reason::InvalidManifest, &name, message, remedy))
 }

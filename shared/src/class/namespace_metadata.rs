@@ -21,7 +21,8 @@ impl CompiledClass<'_> {
 
     /// The labels and annotations for one namespace, and the errors of the keys that cannot be rendered for it.
     pub fn render_metadata(&self, variables: &Variables<'_>) -> (NamespaceMetadata, Vec<(FieldId, Finding)>) {
-        let (mut metadata, mut failed) = (self.namespace_metadata.clone(), Vec::new());
+        let mut metadata = self.namespace_metadata.clone();
+        let mut failed = Vec::new();
         for (id, template) in &self.key_templates {
             let variables = self.included_keys.get(id).map_or(*variables, |(class, _)| variables.in_class(class));
             let is_label = id.field == "labels";
@@ -72,7 +73,9 @@ pub(super) fn fill(metadata: &mut NamespaceMetadata, declared: &Declarations) ->
                     *value = text.into_owned();
                 }
                 Ok(_) => findings.push(error("this must be one string", "remove | int, | bool or | each")),
-                Err(errors) => findings.extend(errors.first().map(|it| error(&it.to_string(), &it.remedy(value)))),
+                Err(errors) => {
+                    findings.extend(errors.first().map(|first| error(&first.to_string(), &first.remedy(value))));
+                }
             }
         }
     }

@@ -1,5 +1,5 @@
-//! The parts of an object that only some namespaces get (class.md C128): elements of lists with `nsclass.io/when`, and entries of maps
-//! with `| optional`.
+//! The parts of an object that only some namespaces get (class.md C128): elements of lists with `nsclass.io/when`, and
+//! entries of maps with `| optional`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,14 +29,14 @@ pub(super) struct OptionalElement {
 }
 
 /// What is known of an item while its optional parts are read.
-pub(super) struct Reader<'a> {
+pub(super) struct PartsReader<'a> {
     pub(super) item: &'a ItemRef,
     pub(super) gvk: &'a Gvk,
     pub(super) manifest: &'a Json<'a>,
     pub(super) declared: &'a Declarations,
 }
 
-impl Reader<'_> {
+impl PartsReader<'_> {
     /// The elements at `paths`, which have the key `nsclass.io/when`, or the first mistake in an optional part.
     pub(super) fn read(
         &self,
@@ -72,7 +72,8 @@ impl Reader<'_> {
 
     /// Refuses the places where less text gives more access.
     fn check_place(&self, part: &FieldPath, reported: &FieldPath) -> Result<(), Finding> {
-        let (group, keys) = (&*self.gvk.group, keys(part));
+        let group = &*self.gvk.group;
+        let keys = keys(part);
         // The last key of an entry is chosen by the author, and names no field.
         let fields = &keys[..keys.len() - usize::from(matches!(part.steps().last(), Some(Step::Key(_))))];
         let has = |is_it: fn(&str) -> bool| fields.iter().any(|field| is_it(&field.to_ascii_lowercase()));
@@ -133,7 +134,7 @@ fn keys(path: &FieldPath) -> Vec<&str> {
 }
 
 /// What a namespace gets of an item. An element whose condition depends on a bad value is not left out.
-pub(super) struct Kept<'i> {
+pub(super) struct KeptParts<'i> {
     item: &'i CompiledItem<'i>,
     variables: Variables<'i>,
     /// The outermost elements that are left out.
@@ -141,8 +142,8 @@ pub(super) struct Kept<'i> {
 }
 
 impl CompiledItem<'_> {
-    pub(super) fn kept<'i>(&'i self, variables: &Variables<'i>) -> Kept<'i> {
-        let mut kept = Kept { item: self, variables: *variables, left_out: Vec::new() };
+    pub(super) fn kept<'i>(&'i self, variables: &Variables<'i>) -> KeptParts<'i> {
+        let mut kept = KeptParts { item: self, variables: *variables, left_out: Vec::new() };
         for element in self.optional.iter().filter(|element| element.when.matches(variables) == Holds::No) {
             if kept.has(&element.place.path) {
                 kept.left_out.push(&element.place);
@@ -177,7 +178,7 @@ impl CompiledClass<'_> {
     }
 }
 
-impl<'i> Kept<'i> {
+impl<'i> KeptParts<'i> {
     /// Whether the part at this path is in no element that is left out.
     pub(super) fn has(&self, path: &FieldPath) -> bool {
         self.left_out.iter().all(|element| path.below(&element.path).is_none())

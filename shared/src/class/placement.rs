@@ -38,7 +38,8 @@ pub(crate) fn check_rendered(item: &CompiledItem<'_>, rendered: &Value, target: 
 
 /// Why the item cannot have an object in its target for another namespace.
 pub(crate) fn refusal(item: &CompiledItem<'_>, policy: &Policy) -> Option<Finding> {
-    let (target, gvk) = (item.target()?, item.gvk());
+    let target = item.target()?;
+    let gvk = item.gvk();
     let (message, remedy) = if Rank::of(&gvk.group, &gvk.kind) == Rank::Restriction {
         (format!("a guardrail works only in its own namespace, not in {}", excerpt(&target)), "remove the field")
     } else if policy.permits(gvk, &target) {
@@ -54,14 +55,18 @@ pub(crate) fn refusal(item: &CompiledItem<'_>, policy: &Policy) -> Option<Findin
     Some(item.item_ref().error(Reason::RenderFailed, &path(), message, remedy))
 }
 
-/// Reports a target that cannot work. A class without the permit still works in the target itself, so that is only a warning.
+/// Reports a target that cannot work. A class without the permit still works in the target itself, so that is only a
+/// warning.
 pub(crate) fn warn(item: &CompiledItem<'_>, scope: Scope, policy: &Policy) -> Option<Finding> {
     if item.leaves().iter().any(|leaf| leaf.path.matches(&NAMESPACE) && leaf.template.extends_namespace_name()) {
         let message = "this is never the namespace that gets the object, and another one cannot come from a variable";
         let remedy = "remove the field, or name a constant target";
         return Some(item.item_ref().warning(Reason::InvalidManifest, &path(), message, remedy));
     }
-    let target = item.target().filter(|_| scope != Scope::ClusterScoped)?;
+    if scope == Scope::ClusterScoped {
+        return None;
+    }
+    let target = item.target()?;
     let unguarded = || {
         let message = "the admission policies do not guard objects in kube-system";
         (target == "kube-system").then(|| item.item_ref().warning(Reason::InvalidManifest, &path(), message, ""))
@@ -107,8 +112,8 @@ mod tests {
             if !field.is_empty() {
                 item["type"] = json!(field);
             }
-            let (variables, kinds) =
-                (Variables::live("pay", "uid", &labels, &labels, "std"), |_: &Gvk| Scope::Namespaced);
+            let variables = Variables::live("pay", "uid", &labels, &labels, "std");
+            let kinds = |_: &Gvk| Scope::Namespaced;
             let rendered = CompiledClass::compile("std", &[item]).render_under(
                 &settings.policy,
                 &variables,
@@ -118,7 +123,7 @@ mod tests {
             );
             let given = rendering(rendered, &settings.policy, &Owner { class: "std", namespace: "pay", uid: "uid" });
             let places: Vec<_> =
-                given.desired.iter().chain(&given.account).map(|it| it.identity.elsewhere("pay")).collect();
+                given.desired.iter().chain(&given.account).map(|object| object.identity.elsewhere("pay")).collect();
             assert_eq!(places, Vec::from_iter(refusal.is_none().then_some(Some("hub"))), "{kind} in {target}");
             assert!(format!("{:?}", given.waiting).contains(refusal.unwrap_or("[]")), "{:?}", given.waiting);
         }

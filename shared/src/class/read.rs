@@ -27,7 +27,8 @@ pub struct Unreadable(String);
 impl From<serde_json::Error> for Unreadable {
     /// Removes line and column, which refer to JSON text that users do not see.
     fn from(error: serde_json::Error) -> Self {
-        let (text, place) = (error.to_string(), format!(" at line {} column {}", error.line(), error.column()));
+        let text = error.to_string();
+        let place = format!(" at line {} column {}", error.line(), error.column());
         Self(text.strip_suffix(&place).unwrap_or(&text).to_owned())
     }
 }
@@ -219,7 +220,8 @@ mod tests {
         let value =
             json!({ "resources": vec![json!({ "a": ["<", 1.5, null, true, { "b": "x".repeat(150_000) }] }); 6] });
         let text = value.to_string().replace('<', "\\u003c");
-        let (text, value) = (ReadClass::of_text("std", &text).unwrap(), ReadClass::of_value("std", value).unwrap());
+        let text = ReadClass::of_text("std", &text).unwrap();
+        let value = ReadClass::of_value("std", value).unwrap();
         assert_eq!(text.compiled.findings(), value.compiled.findings());
         assert!(!text.compiled.findings().is_empty());
     }
@@ -231,7 +233,8 @@ mod tests {
             let item = |name: &str, data: Value| json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": name }, "data": data });
             json!({ "resources": [item("bad", json!({ key: "1" })), item("good", json!({}))] })
         };
-        let (admission, controller) = (class("").to_string(), ReadClass::of_value("std", class("?")).unwrap());
+        let admission = class("").to_string();
+        let controller = ReadClass::of_value("std", class("?")).unwrap();
         let admission = ReadClass::of_text("std", &admission).unwrap();
         for class in [admission, controller] {
             assert!(class.compiled.faults(&GuardedKeys::default()).is_empty() && class.compiled.items().len() == 2);
@@ -251,7 +254,8 @@ mod tests {
             spec["includes"] = json!(includes);
             spec["resources"] = json!(items);
             let text = spec.to_string();
-            let (value, text) = (ReadClass::of_value("std", spec), ReadClass::of_text("std", &text));
+            let value = ReadClass::of_value("std", spec);
+            let text = ReadClass::of_text("std", &text);
             let seen = |read: Result<ReadClass<'_>, Unreadable>| {
                 read.map(|class| (class.spec, class.compiled.findings().to_vec(), format!("{:?}", class.compiled.items())))
             };

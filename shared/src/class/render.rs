@@ -1,7 +1,7 @@
 //! Renders a class for a namespace: each item becomes an object, independently of the others (class.md C10–C19).
 //!
-//! There are two steps. `attempt.rs` renders with today's keys, and knows nothing of the past. `fallback.rs` then decides, with the
-//! keys that the binding has recorded, what a failed item keeps and loses (C50).
+//! There are two steps. `attempt.rs` renders with today's keys, and knows nothing of the past. `fallback.rs` then
+//! decides, with the keys that the binding has recorded, what a failed item keeps and loses (C50).
 
 mod access;
 mod attempt;
@@ -44,7 +44,8 @@ pub struct Rendered {
     pub objects: Vec<RenderedObject>,
     /// Items that should give an object for this namespace but currently cannot, in the order of the class.
     pub withheld: Vec<Withheld>,
-    /// Errors that concern the whole class. If there are any, existing objects can be repaired, but nothing new applied.
+    /// Errors that concern the whole class. If there are any, existing objects can be repaired, but nothing new
+    /// applied.
     pub faults: Vec<Finding>,
     /// The used variables that the namespace has, by name, for `status.values` of the binding. For a withheld item that
     /// could be rendered before, these are the values of that time.
@@ -52,8 +53,8 @@ pub struct Rendered {
     /// Missing variables are not included, even if there is a default. Rendering again with [`Variables::recorded`]
     /// therefore gives the same result, also if two places have different defaults.
     pub values: BTreeMap<String, String>,
-    /// Kind and name of the grants from which guarded keys have taken something since the previous rendering, such as their element
-    /// of a list. Those that are not rendered any more must go.
+    /// Kind and name of the grants from which guarded keys have taken something since the previous rendering, such as
+    /// their element of a list. Those that are not rendered any more must go.
     pub revoked: BTreeSet<(GroupKind, String)>,
     /// The grants that can be those of a withheld item without a name: the kind, and a name in which `*` is any text.
     pub unnamed_grants: BTreeSet<(GroupKind, String)>,
@@ -76,8 +77,8 @@ pub struct RenderedObject {
     pub identity: Option<ObjectIdentity>,
     /// How the object is managed.
     pub settings: ItemSettings,
-    /// The manifest to apply. It has a namespace if the kind is known to be namespaced, or if the class sets one. The data
-    /// of a copy is not in it.
+    /// The manifest to apply. It has a namespace if the kind is known to be namespaced, or if the class sets one. The
+    /// data of a copy is not in it.
     pub manifest: Value,
     /// The object that it copies.
     pub source: Option<Source>,
@@ -104,10 +105,11 @@ pub struct Withheld {
 }
 
 impl CompiledClass<'_> {
-    /// Renders every item for one namespace. An item that cannot be rendered does not affect the others. `recorded` has the
-    /// values of the previous rendering, if there was one.
+    /// Renders every item for one namespace. An item that cannot be rendered does not affect the others. `recorded` has
+    /// the values of the previous rendering, if there was one.
     ///
-    /// `policy` says which objects may be in other namespaces. Its denials are checked afterwards ([`Rendered::denials`]).
+    /// `policy` says which objects may be in other namespaces. Its denials are checked afterwards
+    /// ([`Rendered::denials`]).
     pub fn render_under(
         &self,
         policy: &Policy,
@@ -158,7 +160,7 @@ impl CompiledClass<'_> {
                 && object
                     .namespace
                     .as_ref()
-                    .is_none_or(|it| it == item.target().as_deref().unwrap_or(variables.namespace()))
+                    .is_none_or(|namespace| namespace == item.target().as_deref().unwrap_or(variables.namespace()))
                 && item.applies(variables, guarded) == Holds::Yes
                 && (gives(None) || elements().iter().any(|element| gives(Some(element))))
         })
@@ -170,7 +172,8 @@ impl CompiledClass<'_> {
         values: &BTreeMap<String, String>,
         today: &Variables<'_>,
     ) -> BTreeMap<String, String> {
-        let (mut narrowed, recorded) = (values.clone(), today.with_recorded(values));
+        let mut narrowed = values.clone();
+        let recorded = today.with_recorded(values);
         for item in self.items() {
             for list in item.lists() {
                 list.narrow(&item.variables(today), &item.variables(&recorded), &mut narrowed);
@@ -221,13 +224,16 @@ impl Rendered {
 
 impl RenderedObject {
     fn withheld(&self, findings: Vec<Finding>) -> Withheld {
-        let (item, gvk, name) = (self.item.clone(), self.gvk.clone(), Some(self.name.clone()));
+        let item = self.item.clone();
+        let gvk = self.gvk.clone();
+        let name = Some(self.name.clone());
         Withheld { item, gvk, name, findings, withdrawn: false, last: None }
     }
 
     /// Whether it would be its own source, which is not copied.
     fn is_source(&self) -> bool {
-        let (source, identity) = (self.source.as_ref(), self.identity.as_ref());
+        let source = self.source.as_ref();
+        let identity = self.identity.as_ref();
         source.zip(identity).is_some_and(|(source, identity)| {
             identity.name == source.name && identity.namespace.as_ref() == Some(&source.namespace)
         })

@@ -1,7 +1,7 @@
 //! Finds the elements of lists in a manifest that repeat for the list in a guarded key (class.md C76).
 //!
-//! An element is marked only if it also uses `.Item`. In every other place, `nsclass.io/for-each` is a key like any other.
-//! A string with `each` is such an element too (C27).
+//! An element is marked only if it also uses `.Item`. In every other place, `nsclass.io/for-each` is a key like any
+//! other. A string with `each` is such an element too (C27).
 
 use std::collections::BTreeSet;
 
@@ -55,7 +55,8 @@ pub(super) fn find(
                 Err(finding) => finding,
             },
             ([.., (path, _)], _) => {
-                let (message, remedy) = ("a list cannot repeat within another one", "remove one nsclass.io/for-each");
+                let message = "a list cannot repeat within another one";
+                let remedy = "remove one nsclass.io/for-each";
                 // A custom kind can have a field with this name, and such a class has always been valid.
                 let finding = if is_list && !schema::is_built_in(group) { ItemRef::warning } else { ItemRef::error };
                 finding(item, Reason::InvalidManifest, &path.key(FOR_EACH_ANNOTATION), message, remedy)
@@ -65,9 +66,9 @@ pub(super) fn find(
     }
     let marked = repeats.len();
     for (Leaf { path, template }, operands) in
-        leaves.iter().map(|it| (it, it.template.list())).filter(|it| !it.1.is_empty())
+        leaves.iter().map(|leaf| (leaf, leaf.template.list())).filter(|(_, list)| !list.is_empty())
     {
-        let is_nested = template.variables().any(|it| *it == Variable::Item)
+        let is_nested = template.variables().any(|variable| *variable == Variable::Item)
             || repeats[..marked].iter().any(|(outer, _)| path.below(&outer.path).is_some());
         let (message, remedy) = match path.steps().last() {
             _ if is_nested => ("a list cannot repeat within another one", "remove each, or nsclass.io/for-each"),
@@ -119,7 +120,8 @@ pub(super) fn check_allowed_empty<'r>(
 
 /// The elements of lists on a path that have the key `nsclass.io/for-each`, each with its text.
 fn marks_above<'m>(mut value: &'m Json<'_>, path: &FieldPath) -> Vec<(FieldPath, &'m str)> {
-    let (mut marks, mut here) = (Vec::new(), FieldPath::default());
+    let mut marks = Vec::new();
+    let mut here = FieldPath::default();
     for step in path.steps() {
         let inner = match (step, value) {
             (Step::Index(index), Json::List(list)) => list.get(*index),

@@ -1,9 +1,9 @@
 //! The RBAC permissions that a class requires: those of the user who creates, edits or deletes it ([`needed`],
 //! admission.md A01), and those of the controller (class.md C49). The permissions of our own processes are in [`own`].
 //!
-//! They are required in all namespaces, because any namespace can use the class; only an object that the class copies is in
-//! a known namespace. RBAC items always require `escalate` and `bind`, because a class keeps its grants even after its
-//! author loses a permission.
+//! They are required in all namespaces, because any namespace can use the class; only an object that the class copies
+//! is in a known namespace. RBAC items always require `escalate` and `bind`, because a class keeps its grants even
+//! after its author loses a permission.
 
 mod account;
 mod change;

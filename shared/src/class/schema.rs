@@ -1,7 +1,7 @@
 //! Checks the items of a class against the schemas of their kinds (admission.md A19).
 //!
-//! An error means that the item can never be applied. What can become right later, such as a custom kind whose definition
-//! is updated next, is a warning. The caller decides whether an error refuses anything.
+//! An error means that the item can never be applied. What can become right later, such as a custom kind whose
+//! definition is updated next, is a warning. The caller decides whether an error refuses anything.
 
 mod compiled;
 mod document;

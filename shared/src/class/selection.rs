@@ -59,8 +59,8 @@ impl Choice<'_> {
 /// Chooses the class of a namespace. `selected` is the class that was chosen before, and `is_accepted` says whether the
 /// class in the label exists and is accepted.
 ///
-/// Any label that a person set stays, also an empty one. If several classes match, it is the one that the namespace has,
-/// then the oldest, then the first by name.
+/// Any label that a person set stays, also an empty one. If several classes match, it is the one that the namespace
+/// has, then the oldest, then the first by name.
 pub fn choose<'a>(
     labels: &BTreeMap<String, String>,
     selected: Option<&str>,

@@ -146,12 +146,12 @@ impl Template {
 
     /// The variables that go through a function.
     pub fn transformed(&self) -> impl Iterator<Item = &Variable> {
-        self.expressions().filter(|it| !it.functions.is_empty()).flat_map(Expression::variables)
+        self.expressions().filter(|expression| !expression.functions.is_empty()).flat_map(Expression::variables)
     }
 
     /// The form of the result: `x` replaces each expression. `None` if the result is not text.
     pub(super) fn example(&self) -> Option<String> {
-        (!self.is_typed()).then(|| self.segments.iter().map(|it| it.constant().unwrap_or("x")).collect())
+        (!self.is_typed()).then(|| self.segments.iter().map(|segment| segment.constant().unwrap_or("x")).collect())
     }
 
     /// Whether the result is a number or a boolean.
@@ -159,7 +159,8 @@ impl Template {
         self.expressions().any(|expression| expression.cast.is_some())
     }
 
-    /// All values that it can have, if it is nothing but an input with an `enum`. A default outside the `enum` makes the class invalid.
+    /// All values that it can have, if it is nothing but an input with an `enum`. A default outside the `enum` makes
+    /// the class invalid.
     pub(super) fn choices(&self) -> Option<&[String]> {
         self.whole_input().map(|input| &input.choices[..]).filter(|choices| !choices.is_empty())
     }
@@ -184,8 +185,9 @@ impl Template {
 
     /// Whether the result is always the name of the namespace with other text around it.
     pub(super) fn extends_namespace_name(&self) -> bool {
-        let is_name =
-            |it: &Expression| it.variable == Operand::Variable(Variable::NamespaceName) && it.functions.is_empty();
+        let is_name = |expression: &Expression| {
+            expression.variable == Operand::Variable(Variable::NamespaceName) && expression.functions.is_empty()
+        };
         self.expressions().any(is_name)
             && self.segments.iter().filter_map(Segment::constant).any(|text| !text.is_empty())
     }
@@ -196,7 +198,10 @@ impl Template {
 
     /// Whether an optional input of it has no value. A required input that is missing is a bad value instead.
     pub(super) fn is_left_out(&self, lookup: input::Lookup<'_, '_>) -> bool {
-        let mut optional = self.expressions().filter(|it| it.is_optional).filter_map(|it| it.variable.input());
+        let mut optional = self
+            .expressions()
+            .filter(|expression| expression.is_optional)
+            .filter_map(|expression| expression.variable.input());
         optional.any(|input| !input.is_required && input.value(lookup).is_none())
     }
 

@@ -1,9 +1,9 @@
 //! Keeps tenants' input out of grants (class.md C19).
 //!
-//! Tenants can set most labels and annotations of their namespaces. Grants, objects in other namespaces and the names of
-//! cluster-scoped objects are
-//! therefore built only from values that tenants cannot set. A variable can never produce the name of a `system:` user
-//! or group, even if its key is guarded. For the same reason, tenants cannot choose which items their namespaces get.
+//! Tenants can set most labels and annotations of their namespaces. Grants, objects in other namespaces and the names
+//! of cluster-scoped objects are therefore built only from values that tenants cannot set. A variable can never produce
+//! the name of a `system:` user or group, even if its key is guarded. For the same reason, tenants cannot choose which
+//! items their namespaces get.
 
 use crate::class::finding::{Finding, Reason};
 use crate::class::guarded::GuardedKeys;
@@ -72,7 +72,7 @@ pub(crate) fn system_prefixes(item: &CompiledItem<'_>) -> Vec<Finding> {
 /// Whether a template needs a label or an annotation that the namespace lacks.
 pub(crate) fn lacks_key(leaf: &Leaf, variables: &Variables<'_>) -> bool {
     leaf.template.evaluate(0, |variable| variables.get(variable)).is_err_and(|errors| {
-        errors.iter().any(|error| matches!(error, EvaluateError::Missing(it) if *it != Variable::Item))
+        errors.iter().any(|error| matches!(error, EvaluateError::Missing(variable) if *variable != Variable::Item))
     })
 }
 

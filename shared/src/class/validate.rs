@@ -86,7 +86,8 @@ fn job_runs_again(item: &CompiledItem<'_>) -> Option<Finding> {
 
 /// Warns about a kind that is not served. It is misspelt, or its CRD is not installed yet.
 fn unknown_kind(item: &CompiledItem<'_>, scope: Scope) -> Option<Finding> {
-    let (message, remedy) = ("the API server does not serve this kind", "correct the kind, or install its CRD");
+    let message = "the API server does not serve this kind";
+    let remedy = "correct the kind, or install its CRD";
     (scope == Scope::NotServed)
         .then(|| item.item_ref().warning(Reason::KindNotFound, &FieldPath::of(["kind"]), message, remedy))
 }

@@ -71,7 +71,8 @@ impl<'a> Variables<'a> {
         Self { metadata: Metadata::Recorded(values), ..self }
     }
 
-    /// Recorded values are never validated: objects were made from them, and must stay renderable under a stricter declaration.
+    /// Recorded values are never validated: objects were made from them, and must stay renderable under a stricter
+    /// declaration.
     pub(super) fn are_recorded(&self) -> bool {
         matches!(self.metadata, Metadata::Recorded(_))
     }
@@ -106,7 +107,8 @@ mod tests {
 
     #[test]
     fn c10_each_variable_reads_its_own_field() {
-        let (labels, annotations) = (map("team", "ops"), map("team", "sales"));
+        let labels = map("team", "ops");
+        let annotations = map("team", "sales");
         let facts = Variables::live("blue", "u-1", &labels, &annotations, "standard");
         let get = |name: &str| facts.get(&Variable::parse(name).unwrap());
         assert_eq!(get(".Namespace.Name"), Some("blue"));

@@ -55,7 +55,8 @@ pub(super) fn read(item: &ItemRef, manifest: &Json<'_>, findings: &mut Vec<Findi
 
 /// Warns if the item has a built-in kind that never has its awaited condition. Every rollout would halt.
 pub(super) fn warn(item: &CompiledItem<'_>) -> Option<Finding> {
-    let (awaited, Gvk { group, kind, .. }) = (&item.wait_for.as_ref()?.condition, item.gvk());
+    let awaited = &item.wait_for.as_ref()?.condition;
+    let Gvk { group, kind, .. } = item.gvk();
     let possible: &[&str] = match (group.as_str(), kind.as_str()) {
         ("apps", "Deployment") => &["Ready", "Available", "Progressing", "ReplicaFailure"],
         ("apps", "StatefulSet" | "DaemonSet") => &["Ready"],
@@ -80,10 +81,8 @@ pub(super) fn warn(item: &CompiledItem<'_>) -> Option<Finding> {
     // Nobody wants to wait for a failure.
     let remedy = possible.first().filter(|condition| **condition != "ReplicaFailure");
     let remedy = remedy.map_or("remove the annotation".to_owned(), |condition| format!("write {condition}"));
-    let (path, message) = (
-        FieldPath::of(["metadata", "annotations", WAIT_FOR_ANNOTATION]),
-        format!("a {kind} never has the condition {awaited}, so rollouts will halt"),
-    );
+    let path = FieldPath::of(["metadata", "annotations", WAIT_FOR_ANNOTATION]);
+    let message = format!("a {kind} never has the condition {awaited}, so rollouts will halt");
     let is_possible = possible.iter().any(|condition| condition.eq_ignore_ascii_case(awaited));
     (!is_possible).then(|| item.item_ref().warning(Reason::InvalidManifest, &path, message, remedy))
 }

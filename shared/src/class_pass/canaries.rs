@@ -1,4 +1,5 @@
-//! The health of the canaries: whether their objects have the conditions that `nsclass.io/wait-for` names (class.md C78).
+//! The health of the canaries: whether their objects have the conditions that `nsclass.io/wait-for` names
+//! (class.md C78).
 
 use jiff::Timestamp;
 use serde_json::Value;
@@ -44,7 +45,8 @@ struct Fault {
 impl Awaited {
     /// Those in the inventory of a namespace that has this class.
     pub(super) fn of(class: &CompiledClass<'_>, binding: &NamespaceClassBinding, guarded: &GuardedKeys) -> Vec<Self> {
-        let (namespace, Some(status)) = (&binding.spec.namespace_name, &binding.status) else { return Vec::new() };
+        let namespace = &binding.spec.namespace_name;
+        let Some(status) = &binding.status else { return Vec::new() };
         let variables = Variables::recorded(namespace, &status.observed_namespace_uid, &status.values, class.name());
         let objects = status
             .inventory
@@ -124,7 +126,8 @@ fn missing_condition(object: &Value, wanted: &str) -> Option<Fault> {
     is_old.then(|| Fault { state: format!("has {wanted}=True only for an earlier generation"), ..Fault::default() })
 }
 
-/// Why `kubectl rollout status` would not succeed for a Deployment. Its old pods keep it `Available` while no new one starts.
+/// Why `kubectl rollout status` would not succeed for a Deployment. Its old pods keep it `Available` while no new one
+/// starts.
 fn unfinished_rollout(deployment: &Value) -> Option<Fault> {
     let [all, updated, available] = counts(deployment, ["replicas", "updatedReplicas", "availableReplicas"]);
     if is_observed(deployment)
@@ -182,7 +185,8 @@ fn unfinished(workload: &Value, has_old_pods: bool, lacks_pods: bool) -> Option<
     Some(Fault { state: format!("has not finished its own rollout: {why}"), ..Fault::default() })
 }
 
-/// A canary that is not ready with the latest revision can have old objects, whose conditions say nothing about the edit.
+/// A canary that is not ready with the latest revision can have old objects, whose conditions say nothing about the
+/// edit.
 pub(super) fn unless_applied(
     canary: &NamespaceSummary,
     class: &CompiledClass<'_>,

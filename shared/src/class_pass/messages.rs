@@ -25,7 +25,7 @@ pub(super) struct Messages<'a> {
 }
 
 /// Why a namespace counts as failing.
-enum Cause {
+enum HaltCause {
     /// It fails, possibly because of the edit.
     New(String),
     /// It has failed since before the edit.
@@ -100,37 +100,38 @@ impl Messages<'_> {
         let first = not_ready.map(|summary| &summary.namespace).or(unhealthy).or(failing.first())?;
         let others = first_few(failing.iter().filter(|name| *name != first), ", ");
         let others = if others.is_empty() { others } else { format!(" Also failing: {others}.") };
-        let (undo, promote) = (format!("To take the edit back, run nsclass rollout undo {class}"), self.promote());
+        let undo = format!("To take the edit back, run nsclass rollout undo {class}");
+        let promote = self.promote();
         Some(match self.cause(first) {
-            Cause::New(cause) | Cause::Older(cause) | Cause::Gone(cause) if self.standing.is_undo() => {
+            HaltCause::New(cause) | HaltCause::Older(cause) | HaltCause::Gone(cause) if self.standing.is_undo() => {
                 format!(
                     "{cause}.{others} This rollout restores an earlier revision. To finish it, run {promote} --full"
                 )
             }
-            Cause::New(cause) => format!("{cause}.{others} {undo}"),
-            Cause::Older(cause) => format!("{cause}.{others} To go on in spite of that, run {promote}"),
-            Cause::Gone(cause) => {
+            HaltCause::New(cause) => format!("{cause}.{others} {undo}"),
+            HaltCause::Older(cause) => format!("{cause}.{others} To go on in spite of that, run {promote}"),
+            HaltCause::Gone(cause) => {
                 format!("{cause}.{others} {undo}. If the edit is right, run nsclass rollout resume {class}")
             }
         })
     }
 
-    fn cause(&self, name: &str) -> Cause {
+    fn cause(&self, name: &str) -> HaltCause {
         let Some(summary) = self.facts.namespaces.iter().find(|summary| summary.namespace == name) else {
-            return Cause::Gone(format!("{name} failed, and is now deleted, out of scope or in another class"));
+            return HaltCause::Gone(format!("{name} failed, and is now deleted, out of scope or in another class"));
         };
         let dated = |cause: String, since: Option<Timestamp>| match since.zip(self.standing.record.started_at.as_ref())
         {
             Some((since, started)) if since < started.0 => {
-                Cause::Older(format!("{cause}. That began at {since:.0}, before this edit"))
+                HaltCause::Older(format!("{cause}. That began at {since:.0}, before this edit"))
             }
-            _ => Cause::New(cause),
+            _ => HaltCause::New(cause),
         };
         if let Some(not_ready) = self.pass.usage.not_ready.get(name) {
             let cause = self.why_not_ready(summary, not_ready);
             return match dated(cause.clone(), Some(not_ready.since)) {
-                _ if self.standing.began_to_fail(summary, self.facts.revision) => Cause::New(cause),
-                Cause::New(_) => Cause::Older(format!("{cause}. It also failed before this edit")),
+                _ if self.standing.began_to_fail(summary, self.facts.revision) => HaltCause::New(cause),
+                HaltCause::New(_) => HaltCause::Older(format!("{cause}. It also failed before this edit")),
                 older => older,
             };
         }
@@ -139,15 +140,17 @@ impl Messages<'_> {
             return dated(self.with_quote(fault) + &advice, fault.since);
         }
         match self.standing.record.canaries.iter().find(|canary| canary.namespace == name) {
-            Some(CanaryRecord { healthy: true, timed_out: Some(cause), since, .. }) => Cause::New(format!(
+            Some(CanaryRecord { healthy: true, timed_out: Some(cause), since, .. }) => HaltCause::New(format!(
                 "a canary was unhealthy for too long ({cause}). It has been healthy since {:.0}, and must stay so for one pause",
                 since.0
             )),
-            _ if summary.is_on_hold() => Cause::Gone(format!("{name} failed, and is now on hold ({})", summary.reason)),
-            _ if self.facts.unhealthy.is_some() && !summary.is_canary => {
-                Cause::Gone(format!("{name} failed, and is no longer a canary"))
+            _ if summary.is_on_hold() => {
+                HaltCause::Gone(format!("{name} failed, and is now on hold ({})", summary.reason))
             }
-            _ => Cause::New(format!("{name} failed, and has not recovered yet")),
+            _ if self.facts.unhealthy.is_some() && !summary.is_canary => {
+                HaltCause::Gone(format!("{name} failed, and is no longer a canary"))
+            }
+            _ => HaltCause::New(format!("{name} failed, and has not recovered yet")),
         }
     }
 
@@ -185,7 +188,8 @@ impl Messages<'_> {
         self.standing.record.canaries.iter().filter(|canary| !canary.healthy)
     }
 
-    /// The canary to quote. Of those that have timed out, a failure that the edit may have caused comes before an older one.
+    /// The canary to quote. Of those that have timed out, a failure that the edit may have caused comes before an older
+    /// one.
     fn worst_canary(&self) -> Option<(&CanaryRecord, &Unhealthy)> {
         let started = self.standing.record.started_at.as_ref().map(|time| time.0);
         let all = self.facts.unhealthy?.iter().filter_map(|fault| {

@@ -57,8 +57,8 @@ pub fn class_status(
     updated_status(before, class, namespaces, None, now)
 }
 
-/// Updates the status of a class. `namespaces` are those that request it. The condition `RolledOut` gets the `remark`: the cause of a
-/// halt, or a note about the canaries.
+/// Updates the status of a class. `namespaces` are those that request it. The condition `RolledOut` gets the `remark`:
+/// the cause of a halt, or a note about the canaries.
 pub fn updated_status(
     before: Option<&ClassStatus>,
     class: &ClassNow<'_>,
@@ -100,11 +100,12 @@ pub(super) fn status_with(
     status.observed_generation = generation;
     status.conditions.retain(|condition| !crate::deprecated::CONDITIONS.contains(&condition.type_.as_str()));
     let (RolloutState { revision, progress }, _) = &class.rollout;
-    (status.revision, status.rollout) = (*revision, progress.clone());
+    status.revision = *revision;
+    status.rollout.clone_from(progress);
     status.namespaces =
         NamespaceCounts { total: count(namespaces.len()), ready: count(ready_ones), failing: count(failing.len()) };
     status.exceptions = namespaces.iter().map(|namespace| namespace.exceptions).sum();
-    let usage = health::Usage { namespaces: &namespaces, failing: &failing, left };
+    let usage = health::ClassNamespaces { namespaces: &namespaces, failing: &failing, left };
     let rolled_out = rolled_out(class, &usage, remark);
     let health::Health { ready, reconciling, stalled } = health::of(class, &usage, suspended, &rolled_out);
     // The other conditions are added only when they are first needed. The type can contain the name of the
@@ -157,10 +158,12 @@ fn selected(selection: Option<&Selection>) -> Assessment {
     Assessment { status: Some(true), reason: Remark::SelectorsOverlap.to_string(), message }
 }
 
-fn rolled_out(class: &ClassNow<'_>, usage: &health::Usage<'_>, cause: Option<&str>) -> Assessment {
-    let ((RolloutState { progress, .. }, wait), left) = (&class.rollout, left_scope_note(usage.left));
+fn rolled_out(class: &ClassNow<'_>, usage: &health::ClassNamespaces<'_>, cause: Option<&str>) -> Assessment {
+    let (RolloutState { progress, .. }, wait) = &class.rollout;
+    let left = left_scope_note(usage.left);
     let remark = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
-    let (class, is_suspended) = (class.name, class.suspended);
+    let is_suspended = class.suspended;
+    let class = class.name;
     let reached = match progress.as_ref().map_or(0, |progress| progress.step) {
         0 => "the canaries".to_owned(),
         step => format!("the namespaces of step {step}"),

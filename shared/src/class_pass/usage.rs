@@ -20,8 +20,9 @@ use crate::wanted::{ParsedClass, class_of, suspension};
 
 /// The namespaces that use a class, and what their bindings report.
 #[derive(Default)]
-pub(super) struct Usage {
-    /// The namespaces that request the class, whether they have its objects or not, and those that have left the scope with it.
+pub(super) struct ClassUsage {
+    /// The namespaces that request the class, whether they have its objects or not, and those that have left the scope
+    /// with it.
     pub(super) namespaces: Vec<NamespaceSummary>,
     /// Namespaces in our scope that another instance manages, with the name of that instance.
     pub(super) elsewhere: Vec<(String, String)>,
@@ -60,7 +61,7 @@ impl NotReady {
     }
 }
 
-impl Usage {
+impl ClassUsage {
     pub(super) fn of(
         caches: Caches<'_>,
         object: &DynamicObject,
@@ -68,8 +69,10 @@ impl Usage {
         bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)),
     ) -> Self {
         let Caches { catalog, scope, settings } = caches;
-        let (class, deleting) = (&*object.name_any(), object.metadata.deletion_timestamp.is_some());
-        let (mut usage, mut asking) = (Self::default(), BTreeMap::new());
+        let class = &*object.name_any();
+        let deleting = object.metadata.deletion_timestamp.is_some();
+        let mut usage = Self::default();
+        let mut asking = BTreeMap::new();
         for namespace in scope.namespaces().filter(|namespace| class_of(namespace) == Some(class)) {
             let name = namespace.name_any();
             if settings.is_reserved(&name) {
@@ -85,10 +88,12 @@ impl Usage {
                 usage.requested_elsewhere = true;
             }
         }
-        let (own, waiting) = (catalog.parsed(object).compiled.ok(), latest.waiting_for_health());
+        let own = catalog.parsed(object).compiled.ok();
+        let waiting = latest.waiting_for_health();
         let canary = own.as_ref().and_then(|class| class.canary());
         let is_canary = |name: &str| {
-            canary.is_some_and(|canary| scope.namespace(name).is_some_and(|it| canary.matches(it.labels())))
+            canary
+                .is_some_and(|canary| scope.namespace(name).is_some_and(|namespace| canary.matches(namespace.labels())))
         };
         bindings(&mut |binding| {
             let name = &binding.spec.namespace_name;
@@ -132,7 +137,8 @@ impl Usage {
     }
 }
 
-/// Whether no instance manages the namespace. A new scope counts for all namespaces at once, although their bindings are written one by one.
+/// Whether no instance manages the namespace. A new scope counts for all namespaces at once, although their bindings
+/// are written one by one.
 fn has_left_scope(Caches { scope, settings, .. }: Caches<'_>, binding: &NamespaceClassBinding) -> bool {
     let BindingSpec { namespace_name: name, instance, .. } = &binding.spec;
     if instance.is_empty() {
@@ -169,8 +175,8 @@ fn is_awaited(caches: Caches<'_>, class: &DynamicObject, binding: &NamespaceClas
         && !is_recorded
 }
 
-/// Whether a binding reports a state that is over, so that it is not a failure of the class. Each class that is created or
-/// resumed finds such bindings.
+/// Whether a binding reports a state that is over, so that it is not a failure of the class. Each class that is created
+/// or resumed finds such bindings.
 fn is_outdated(caches: Caches<'_>, class: &str, binding: &NamespaceClassBinding, summary: &NamespaceSummary) -> bool {
     let namespace = caches.scope.namespace(&summary.namespace).filter(|namespace| class_of(namespace) == Some(class));
     let Some(namespace) = namespace else { return false };
@@ -201,12 +207,16 @@ pub(super) fn selection(scope: &Snapshot, name: &str, leader: &Leader) -> Option
     let mut selection = Selection { refused: leader.label_refused.clone(), ..Selection::default() };
     for namespace in scope.namespaces() {
         let selected = namespace.annotations().get(SELECTED_ANNOTATION);
-        let Some(class) = class_of(namespace).filter(|class| selected.is_some_and(|it| it == class)) else { continue };
+        let Some(class) = class_of(namespace).filter(|class| selected.is_some_and(|selected| selected == class)) else {
+            continue;
+        };
         selection.chosen += usize::from(class == name);
         let mut others = leader.selecting.values().filter(|other| other.name != name);
         let shares =
             |other: &&Selecting| (class == name || other.name == class) && other.selector.matches(namespace.labels());
-        if let Some(other) = others.find(shares).filter(|_| own.selector.matches(namespace.labels())) {
+        if let Some(other) = others.find(shares)
+            && own.selector.matches(namespace.labels())
+        {
             selection.shared.push((namespace.name_any(), other.name.clone()));
         }
     }

@@ -94,7 +94,8 @@ impl CertificatesConfig {
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         // Leave room for the suffixes that are added to this name.
         if !validity::is_dns_label(&self.service) || self.service.len() > 49 {
-            let (field, value) = ("certificates.service", self.service.clone());
+            let field = "certificates.service";
+            let value = self.service.clone();
             return Err(ConfigError::ShortName { field, value, longest: 49 });
         }
         for name in &self.extra_names {

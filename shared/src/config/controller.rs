@@ -17,7 +17,8 @@ pub struct ControllerConfig {
     pub namespace_finalizer: NamespaceFinalizer,
     /// Whether namespaces whose guardrails exist get the label `nsclass.io/protected` (class.md C67).
     pub mark_protected: bool,
-    /// Whether the first grants of every namespace wait for its guardrails, as those of claimed namespaces do (class.md C79).
+    /// Whether the first grants of every namespace wait for its guardrails, as those of claimed namespaces do
+    /// (class.md C79).
     pub guardrails_first: bool,
     /// Where `/livez`, `/readyz` and `/metrics` are served, as `ADDRESS:PORT`.
     pub admin_address: std::net::SocketAddr,

@@ -11,8 +11,8 @@ pub struct PolicyConfig {
     pub allow: Vec<String>,
     /// Denied kinds, in addition to the built-in rules.
     pub deny: Vec<String>,
-    /// Kinds that are allowed although a built-in rule denies them. An entry such as `argoproj.io/*/AppProject in argocd` instead lets
-    /// classes put that kind into that namespace.
+    /// Kinds that are allowed although a built-in rule denies them. An entry such as
+    /// `argoproj.io/*/AppProject in argocd` instead lets classes put that kind into that namespace.
     pub permit: Vec<String>,
     /// Labels and annotations of namespaces that only trusted users can set, in addition to those under
     /// `var.nsclass.io/`.

@@ -17,8 +17,8 @@ pub fn escaped(json: &str, is_special: impl Fn(char) -> bool) -> String {
     text
 }
 
-/// The body of an apply. The API server reads it as YAML, which has more line breaks than JSON, and refuses more control
-/// characters.
+/// The body of an apply. The API server reads it as YAML, which has more line breaks than JSON, and refuses more
+/// control characters.
 #[derive(Debug)]
 pub struct ApplyBody<'a>(pub &'a Value);
 

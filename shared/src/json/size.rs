@@ -78,7 +78,8 @@ impl<'de> Visitor<'de> for Sizing {
             while list.next_element::<IgnoredAny>()?.is_some() {}
             return Ok(None);
         };
-        let (mut count, mut size) = (0, Some(Size::default()));
+        let mut count = 0;
+        let mut size = Some(Size::default());
         while let Some(item) = list.next_element_seed(inside)? {
             count += 1;
             size = size.zip(item).map(|(size, item)| size.and(item));
@@ -91,7 +92,8 @@ impl<'de> Visitor<'de> for Sizing {
             while map.next_entry::<IgnoredAny, IgnoredAny>()?.is_some() {}
             return Ok(None);
         };
-        let (mut count, mut size) = (0, Some(Size::default()));
+        let mut count = 0;
+        let mut size = Some(Size::default());
         while let Some(key) = map.next_key_seed(Key)? {
             count += 1;
             let key = Size { bytes: text_bytes(&key) + 1, values: 0 };

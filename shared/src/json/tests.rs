@@ -43,7 +43,8 @@ fn c18_bytes_are_those_of_compact_json() {
         json!([]),
         json!([u64::MAX, i64::MIN, f64::MIN, f64::MIN_POSITIVE, -1.0 / 3.0e300]),
     ] {
-        let (json, bytes) = (Json::copied(&value, 64), value.to_string().len());
+        let json = Json::copied(&value, 64);
+        let bytes = value.to_string().len();
         assert!(json.bytes() == bytes && json.most_bytes() >= bytes, "{value}");
     }
 }
@@ -53,7 +54,8 @@ proptest! {
     #[test]
     fn a04_text_and_value_are_read_alike(value in json_value()) {
         let text = value.to_string();
-        let (read, copied) = (read(&text), Json::copied(&value, 64));
+        let read = read(&text);
+        let copied = Json::copied(&value, 64);
         prop_assert_eq!(&read, &copied);
         prop_assert_eq!(read.to_value(), value);
         prop_assert_eq!(read.bytes(), text.len());

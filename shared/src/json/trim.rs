@@ -20,7 +20,7 @@ const KEY_BYTES: usize = 6 * PRIVATE.len();
 
 /// The role of an open map or list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
+enum Container {
     /// The whole response: an object, a list, or a watch event.
     Answer,
     /// The `items` of a list.
@@ -51,10 +51,10 @@ pub struct Trimmer {
     /// The beginning of the last string. It is a key if a colon follows.
     key: Vec<u8>,
     /// The open maps and lists, from the outside to the inside.
-    open: Vec<Place>,
+    open: Vec<Container>,
     /// The role of the value after the last key, if it is a map or list. `None` if no value has started, so that a
     /// string in a map is a key.
-    value: Option<Place>,
+    value: Option<Container>,
     /// Set while output is suppressed: the number of open maps and lists when that began.
     hidden: Option<usize>,
     /// Whether the current value is that of `managedFields`.
@@ -64,7 +64,8 @@ pub struct Trimmer {
 impl Trimmer {
     /// A filter for a new stream.
     pub fn new(keeps_managed_fields: bool) -> Self {
-        let (key, open) = (Vec::with_capacity(KEY_BYTES), Vec::new());
+        let key = Vec::with_capacity(KEY_BYTES);
+        let open = Vec::new();
         Self {
             keeps_managed_fields,
             byte: Next::OutsideString,
@@ -134,11 +135,11 @@ impl Trimmer {
             b'{' | b'[' => self.opens(byte == b'['),
             b'}' | b']' => {
                 self.shows();
-                self.in_managed_fields &= self.open.pop() != Some(Place::Metadata);
+                self.in_managed_fields &= self.open.pop() != Some(Container::Metadata);
             }
             b',' => {
                 self.value = None;
-                if self.open.last() == Some(&Place::Metadata) {
+                if self.open.last() == Some(&Container::Metadata) {
                     self.shows();
                     self.in_managed_fields = false;
                 }
@@ -149,19 +150,19 @@ impl Trimmer {
 
     /// Whether a quote at this position ends a key that `serde_json` reserves.
     fn ends_private_key(&self) -> bool {
-        let is_in_map = !matches!(self.open.last(), None | Some(Place::Items | Place::List));
+        let is_in_map = !matches!(self.open.last(), None | Some(Container::Items | Container::List));
         self.byte == Next::InString && is_in_map && self.value.is_none() && begins_private(&self.key)
     }
 
     fn value_begins(&mut self) {
-        let place = self.open.last().copied().unwrap_or(Place::Map);
+        let place = self.open.last().copied().unwrap_or(Container::Map);
         self.value = Some(match (place, self.key.as_slice()) {
-            (Place::Answer | Place::Object, b"metadata") => Place::Metadata,
-            (Place::Answer, b"items") => Place::Items,
-            (Place::Answer, b"object") => Place::Object,
-            _ => Place::Map,
+            (Container::Answer | Container::Object, b"metadata") => Container::Metadata,
+            (Container::Answer, b"items") => Container::Items,
+            (Container::Answer, b"object") => Container::Object,
+            _ => Container::Map,
         });
-        if place == Place::Metadata && self.key == b"managedFields" {
+        if place == Container::Metadata && self.key == b"managedFields" {
             self.in_managed_fields = true;
             if !self.keeps_managed_fields {
                 self.hides();
@@ -171,11 +172,11 @@ impl Trimmer {
 
     fn opens(&mut self, is_list: bool) {
         let place = match (self.open.last(), self.value.take()) {
-            (None, _) => Place::Answer,
-            (_, Some(Place::Items)) if is_list => Place::Items,
-            _ if is_list => Place::List,
-            (Some(Place::Items), _) => Place::Object,
-            (_, Some(Place::Items) | None) => Place::Map,
+            (None, _) => Container::Answer,
+            (_, Some(Container::Items)) if is_list => Container::Items,
+            _ if is_list => Container::List,
+            (Some(Container::Items), _) => Container::Object,
+            (_, Some(Container::Items) | None) => Container::Map,
             (_, Some(place)) => place,
         };
         self.open.push(place);
@@ -246,7 +247,8 @@ mod tests {
     fn managed_fields_are_removed_from_objects_lists_and_events_only() {
         let managed = r#"[{"fieldsV1":{"f:a":{"k:{\"x\":\"]\"}":{}}},"time":"9999-12-31T23:59:59Z"}]"#;
         let spec = r#"{"metadata":{"managedFields":[1]}}"#;
-        let (before, after) = (object(managed, spec), object("null", spec));
+        let before = object(managed, spec);
+        let after = object("null", spec);
         let event = |object: &str| format!("{{\"type\":\"ADDED\",\"object\":{object}}}\n");
         for (before, after) in [
             (before.clone(), after.clone()),

@@ -12,10 +12,11 @@ pub struct Elector {
     seen: Seen,
     /// Whether the known Lease is outdated, so that it must be read before the next write.
     doubtful: bool,
-    /// Whether the Lease was marked as released when it last existed. This is kept after the Lease is deleted: an uninstallation deletes
-    /// the Lease first, and a new Lease without the mark would bring back what was just removed.
+    /// Whether the Lease was marked as released when it last existed. This is kept after the Lease is deleted: an
+    /// uninstallation deletes the Lease first, and a new Lease without the mark would bring back what was just removed.
     released: bool,
-    /// When the lease of another holder expires by our clock. This is kept after the Lease is deleted, because there can still be a leader.
+    /// When the lease of another holder expires by our clock. This is kept after the Lease is deleted, because there
+    /// can still be a leader.
     claimed_until: Moment,
     /// While this process leads: the deadline for the next successful write.
     leads_until: Option<Moment>,
@@ -96,7 +97,7 @@ impl Elector {
 
     /// The deadline for the next successful write, if this process is the leader.
     pub fn leads_until(&self) -> Option<Moment> {
-        self.leads_until.filter(|_| self.overtaken_by.is_none())
+        if self.overtaken_by.is_some() { None } else { self.leads_until }
     }
 
     /// The last known holder of the Lease.
@@ -251,8 +252,8 @@ impl Elector {
         self.seen = seen;
     }
 
-    /// How long the lease of another holder is respected: its own duration, but at least the configured one, and at most the longest
-    /// that is allowed.
+    /// How long the lease of another holder is respected: its own duration, but at least the configured one, and at
+    /// most the longest that is allowed.
     fn believed(&self, duration: Option<Duration>) -> Duration {
         duration.unwrap_or_default().min(LONGEST_LEASE).max(self.timing.lease)
     }

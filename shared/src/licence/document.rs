@@ -1,7 +1,8 @@
 //! One licence as text: `nsclass-licence.KEY.CONTENT.SIGNATURE`.
 //!
-//! `KEY` is the ID of the public key ([`PublicKey::id`]), `CONTENT` is JSON, and `SIGNATURE` is the Ed25519 signature of everything before
-//! its dot; the last two are in URL-safe base64 without padding. Nothing of the content is read before the signature is verified.
+//! `KEY` is the ID of the public key ([`PublicKey::id`]), `CONTENT` is JSON, and `SIGNATURE` is the Ed25519 signature
+//! of everything before its dot; the last two are in URL-safe base64 without padding. Nothing of the content is read
+//! before the signature is verified.
 
 use std::num::NonZeroU32;
 
@@ -18,7 +19,8 @@ const VERSION: u64 = 1;
 /// Longest name of a holder, in bytes.
 const MAX_HOLDER: usize = 200;
 
-/// What a licence says. Other fields are ignored; a change that an older operator must not ignore takes another version.
+/// What a licence says. Other fields are ignored; a change that an older operator must not ignore takes another
+/// version.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct Licence {
@@ -154,7 +156,8 @@ mod tests {
 
     #[test]
     fn a_licence_reads_back_as_it_was_signed_with_white_space_around_it() {
-        let (key, other) = (SigningKey::generate().unwrap(), SigningKey::generate().unwrap());
+        let key = SigningKey::generate().unwrap();
+        let other = SigningKey::generate().unwrap();
         let text = sign(licence(), &key).unwrap();
         let read = verify(format!("\n {text}\r\n").as_bytes(), &[other.public(), key.public()]);
         assert_eq!(read, Ok(licence()));
@@ -171,12 +174,14 @@ mod tests {
 
     #[test]
     fn every_error_says_what_is_wrong_and_what_to_do() {
-        let (key, other) = (SigningKey::generate().unwrap(), SigningKey::generate().unwrap());
+        let key = SigningKey::generate().unwrap();
+        let other = SigningKey::generate().unwrap();
         let error = |text: &str| verify(text.as_bytes(), &[key.public()]).unwrap_err().to_string();
         let text = sign(licence(), &other).unwrap();
         insta::assert_snapshot!(error(""), @"not a licence; paste the whole line that nsclass licence issue prints");
         assert_eq!(error("a.b.c.d"), error(""));
-        let (signed, configured) = (other.public().id(), key.public().id());
+        let signed = other.public().id();
+        let configured = key.public().id();
         let unknown = error(&text).replace(&signed, "SIGNED").replace(&configured, "CONFIGURED");
         insta::assert_snapshot!(unknown, @r#"signed with key "SIGNED", but gate.publicKeys has CONFIGURED; ask the issuer, or add the key"#);
         insta::assert_snapshot!(error(&text.replace(&signed, &configured)), @"invalid signature: the text was changed after it was issued");

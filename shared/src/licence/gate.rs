@@ -18,7 +18,8 @@ pub enum GateMode {
 }
 
 impl GateMode {
-    /// Whether a namespace waits for a licence. `installed` is when the operator was installed, `created` when the namespace was created.
+    /// Whether a namespace waits for a licence. `installed` is when the operator was installed, `created` when the
+    /// namespace was created.
     pub fn waits(self, state: &State, installed: Timestamp, created: Option<Timestamp>, has_class: bool) -> bool {
         match (self, state) {
             (Self::None, _) | (_, State::Valid(_)) => false,

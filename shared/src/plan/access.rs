@@ -6,7 +6,7 @@
 //! | 2. A role binding keeps only the subjects that its item names today. | `failed.rs` |
 //! | 3. A failed item that gives access is still updated. | `failed.rs` |
 //! | 4. Any other failed item is frozen. | `failed.rs` |
-//! | 5. `AccessRemains` names each object that may give more than its class does. | `remaining.rs`, worded in `condition.rs` |
+//! | 5. `AccessRemains` names each object that may give more than its class does. | `remaining.rs`, `condition.rs` |
 //! | 6. The first grants wait for valid inputs and for the guardrails. | `first.rs` |
 //!
 //! The renderer supplies the facts for rules 1 to 4, in `class/render/fallback.rs`. Nothing here sends a request.

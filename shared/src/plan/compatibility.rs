@@ -40,8 +40,8 @@ pub mod class_status {
     pub use crate::class_pass::status::{FinalizerFacts as Protection, *};
 }
 
-/// A pass as a state machine: execute each [`Self::next_step`], and [record](Self::record) its outcome. For each step, it runs the
-/// pass again with the outcomes so far.
+/// A pass as a state machine: execute each [`Self::next_step`], and [record](Self::record) its outcome. For each step,
+/// it runs the pass again with the outcomes so far.
 #[derive(Clone, Debug)]
 #[deprecated(since = "0.4.0", note = "use `reconcile`")]
 pub struct Pass {
@@ -104,7 +104,8 @@ impl Pass {
         self.replay();
     }
 
-    /// Whether the caller must [confirm](crate::wanted::Basis) what the pass began with, before it executes the next step.
+    /// Whether the caller must [confirm](crate::wanted::Basis) what the pass began with, before it executes the next
+    /// step.
     pub fn takes_away(&self, step: &Step) -> bool {
         step.takes_away() || self.replay.confirmed_after == Some(self.replay.answered)
     }
@@ -181,7 +182,8 @@ impl InventoryEntry {
     pub fn record_applied(&mut self, version: &str, uid: String, rendered: &str, fields: &str) {
         version.clone_into(&mut self.version);
         self.uid = uid;
-        (self.renewed, self.recreate) = (false, false);
+        self.renewed = false;
+        self.recreate = false;
         self.applied = format!("{rendered}-{fields}");
     }
 }
@@ -190,10 +192,11 @@ impl InventoryEntry {
 #[deprecated(since = "0.4.0", note = "use `failure_message`")]
 pub fn without_failures(message: &str, known: &[Failure]) -> Option<String> {
     let (causes, remedy) = message.split_at(message.rfind(". Remedy: ").unwrap_or(message.len()));
-    let counted = causes.strip_suffix(" more").and_then(|it| it.rsplit_once(" and "));
+    let counted = causes.strip_suffix(" more").and_then(|text| text.rsplit_once(" and "));
     let (named, more) =
         counted.and_then(|(named, more)| Some((named, more.parse().ok()?))).unwrap_or((causes, 0_usize));
-    let (mut rest, mut unnamed) = (format!("; {named}; "), 0);
+    let mut rest = format!("; {named}; ");
+    let mut unnamed = 0;
     for phrase in known.iter().map(|failure| format!("; {}; ", failure.phrase())) {
         unnamed += usize::from(!rest.contains(&phrase));
         rest = rest.replacen(&phrase, "; ", 1);
@@ -206,7 +209,7 @@ pub fn without_failures(message: &str, known: &[Failure]) -> Option<String> {
     };
     let said = Reason::ALL.iter().map(|reason| reason.remedy()).filter(|text| remedy.contains(text));
     let (repeated, mut others): (Vec<_>, Vec<_>) =
-        said.partition(|text| known.iter().any(|it| it.reason.remedy() == *text));
+        said.partition(|text| known.iter().any(|failure| failure.reason.remedy() == *text));
     others.dedup();
     Some(match (repeated.is_empty(), others.is_empty()) {
         (true, _) => format!("{rest}{remedy}"),
@@ -225,7 +228,8 @@ mod tests {
         let failure = |reason, message: &str| Failure { object: None, reason, message: message.to_owned() };
         let message = |failures: &[Failure]| ready(failures, &[], 0, "std").message;
         let [copy, longer] = ["no source", "no source; or no key"].map(|text| failure(Reason::SourceNotFound, text));
-        let (forbidden, known) = (failure(Reason::Forbidden, "no right"), [copy.clone()]);
+        let forbidden = failure(Reason::Forbidden, "no right");
+        let known = [copy.clone()];
         let many = vec![copy.clone(); 5];
         assert_eq!(without_failures(&message(&known), &known), None);
         assert_eq!(without_failures(&message(&many), &many), None);

@@ -1,4 +1,15 @@
-//! One pass over a namespace, from top to bottom.
+//! One pass over a namespace: the requests of a reconcile. `converge` lists them in their order.
+//!
+//! This module and its children use these terms:
+//! - The *binding* is the `NamespaceClassBinding` of the namespace. It has a *record* for each managed object and
+//!   field.
+//! - The *situation* is the state that the pass begins with. The *intent* is its purpose, such as to apply a class.
+//! - The *fate* of a record says whether the object is kept, deleted or *released* (left in place, and no longer
+//!   managed).
+//! - An *obstacle* is something that the pass learns on its way and that holds removals back.
+//! - *Guardrails* are network policies, quotas and limit ranges. *Grants* are roles and role bindings.
+//! - A *host* is an object on which a class sets only some fields: the namespace, or its `ServiceAccount` `default`.
+//! - Large removals are rate-limited for each class, so a namespace can have to wait for its *turn*.
 
 mod apply;
 mod binding;
@@ -15,9 +26,9 @@ mod turn;
 use std::collections::BTreeMap;
 
 use super::access::condition::Holders;
-use super::access::remaining::Outcome;
+use super::access::remaining::PassResult;
 use super::record::Records;
-use super::record::compare::{Found, Hosts};
+use super::record::compare::{Hosts, ReadResults};
 use super::record::rules::Obstacles;
 use super::{Cluster, Failure, Intent, NamespaceState, Progress, Situation};
 use crate::class::rank::Rank;
@@ -27,9 +38,9 @@ use guardrails::Guardrails;
 
 /// Reconciles a namespace, and returns what was done.
 ///
-/// `cached` can be out of date. That is good enough to create and repair, but not to take something away. So before its first such
-/// request, the pass has the cluster [confirm](Cluster::confirm) the situation. If that has changed, a second pass begins from the
-/// confirmed one (class.md C53).
+/// `cached` can be out of date. A cached situation is good enough to create and repair, but not to take something away.
+/// Before the first request that does, the pass asks the cluster to [confirm](Cluster::confirm) the situation. If the
+/// situation has changed, a second pass begins from the live state (class.md C53).
 pub async fn reconcile(cluster: &mut impl Cluster, cached: &Situation) -> Progress {
     let mut progress = Progress::new(cached);
     if let Some(live) = run(cluster, cached, &mut progress, false).await {
@@ -39,7 +50,8 @@ pub async fn reconcile(cluster: &mut impl Cluster, cached: &Situation) -> Progre
     progress
 }
 
-/// The order of a pass (class.md C30, C32). A request that fails is reported, and the pass goes on. `?` ends it only for a [`Stop`].
+/// The order of a pass (class.md C30, C32). A failed request is reported, and the pass goes on. Only a [`Stop`] ends
+/// the pass early.
 async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     // Decide.
     let found = look::read(pass).await?;
@@ -49,14 +61,14 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     if pass.progress.waits_for_turn() {
         hosts = pass.plan(&found);
     }
-    let exchange = turn::exchange(pass, turn);
+    let unpaced_plan = turn::plan_without_turn(pass, turn);
 
-    // Record first, so that a crash leaves nothing that the binding does not know. That includes what this pass may remove.
+    // Record first, so that the binding knows after a crash what this pass may have created or removed.
     pass.records.set_removal_begun(true);
     binding::write_ahead(pass).await?;
     namespace::add_finalizer(pass).await?;
 
-    // Guardrails, fields, other objects, and grants last.
+    // Apply guardrails, then fields, then other objects, and grants last.
     apply::all(pass, Rank::Restriction).await?;
     guardrails::keep_old_if_new_failed(pass);
     turn::store_as_begun(pass, turn).await?;
@@ -64,7 +76,7 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let allows_access = guardrails::allow_access(pass).await?;
     apply::all(pass, Rank::Plain).await?;
     elsewhere::keep_if_successor_failed(pass);
-    let turn = turn::ask_if_exchange_failed(pass, exchange).await?.unwrap_or(turn);
+    let turn = turn::ask_if_replacements_failed(pass, unpaced_plan).await?.unwrap_or(turn);
     if allows_access {
         apply::all(pass, Rank::Grant).await?;
     }
@@ -84,11 +96,12 @@ async fn converge(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
 /// Why a pass ends early. Its [`Progress`] keeps what it has done until then.
 #[derive(Debug)]
 enum Stop {
-    /// The binding or the namespace has changed, or that could not be ruled out. A later pass begins from the new state.
+    /// The binding or the namespace has changed, or that could not be ruled out. A later pass begins from the new
+    /// state.
     Outdated,
     /// The binding cannot be written, and nothing may happen without its record.
     NotRecorded,
-    /// The cluster has not confirmed the situation. This is the true one.
+    /// The cached situation was out of date. The value is the live situation.
     PlanAgain(Box<Situation>),
 }
 
@@ -101,14 +114,14 @@ struct Pass<'a, C> {
     records: Records,
     obstacles: Obstacles,
     guardrails: Guardrails,
-    /// See [`Outcome::holders`].
+    /// See [`PassResult::holders`].
     holders: BTreeMap<ObjectIdentity, Holders>,
     /// Whether the namespace has the label `nsclass.io/protected`, which admits pods.
     has_label: bool,
     progress: &'a mut Progress,
 }
 
-/// Runs one pass. Returns the true situation if the cluster does not confirm this one.
+/// Runs one pass. Returns the live situation if `situation` turns out to be out of date.
 pub(super) async fn run(
     cluster: &mut impl Cluster,
     situation: &Situation,
@@ -119,9 +132,18 @@ pub(super) async fn run(
         return None;
     }
     let has_label = matches!(&situation.observed.namespace, NamespaceState::Present(namespace) if namespace.protected);
-    let (records, obstacles, guardrails, holders) = Default::default();
-    let mut pass =
-        Pass { cluster, situation, is_confirmed, records, obstacles, guardrails, holders, has_label, progress };
+    let mut pass = Pass {
+        cluster,
+        situation,
+        is_confirmed,
+        records: Records::default(),
+        obstacles: Obstacles::default(),
+        guardrails: Guardrails::default(),
+        holders: BTreeMap::new(),
+        has_label,
+        progress,
+    };
+
     match converge(&mut pass).await {
         Ok(()) => {}
         Err(Stop::Outdated) => progress.abort(),
@@ -136,21 +158,22 @@ impl<C> Pass<'_, C> {
         &self.progress.intent
     }
 
-    fn outcome(&self) -> Outcome<'_> {
+    /// What the pass has achieved so far, as the report about remaining access needs it.
+    fn result(&self) -> PassResult<'_> {
         let Self { situation, records, holders, progress, .. } = self;
-        Outcome { situation, intent: &progress.intent, records, failures: &progress.report.failures, holders }
+        PassResult { situation, intent: &progress.intent, records, failures: &progress.report.failures, holders }
     }
 
     /// Reads the records from the observed binding, and gives each its fate. Returns the hosts of the fields.
-    fn plan(&mut self, found: &Found) -> Hosts {
+    fn plan(&mut self, found: &ReadResults) -> Hosts {
         let (records, hosts) = Records::plan(self.situation, self.intent(), found, &self.obstacles);
         self.records = records;
         self.progress.note_fates(&self.records);
         hosts
     }
 
-    /// Decides the fates again, if the obstacles are new.
-    fn meet(&mut self, obstacles: Obstacles) {
+    /// Replaces the obstacles. If they have changed, the fates of all records are decided again.
+    fn set_obstacles(&mut self, obstacles: Obstacles) {
         if self.obstacles != obstacles {
             self.obstacles = obstacles;
             self.records.decide(self.situation, &self.progress.intent, &self.obstacles);
@@ -158,16 +181,18 @@ impl<C> Pass<'_, C> {
         }
     }
 
-    /// Whether the label was given for the guardrails of an earlier class, and those of the new one do not work.
+    /// Whether the namespace got the protected label for an earlier class, and the guardrails of its new class do not
+    /// work.
     fn has_label_of_other_class(&self) -> bool {
         self.has_label && self.guardrails.are_lacking && self.situation.observed.is_switching()
     }
 
     /// Reports a problem with an object, or with the whole namespace.
     fn fail(&mut self, object: Option<&ObjectIdentity>, reason: Reason, message: String) {
-        let (reason, message) = match object.and_then(|object| object.elsewhere(&self.situation.observed.name)) {
+        let other_namespace = object.and_then(|object| object.elsewhere(&self.situation.observed.name));
+        let (reason, message) = match other_namespace {
             None => (reason, message),
-            // That is about the target, which can come later.
+            // The error is about the other namespace, which can be created later.
             Some(target) if reason == Reason::NamespaceTerminating => {
                 (Reason::ApplyFailed, format!("its namespace {target} does not exist, or is being deleted"))
             }

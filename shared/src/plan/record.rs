@@ -1,7 +1,7 @@
 //! What a binding records: objects, fields on objects of others, and exceptions.
 //!
-//! A pass [reads](Records::read) the stored entries into records once, changes only the records, and [writes](Records::write) them
-//! back whenever it stores the binding.
+//! A pass [reads](Records::read) the stored entries into records once, changes only the records, and
+//! [writes](Records::write) them back whenever it stores the binding.
 
 pub(crate) mod compare;
 mod exceptions;
@@ -59,7 +59,8 @@ impl Records {
             status.values.clone_from(values);
         }
         // After this pass the binding names the restored revision, also if a deletion has failed.
-        status.set_undone_revision(self.undone.filter(|_| self.lifecycles().any(|lifecycle| lifecycle.is_undone)));
+        let has_undone = self.lifecycles().any(|lifecycle| lifecycle.is_undone);
+        status.set_undone_revision(if has_undone { self.undone } else { None });
         // invariant: an inventory has at most MAX_INVENTORY entries.
         status.objects = u32::try_from(self.objects.len()).unwrap_or(u32::MAX);
     }

@@ -5,22 +5,22 @@ use crate::identity::{GroupKind, is_built_in};
 
 /// Some kinds, and their name in the manual.
 #[derive(Clone, Copy)]
-struct Kinds(&'static str, fn(&GroupKind) -> bool);
+struct KindFamily(&'static str, fn(&GroupKind) -> bool);
 
-const VOLUME_CLAIMS: Kinds = Kinds("a volume claim", |kind| kind.is("", "PersistentVolumeClaim"));
-const JOBS: Kinds = Kinds("a Job", |kind| kind.is("batch", "Job"));
-const STATEFUL_SETS: Kinds = Kinds("a StatefulSet", GroupKind::is_stateful_set);
-const SCALED: Kinds =
-    Kinds("a Deployment or StatefulSet", |kind| kind.is("apps", "Deployment") || kind.is_stateful_set());
-const BUILT_IN: Kinds = Kinds("another built-in kind", |kind| is_built_in(&kind.group));
-const CUSTOM: Kinds = Kinds("a custom kind", |kind| !is_built_in(&kind.group));
-const WITHOUT_DATA: Kinds = Kinds("a kind that holds no data", |kind| !kind.holds_or_owns_data());
+const VOLUME_CLAIMS: KindFamily = KindFamily("a volume claim", |kind| kind.is("", "PersistentVolumeClaim"));
+const JOBS: KindFamily = KindFamily("a Job", |kind| kind.is("batch", "Job"));
+const STATEFUL_SETS: KindFamily = KindFamily("a StatefulSet", GroupKind::is_stateful_set);
+const SCALED: KindFamily =
+    KindFamily("a Deployment or StatefulSet", |kind| kind.is("apps", "Deployment") || kind.is_stateful_set());
+const BUILT_IN: KindFamily = KindFamily("another built-in kind", |kind| is_built_in(&kind.group));
+const CUSTOM: KindFamily = KindFamily("a custom kind", |kind| !is_built_in(&kind.group));
+const WITHOUT_DATA: KindFamily = KindFamily("a kind that holds no data", |kind| !kind.holds_or_owns_data());
 
 const GROWN: &str = "if the volume has grown, set at least its size in the class; otherwise correct the item, or add the claim to the \
                      namespace's annotation nsclass.io/except";
 
 /// The first row that fits counts.
-const REMEDIES: [(Reason, Kinds, &str); 15] = [
+const REMEDIES: [(Reason, KindFamily, &str); 15] = [
     (Reason::ImmutableField, VOLUME_CLAIMS, GROWN),
     (Reason::InvalidManifest, VOLUME_CLAIMS, GROWN),
     (Reason::Drifted, VOLUME_CLAIMS, GROWN),
@@ -91,13 +91,13 @@ impl Reason {
     pub fn remedy_for(self, kind: &GroupKind) -> &'static str {
         REMEDIES
             .iter()
-            .find(|(reason, Kinds(_, fits), _)| *reason == self && fits(kind))
+            .find(|(reason, KindFamily(_, fits), _)| *reason == self && fits(kind))
             .map_or(self.remedy(), |row| row.2)
     }
 
     /// Its remedies for some kinds, each after the name of these kinds.
     pub fn remedies_by_kind(self) -> impl Iterator<Item = (&'static str, &'static str)> {
-        REMEDIES.iter().filter(move |row| row.0 == self).map(|(_, Kinds(name, _), remedy)| (*name, *remedy))
+        REMEDIES.iter().filter(move |row| row.0 == self).map(|(_, KindFamily(name, _), remedy)| (*name, *remedy))
     }
 
     /// The remedy that a message with this reason has, for a place that shows it apart from the cause.
@@ -118,8 +118,9 @@ mod tests {
 
     #[test]
     fn c37_no_remedy_deletes_data_or_upgrades_the_crd_of_a_built_in_kind() {
-        let (claim, service, widget) =
-            (kind("", "PersistentVolumeClaim"), kind("", "Service"), kind("example.com", "Widget"));
+        let claim = kind("", "PersistentVolumeClaim");
+        let service = kind("", "Service");
+        let widget = kind("example.com", "Widget");
         for reason in Reason::ALL {
             for remedy in [reason.remedy(), reason.remedy_for(&claim), reason.remedy_for(&kind("", "Namespace"))] {
                 let is_unsafe =

@@ -17,8 +17,8 @@ vocabulary! {
         NamespacesReady,
         /// Some namespaces with this class are not ready.
         NamespacesFailing,
-        /// The class, or one that it includes, has the annotation nsclass.io/suspend, so nothing is written in its namespaces.
-        /// For write-back, the target or its namespace has that annotation, so nothing is committed.
+        /// The class, or one that it includes, has the annotation nsclass.io/suspend, so nothing is written in its
+        /// namespaces. For write-back, the target or its namespace has that annotation, so nothing is committed.
         Suspended,
         /// Many namespaces would lose their objects, so the operator removes them slowly.
         RemovalsPaced,

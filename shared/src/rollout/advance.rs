@@ -1,10 +1,12 @@
 //! When a rollout advances (class.md C70, C72, C78, C125).
 //!
-//! 1. Each namespace gets a [`Verdict`], from its binding and, in a canary, from the health of its objects.
+//! 1. Each namespace gets a [`NamespaceVerdict`], from its binding and, in a canary, from the health of its objects.
 //! 2. If more than `maxFailing` count as failing, the rollout halts, unless a promotion passes them.
-//! 3. A step ends when its namespaces have been done for one pause, or with a promotion. A paused rollout takes no step.
+//! 3. A step ends when its namespaces have been done for one pause, or with a promotion. A paused rollout takes no
+//!    step.
 //!
-//! Leaving the scope [ends no step](Facts::is_stranded). The rollout of a class that is suspended or not accepted is [frozen](Standing::frozen).
+//! Leaving the scope [ends no step](Facts::is_stranded). The rollout of a class that is suspended or not accepted is
+//! [frozen](Standing::frozen).
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +32,8 @@ const MAX_REPLACED: usize = 100;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Standing {
     pub(crate) state: RolloutState,
-    /// The namespaces that have halted the rollout. Each counts until it is ready and healthy, and deleting it does not clear its failure.
+    /// The namespaces that have halted the rollout. Each counts until it is ready and healthy, and deleting it does not
+    /// clear its failure.
     pub(crate) halted_by: Vec<String>,
     pub(crate) record: RolloutRecord,
     pub(crate) promotion: Option<Promotion>,
@@ -45,15 +48,17 @@ pub(crate) struct Facts<'a> {
     pub(crate) revision: Revision,
     /// The namespaces that request the class.
     pub(crate) namespaces: &'a [NamespaceSummary],
-    /// What is wrong in the canaries, the shortest timeout first. `None` if the class waits for no condition, or their step is over.
+    /// What is wrong in the canaries, the shortest timeout first. `None` if the class waits for no condition, or their
+    /// step is over.
     pub(crate) unhealthy: Option<&'a [Unhealthy]>,
     pub(crate) now: Timestamp,
 }
 
 /// How a namespace counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Verdict {
-    /// It was never reconciled. Some classes get new namespaces all day, so these neither restart the pause nor hold up the step.
+enum NamespaceVerdict {
+    /// It was never reconciled. Some classes get new namespaces all day, so these neither restart the pause nor hold up
+    /// the step.
     New,
     /// It does not have the revision yet.
     Applying,
@@ -67,7 +72,7 @@ enum Verdict {
     Recovering,
 }
 
-type Judged<'a> = (&'a NamespaceSummary, Verdict);
+type Judged<'a> = (&'a NamespaceSummary, NamespaceVerdict);
 
 impl Standing {
     pub(crate) fn of(status: &FullClassStatus) -> Self {
@@ -138,8 +143,9 @@ impl Standing {
             progress.below = below(rollout, progress.step, &places).max(progress.below);
         }
         let in_step = reached(class, &progress, &judged);
-        let wait = hold(&mut progress, rollout, &in_step, facts)
-            .filter(|_| promotion.is_none() && (rollout.paused || !in_step.is_empty()));
+        let held = hold(&mut progress, rollout, &in_step, facts);
+        let may_wait = promotion.is_none() && (rollout.paused || !in_step.is_empty());
+        let wait = if may_wait { held } else { None };
         if wait.is_none() {
             while count(&progress) == in_step.len() {
                 if rollout.steps.len() <= usize::try_from(progress.step).unwrap_or(usize::MAX) {
@@ -160,7 +166,8 @@ impl Standing {
         (Self { state, halted_by: Vec::new(), ..self }, wait.unwrap_or(Wait::Applying))
     }
 
-    /// The rollout of an edit. It inherits the failures of one that it replaces. Otherwise any second edit would carry a bad one past its canaries.
+    /// The rollout of an edit. It inherits the failures of one that it replaces. Otherwise any second edit would carry
+    /// a bad one past its canaries.
     fn begun(self, previous: Revision, facts: &Facts<'_>) -> Self {
         let mut record = self.record;
         remember(&mut record.earlier_revisions, previous, MAX_EARLIER_REVISIONS);
@@ -194,7 +201,7 @@ impl Standing {
         judged: &[Judged<'_>],
         facts: &Facts<'_>,
     ) -> (Self, Wait) {
-        if judged.iter().filter(|(_, verdict)| *verdict == Verdict::Recovering).count() == failing.len() {
+        if judged.iter().filter(|(_, verdict)| *verdict == NamespaceVerdict::Recovering).count() == failing.len() {
             let in_step = reached(facts.class, &progress, judged);
             hold(&mut progress, rollout, &in_step, facts);
         } else {
@@ -240,19 +247,23 @@ impl Standing {
             let is_new_failure = self.began_to_fail(summary, facts.revision) && !passed.contains(name);
             let is_former_canary = facts.unhealthy.is_some() && !summary.is_canary && self.halted_by.contains(name);
             match (summary.ready, canaries.get(name)) {
-                _ if summary.is_canary && cannot_check_health => Verdict::Unhealthy,
+                _ if summary.is_canary && cannot_check_health => NamespaceVerdict::Unhealthy,
                 // The class is accepted, so this binding is out of date.
-                _ if summary.says(&[Reason::ClassInvalid]) => Verdict::Applying,
-                _ if summary.is_on_hold() || is_former_canary => Verdict::Ignored,
-                (Some(false), _) if is_new_failure && summary.revision == Some(facts.revision) => Verdict::Failing,
-                (Some(false), _) if is_new_failure && summary.awaits(Some(facts.revision)) => Verdict::Applying,
-                (_, Some(CanaryRecord { healthy: false, timed_out: Some(_), .. })) => Verdict::Failing,
-                (_, Some(CanaryRecord { healthy: true, timed_out: Some(_), .. })) => Verdict::Recovering,
-                (_, Some(CanaryRecord { healthy: false, .. })) => Verdict::Unhealthy,
-                (Some(false), _) => Verdict::Ignored,
-                _ if summary.is_ready_with(facts.revision) => Verdict::Ready,
-                (None, _) if summary.revision.is_none() => Verdict::New,
-                _ => Verdict::Applying,
+                _ if summary.says(&[Reason::ClassInvalid]) => NamespaceVerdict::Applying,
+                _ if summary.is_on_hold() || is_former_canary => NamespaceVerdict::Ignored,
+                (Some(false), _) if is_new_failure && summary.revision == Some(facts.revision) => {
+                    NamespaceVerdict::Failing
+                }
+                (Some(false), _) if is_new_failure && summary.awaits(Some(facts.revision)) => {
+                    NamespaceVerdict::Applying
+                }
+                (_, Some(CanaryRecord { healthy: false, timed_out: Some(_), .. })) => NamespaceVerdict::Failing,
+                (_, Some(CanaryRecord { healthy: true, timed_out: Some(_), .. })) => NamespaceVerdict::Recovering,
+                (_, Some(CanaryRecord { healthy: false, .. })) => NamespaceVerdict::Unhealthy,
+                (Some(false), _) => NamespaceVerdict::Ignored,
+                _ if summary.is_ready_with(facts.revision) => NamespaceVerdict::Ready,
+                (None, _) if summary.revision.is_none() => NamespaceVerdict::New,
+                _ => NamespaceVerdict::Applying,
             }
         };
         facts.namespaces.iter().map(|summary| (summary, verdict(summary))).collect()
@@ -263,16 +274,20 @@ impl Standing {
         let mut failing: BTreeSet<String> = self.halted_by.iter().cloned().collect();
         for (summary, verdict) in judged {
             match verdict {
-                Verdict::Failing | Verdict::Recovering => _ = failing.insert(summary.namespace.clone()),
-                Verdict::Ready => _ = failing.remove(&summary.namespace),
+                NamespaceVerdict::Failing | NamespaceVerdict::Recovering => {
+                    failing.insert(summary.namespace.clone());
+                }
+                NamespaceVerdict::Ready => {
+                    failing.remove(&summary.namespace);
+                }
                 _ => {}
             }
         }
         failing
     }
 
-    /// The promotion that takes effect now. The namespaces that it passes leave `failing`. It is dropped if the rollout halts for
-    /// namespaces that its author has not seen.
+    /// The promotion that takes effect now. The namespaces that it passes leave `failing`. It is dropped if the rollout
+    /// halts for namespaces that its author has not seen.
     fn take_promotion(
         &mut self,
         rollout: &Rollout,
@@ -299,7 +314,8 @@ impl Facts<'_> {
         self.namespaces.iter().filter(|summary| summary.is_canary && !summary.is_on_hold())
     }
 
-    /// Whether all namespaces have left the scope, or the last canary has left during the step of the canaries. Then only a promotion ends the step.
+    /// Whether all namespaces have left the scope, or the last canary has left during the step of the canaries. Then
+    /// only a promotion ends the step.
     pub(crate) fn is_stranded(&self, step: u32) -> bool {
         let has_lost_canary = || self.namespaces.iter().any(|summary| summary.is_canary && summary.has_left_scope());
         self.have_all_left() || (step == 0 && has_lost_canary() && self.active_canaries().next().is_none())
@@ -313,7 +329,8 @@ impl Facts<'_> {
         self.unhealthy.is_some() && self.namespaces.iter().any(|summary| summary.is_canary)
     }
 
-    /// Whether the step waits because all canaries are on hold. They start no halt, but they do not vouch for the edit either.
+    /// Whether the step waits because all canaries are on hold. They start no halt, but they do not vouch for the edit
+    /// either.
     pub(crate) fn cannot_check_health(&self) -> bool {
         self.checks_health() && self.active_canaries().next().is_none()
     }
@@ -364,14 +381,15 @@ fn timed(mut record: CanaryRecord, fault: Option<&Unhealthy>, pause: Duration, n
 
 /// Runs the pause of the current step. Returns why the rollout waits there, or `None` if the step is over.
 fn hold(progress: &mut RolloutProgress, rollout: &Rollout, in_step: &[Judged<'_>], facts: &Facts<'_>) -> Option<Wait> {
-    let any = |wanted: Verdict| in_step.iter().any(|(_, verdict)| *verdict == wanted);
+    let any = |wanted: NamespaceVerdict| in_step.iter().any(|(_, verdict)| *verdict == wanted);
     let is_busy = |(summary, verdict): &Judged<'_>| {
-        *verdict == Verdict::Applying || (*verdict == Verdict::Ready && summary.is_losing)
+        *verdict == NamespaceVerdict::Applying || (*verdict == NamespaceVerdict::Ready && summary.is_losing)
     };
-    let are_all_new = any(Verdict::New) && in_step.iter().all(|(_, verdict)| *verdict == Verdict::New);
-    if are_all_new || any(Verdict::Unhealthy) || in_step.iter().any(is_busy) {
+    let are_all_new =
+        any(NamespaceVerdict::New) && in_step.iter().all(|(_, verdict)| *verdict == NamespaceVerdict::New);
+    if are_all_new || any(NamespaceVerdict::Unhealthy) || in_step.iter().any(is_busy) {
         let is_in_doubt = in_step.iter().any(|judged| judged.0.revision == Some(facts.revision) && is_busy(judged));
-        if any(Verdict::Unhealthy) || (is_in_doubt && !any(Verdict::Ready)) {
+        if any(NamespaceVerdict::Unhealthy) || (is_in_doubt && !any(NamespaceVerdict::Ready)) {
             progress.ready_since = None;
         }
         return Some(Wait::Applying);

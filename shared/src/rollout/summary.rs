@@ -50,8 +50,9 @@ impl NamespaceSummary {
         let status = binding.status.as_ref();
         let ready = status.and_then(|status| get_condition(&status.conditions, conditions::READY));
         // Until a switch is applied, the revision in the binding is one of the previous class.
-        let is_switching =
-            status.is_some_and(|it| !it.requested_class.is_empty() && it.requested_class != binding.spec.class_name);
+        let is_switching = status.is_some_and(|status| {
+            !status.requested_class.is_empty() && status.requested_class != binding.spec.class_name
+        });
         Self {
             revision: status.and_then(|status| status.revision).filter(|_| !is_switching),
             failing_since: status.and_then(|status| status.failing_since),

@@ -49,18 +49,18 @@ impl Fleet {
     fn reconcile(&mut self, last: Revision, failing: &[&str]) -> Wait {
         let state = std::mem::take(&mut self.state);
         let (state, wait) = state.next(CLASS, Some(&self.rollout), last, &self.namespaces, self.now);
-        for it in &mut self.namespaces {
-            it.revision = state.wanted(CLASS, &it.namespace, it.is_canary, it.revision);
-            let fails = it.revision != Some(revision(0)) && failing.contains(&it.namespace.as_str());
-            it.ready = Some(!fails);
-            it.failing_since = if fails { it.failing_since.or(it.revision) } else { None };
+        for summary in &mut self.namespaces {
+            summary.revision = state.wanted(CLASS, &summary.namespace, summary.is_canary, summary.revision);
+            let fails = summary.revision != Some(revision(0)) && failing.contains(&summary.namespace.as_str());
+            summary.ready = Some(!fails);
+            summary.failing_since = if fails { summary.failing_since.or(summary.revision) } else { None };
         }
         self.state = state;
         wait
     }
 
     fn count(&self, revision: Revision) -> usize {
-        self.namespaces.iter().filter(|it| it.revision == Some(revision)).count()
+        self.namespaces.iter().filter(|summary| summary.revision == Some(revision)).count()
     }
 
     fn later(&mut self, seconds: i64) {
@@ -93,7 +93,8 @@ fn c70_an_edit_reaches_the_canaries_then_each_step_then_all() {
 fn c72_a_rollout_halts_while_namespaces_fail_because_of_it() {
     let mut fleet = Fleet::new(10, 1, vec![]);
     // It failed before the edit, so it does not count.
-    (fleet.namespaces[0].ready, fleet.namespaces[0].failing_since) = (Some(false), Some(revision(0)));
+    fleet.namespaces[0].ready = Some(false);
+    fleet.namespaces[0].failing_since = Some(revision(0));
     fleet.reconcile(revision(1), &["n0"]);
     assert!(matches!(fleet.reconcile(revision(1), &["n0"]), Wait::Holding(_)));
 
@@ -198,7 +199,7 @@ fn c70_a_pause_goes_on_while_namespaces_come_and_go_and_a_class_without_any_fini
     fleet.later(20);
     fleet.namespaces.push(NamespaceSummary { namespace: "new".into(), is_canary: true, ..NamespaceSummary::default() });
     assert_eq!(fleet.reconcile(revision(1), &[]), until, "a new one does not restart it");
-    fleet.namespaces.retain(|it| it.revision != Some(revision(1)));
+    fleet.namespaces.retain(|summary| summary.revision != Some(revision(1)));
     assert_eq!(fleet.reconcile(revision(1), &[]), Wait::Applying);
     assert_eq!((fleet.reconcile(revision(1), &[]), fleet.count(revision(1))), (until, 1), "a successor continues it");
     fleet.namespaces.clear();

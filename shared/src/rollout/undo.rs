@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use crate::api::{ClassStatus, Revision};
 use crate::names::{RESTORED_ANNOTATION, UNDO_ANNOTATION};
 
-/// What the namespaces had before the last edit. `stored` has the revisions of the class, the latest at the end, and whether the
-/// rollout of each has finished. `is_stored` says whether the class as it is now is the latest of them.
+/// What the namespaces had before the last edit. `stored` has the revisions of the class, the latest at the end, and
+/// whether the rollout of each has finished. `is_stored` says whether the class as it is now is the latest of them.
 pub fn revision_to_restore(stored: &[(Revision, bool)], status: &ClassStatus, is_stored: bool) -> Option<Revision> {
     let end = match &status.rollout {
         // All edits that have not reached every namespace are taken back together.
@@ -26,15 +26,17 @@ pub fn restored_revision(class: &DynamicObject) -> Option<Revision> {
     class.annotations().get(RESTORED_ANNOTATION)?.parse().ok()
 }
 
-/// The annotation `nsclass.io/undo`: this generation of the class takes back an edit, so what that edit has added does not wait for
-/// the pace. The webhook lets only those set it who may run `nsclass allow-removals`.
+/// The annotation `nsclass.io/undo`: this generation of the class takes back an edit, so what that edit has added does
+/// not wait for the pace. The webhook lets only those set it who may run `nsclass allow-removals`.
 ///
-/// Nobody has to remove it. Each later edit raises the generation, and a class that is created from a copy has another UID.
+/// Nobody has to remove it. Each later edit raises the generation, and a class that is created from a copy has another
+/// UID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UndoMark {
     uid: String,
     generation: i64,
-    /// The specs that are taken back. Like `to`, these are hashes of this class alone, so they hold for all classes that include it.
+    /// The specs that are taken back. Like `to`, these are hashes of this class alone, so they hold for all classes
+    /// that include it.
     from: Vec<Revision>,
     to: Revision,
 }
@@ -45,9 +47,11 @@ impl UndoMark {
     /// So many specs fit into it.
     const MAX_SPECS: usize = 32;
 
-    /// The mark for the update that gives this class the spec `to`. `from` has the specs that it takes back, the latest first.
+    /// The mark for the update that gives this class the spec `to`. `from` has the specs that it takes back, the latest
+    /// first.
     pub fn new(class: &DynamicObject, from: impl IntoIterator<Item = Revision>, to: Revision) -> Self {
-        let (uid, generation) = (class.uid().unwrap_or_default(), class.metadata.generation.unwrap_or_default());
+        let uid = class.uid().unwrap_or_default();
+        let generation = class.metadata.generation.unwrap_or_default();
         let from = from.into_iter().filter(|spec| *spec != to).take(Self::MAX_SPECS).collect();
         Self { uid, generation, from, to }.renewed()
     }
@@ -120,7 +124,8 @@ mod tests {
             let metadata = json!({ "uid": uid, "generation": generation, "annotations": { UNDO_ANNOTATION: mark } });
             serde_json::from_value(json!({ "metadata": metadata })).unwrap()
         };
-        let (uid, last) = (&"u".repeat(36), i64::MAX - 1);
+        let uid = &"u".repeat(36);
+        let last = i64::MAX - 1;
         let mark = UndoMark::new(&class(uid, last - 1, String::new()), (1..100).map(revision), revision(0));
         assert_eq!(UndoMark::of(&class(uid, last, mark.to_string())), Some(mark.clone()));
         for (uid, generation) in [("restored", last), (uid, last - 1), (uid, last + 1)] {

@@ -18,16 +18,17 @@ use crate::mutex::lock;
 
 /// The names of the roles. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct ClusterRoles(Arc<Mutex<Known>>);
+pub struct ClusterRoles(Arc<Mutex<RoleCache>>);
 
 #[derive(Debug, Default)]
-struct Known {
+struct RoleCache {
     names: BTreeSet<String>,
     is_forbidden: bool,
 }
 
 impl ClusterRoles {
-    /// Whether a role is known not to exist. Only one that the watch has not seen costs a request, because it may be new.
+    /// Whether a role is known not to exist. Only one that the watch has not seen costs a request, because it may be
+    /// new.
     pub async fn lack(&self, client: &Client, name: &str) -> bool {
         let (is_seen, is_listed) = {
             let known = lock(&self.0);
@@ -62,7 +63,8 @@ impl ClusterRoles {
         let api = Api::<PartialObjectMeta<ClusterRole>>::all(client);
         let mut events =
             pin!(watch_cluster(api, Config::default().timeout(WATCH_SECONDS)).take_until(shutdown.cancelled()));
-        let (mut relist, mut log) = (BTreeSet::new(), FailureLog::default());
+        let mut relist = BTreeSet::new();
+        let mut log = FailureLog::default();
         while let Some(event) = events.next().await {
             let mut known = lock(&self.0);
             known.is_forbidden &= event.is_err() || matches!(event, Ok(Event::Init));
@@ -71,12 +73,17 @@ impl ClusterRoles {
                 Ok(Event::InitApply(role)) => drop(relist.insert(role.name_any())),
                 Ok(Event::InitDone) => {
                     let before = std::mem::replace(&mut known.names, take(&mut relist));
-                    before.symmetric_difference(&known.names).filter(|_| !before.is_empty()).for_each(|it| changed(it));
+                    if !before.is_empty() {
+                        for name in before.symmetric_difference(&known.names) {
+                            changed(name);
+                        }
+                    }
                 }
                 Ok(Event::Apply(role)) if known.names.insert(role.name_any()) => changed(&role.name_any()),
                 Ok(Event::Delete(role)) if known.names.remove(&role.name_any()) => changed(&role.name_any()),
                 Err(error) if FailureLog::status(&error).is_some_and(|status| status.code == 403) => {
-                    let is_news = !std::mem::replace(&mut known.is_forbidden, true);
+                    let is_news = !known.is_forbidden;
+                    known.is_forbidden = true;
                     if is_news {
                         tracing::warn!(
                             "not checking that the roles of role bindings exist: grant list and watch on clusterroles"

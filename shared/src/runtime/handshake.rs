@@ -16,12 +16,12 @@ use tokio_rustls::TlsConnector;
 
 use crate::mutex::lock;
 
-/// Returns the certificate that the server proves to have the key of. Any certificate is accepted, so nothing may be sent to the server:
-/// the connection is closed after the handshake.
+/// Returns the certificate that the server proves to have the key of. Any certificate is accepted, so nothing may be
+/// sent to the server: the connection is closed after the handshake.
 ///
 /// # Errors
-/// The handshake failed before the server proved that it has the key. A server that then refuses us for want of a client certificate has
-/// shown its own.
+/// The handshake failed before the server proved that it has the key. A server that then refuses us for want of a
+/// client certificate has shown its own.
 pub async fn served_certificate(
     stream: TcpStream,
     host: ServerName<'static>,

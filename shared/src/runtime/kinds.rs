@@ -1,7 +1,8 @@
 //! A cache of the kinds that the API server serves, by group and version.
 //!
-//! The controller can wait: [`ServedKinds::learn`] requests unknown kinds from the API server. The webhook cannot: it uses
-//! [`Kinds::scope`], while [`ServedKinds::follow`] lists all kinds in the background. Both can fill the same cache.
+//! The controller can wait: [`ServedKinds::learn`] requests unknown kinds from the API server. The webhook cannot: it
+//! uses [`Kinds::scope`], while [`ServedKinds::follow`] lists all kinds in the background. Both can fill the same
+//! cache.
 
 mod follow;
 mod known;
@@ -18,13 +19,13 @@ use crate::{
 };
 
 pub use follow::Listed;
-use known::{Kind, Known, Version};
+use known::{DiscoveredKind, DiscoveredVersion, DiscoveryCache};
 
 /// The cache.
 #[derive(Clone)]
 pub struct ServedKinds {
     client: Client,
-    known: Arc<ArcSwap<Known>>,
+    known: Arc<ArcSwap<DiscoveryCache>>,
     missed: Arc<Notify>,
 }
 
@@ -37,8 +38,8 @@ impl ServedKinds {
     /// Returns the scopes of these kinds, and requests unknown ones from the API server.
     ///
     /// # Errors
-    /// If the API server gives no definite answer. An unreachable server of an aggregated API is no error: its kinds are
-    /// [`Scope::Unreachable`].
+    /// If the API server gives no definite answer. An unreachable server of an aggregated API is no error: its kinds
+    /// are [`Scope::Unreachable`].
     pub async fn learn(&self, gvks: impl IntoIterator<Item = Gvk>) -> Result<Scopes, kube::Error> {
         let mut scopes = HashMap::new();
         for gvk in gvks {
@@ -61,8 +62,8 @@ impl ServedKinds {
         self.known.load().kind(gvk).map(|kind| (kind.resource.clone(), kind.scope))
     }
 
-    /// The API resource of a kind in this version, or in another version if this one is not served. `None` means that the kind is
-    /// definitely not served.
+    /// The API resource of a kind in this version, or in another version if this one is not served. `None` means that
+    /// the kind is definitely not served.
     ///
     /// # Errors
     /// As [`Self::learn`], and if the server of an aggregated API is unreachable.
@@ -105,15 +106,15 @@ impl ServedKinds {
         self.update(|known| known.group_changed(group, now));
     }
 
-    fn update(&self, change: impl Fn(&mut Known)) {
+    fn update(&self, change: impl Fn(&mut DiscoveryCache)) {
         self.known.rcu(|known| {
-            let mut known = Known::clone(known);
+            let mut known = DiscoveryCache::clone(known);
             change(&mut known);
             known
         });
     }
 
-    async fn ask(&self, gvk: &Gvk, asked: Instant) -> Result<Version, kube::Error> {
+    async fn ask(&self, gvk: &Gvk, asked: Instant) -> Result<DiscoveredVersion, kube::Error> {
         let answer = if gvk.group.is_empty() {
             self.client.list_core_api_resources(&gvk.version).await
         } else {
@@ -122,19 +123,26 @@ impl ServedKinds {
         let list = match answer {
             Ok(list) => list,
             // No such group and version: a definite answer.
-            Err(kube::Error::Api(status)) if status.code == 404 => return Ok(Version::not_served(asked)),
-            // Another server may serve the group: what is wrong with it concerns this group alone. Only the API server itself asks for
-            // patience.
+            Err(kube::Error::Api(status)) if status.code == 404 => return Ok(DiscoveredVersion::not_served(asked)),
+            // An aggregated API server may serve the group, so an error concerns only this group. A 429 concerns the
+            // whole API server.
             Err(kube::Error::Api(status)) if status.code != 429 && !gvk.group.is_empty() => {
-                return Ok(Version { unreachable: Some(status), ..Version::not_served(asked) });
+                return Ok(DiscoveredVersion { unreachable: Some(status), ..DiscoveredVersion::not_served(asked) });
             }
             Err(error) => return Err(error),
         };
         let whole = list.resources.into_iter().filter(|resource| !resource.name.contains('/'));
         let kinds = whole.map(|resource| {
-            Kind::new(&gvk.group, &gvk.version, resource.kind, resource.name, resource.namespaced, &resource.verbs)
+            DiscoveredKind::new(
+                &gvk.group,
+                &gvk.version,
+                resource.kind,
+                resource.name,
+                resource.namespaced,
+                &resource.verbs,
+            )
         });
-        Ok(Version { kinds: kinds.collect(), unreachable: None, asked })
+        Ok(DiscoveredVersion { kinds: kinds.collect(), unreachable: None, asked })
     }
 
     async fn versions(&self, group: &str) -> Result<Vec<String>, kube::Error> {

@@ -40,14 +40,11 @@ impl ReloadMetrics {
 
     /// The note about an invalid file, for `/readyz?verbose`.
     pub fn notes(&self) -> Vec<String> {
-        let refused = self.refused.get() != 0;
-        refused
-            .then(|| {
-                "the changed configuration file is invalid, so the previous configuration is in use; see the log"
-                    .to_owned()
-            })
-            .into_iter()
-            .collect()
+        if self.refused.get() == 0 {
+            return Vec::new();
+        }
+        let note = "the changed configuration file is invalid, so the previous configuration is in use; see the log";
+        vec![note.to_owned()]
     }
 }
 
@@ -70,7 +67,7 @@ pub async fn follow_config(
         }
         let settings = source.load().and_then(|config| {
             let is_new = config != in_force;
-            is_new.then(|| source.check(config)).transpose()
+            if is_new { source.check(config).map(Some) } else { Ok(None) }
         });
         match settings.map_err(|error| error.to_string()) {
             Ok(settings) => {

@@ -20,8 +20,9 @@ use tower::Service;
 
 /// The deadline for the first request, from its first byte to the end of its header.
 const FIRST: Duration = Duration::from_secs(8);
-/// How long a connection can be idle, also before its first request: the API server keeps connections that it has opened and not needed.
-/// This is longer than its idle timeout, so that the API server closes the connection first and cannot lose a request.
+/// How long a connection can be idle, also before its first request: the API server keeps connections that it has
+/// opened and not needed. This is longer than its idle timeout, so that the API server closes the connection first and
+/// cannot lose a request.
 const IDLE: Duration = Duration::from_secs(120);
 /// The size of the buffer for a connection, in bytes, which is that of a TLS record. Longer headers are refused.
 const BUFFER: usize = 16 * 1024;
@@ -45,7 +46,8 @@ pub async fn serve_requests(
     router: Router,
     graceful: Option<Watcher>,
 ) -> RequestsEnd {
-    let (requests, began) = (AtomicUsize::new(0), Arc::new(Notify::new()));
+    let requests = AtomicUsize::new(0);
+    let began = Arc::new(Notify::new());
     let has_read = Arc::clone(&began);
     let stream = InspectReader::new(stream, move |_| has_read.notify_one());
     let service = service_fn(|request: Request<Incoming>| {
@@ -69,13 +71,17 @@ async fn silence(began: &Notify, requests: &AtomicUsize) -> RequestsEnd {
     if timeout(IDLE, began.notified()).await.is_err() {
         return RequestsEnd::Idle;
     }
-    let (mut patience, mut seen) = (FIRST, 0);
+    let mut patience = FIRST;
+    let mut seen = 0;
     loop {
         sleep(patience).await;
         match requests.load(Relaxed) {
             0 => return RequestsEnd::Cut,
             now if now == seen => return RequestsEnd::Idle,
-            now => (patience, seen) = (IDLE, now),
+            now => {
+                patience = IDLE;
+                seen = now;
+            }
         }
     }
 }

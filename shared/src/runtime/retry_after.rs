@@ -14,7 +14,7 @@ use serde_json::json;
 use tower::{Layer, Service, util::MapResponse};
 
 /// The original body, or one of ours.
-type Kept<B> = Response<Either<B, Body>>;
+type KeptResponse<B> = Response<Either<B, Body>>;
 
 /// The layer. It must be the innermost one.
 #[derive(Clone, Copy, Debug)]
@@ -24,19 +24,20 @@ impl<S, B> Layer<S> for KeepRetryAfter
 where
     S: Service<Request<Body>, Response = Response<B>>,
 {
-    type Service = MapResponse<S, fn(Response<B>) -> Kept<B>>;
+    type Service = MapResponse<S, fn(Response<B>) -> KeptResponse<B>>;
 
     fn layer(&self, inner: S) -> Self::Service {
-        MapResponse::new(inner, keep as fn(Response<B>) -> Kept<B>)
+        MapResponse::new(inner, keep as fn(Response<B>) -> KeptResponse<B>)
     }
 }
 
-fn keep<B>(response: Response<B>) -> Kept<B> {
+fn keep<B>(response: Response<B>) -> KeptResponse<B> {
     let (mut parts, body) = response.into_parts();
     let text = |name| parts.headers.get(name).map(HeaderValue::to_str).and_then(Result::ok);
     // If the server returns a `Status` itself, it already includes the time.
     let is_status = text(CONTENT_TYPE).is_some_and(|kind| kind.starts_with("application/json"));
-    let seconds = text(RETRY_AFTER).and_then(|seconds| seconds.trim().parse::<u32>().ok()).filter(|_| !is_status);
+    let seconds =
+        if is_status { None } else { text(RETRY_AFTER).and_then(|seconds| seconds.trim().parse::<u32>().ok()) };
     let (reason, message) = match parts.status {
         StatusCode::TOO_MANY_REQUESTS => ("TooManyRequests", "too many requests at this moment"),
         StatusCode::SERVICE_UNAVAILABLE => ("ServiceUnavailable", "not available at this moment"),

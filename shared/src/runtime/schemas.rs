@@ -43,15 +43,16 @@ impl SchemaReader {
         Self { client, documents: BTreeMap::new() }
     }
 
-    /// The current schemas of the groups that are `wanted`. Custom groups are left out if they cannot be read or are too
-    /// large.
+    /// The current schemas of the groups that are `wanted`. Custom groups are left out if they cannot be read or are
+    /// too large.
     ///
     /// # Errors
     /// When the list of documents, or the document of a built-in group, cannot be read.
     pub async fn read(&mut self, wanted: impl Fn(&str) -> bool) -> Result<Schemas> {
         let index = self.get("/openapi/v3").await?.context("/openapi/v3 is too large")?;
         let Index { paths } = serde_json::from_slice(&index).context("/openapi/v3 is not a list of documents")?;
-        let (mut current, mut custom_fields) = (BTreeMap::new(), 0);
+        let mut current = BTreeMap::new();
+        let mut custom_fields = 0;
         for (path, Entry { address }) in paths {
             let core = path.strip_prefix("api/").map(|version| ("", version));
             let Some((group, version)) = core.or_else(|| path.strip_prefix("apis/")?.split_once('/')) else { continue };
@@ -82,7 +83,8 @@ impl SchemaReader {
     async fn document(&self, path: &str, group: &str, version: &str) -> Result<Option<Arc<Document>>> {
         // An address with a hash that has just become old would be redirected.
         let Some(text) = self.get(&format!("/openapi/v3/{path}")).await? else { return Ok(None) };
-        let (group, version) = (group.to_owned(), version.to_owned());
+        let group = group.to_owned();
+        let version = version.to_owned();
         Ok(spawn_blocking(move || Document::parse(&group, &version, &text)).await?.ok().map(Arc::new))
     }
 

@@ -1,6 +1,9 @@
 //! Keeps the scope up to date. One task owns the index, updates it from a watch of namespaces, publishes snapshots, and
 //! then notifies subscribers.
 //!
+//! The **scope** is the set of managed namespaces ([`crate::scope`]). A **subscriber** is a part of the process that
+//! reacts when a namespace changes.
+//!
 //! ```text
 //! watch of namespaces ──▶ ScopeTask (Index) ──publish──▶ ScopeHandle ──▶ readers, /debug/scope, metrics
 //!                                            └──then───▶ changes into each subscriber's ChangeQueue

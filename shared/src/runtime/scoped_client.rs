@@ -1,7 +1,7 @@
 //! Reads objects only in the namespaces that this instance manages (scope.md S30).
 //!
-//! The controller, the webhook and write-back reach a namespace through [`ScopedClient`], or name an [`Unscoped`] reason
-//! for not doing so.
+//! The controller, the webhook and write-back reach a namespace through [`ScopedClient`], or name an [`Unscoped`]
+//! reason for not doing so.
 
 use k8s_openapi::{NamespaceResourceScope, api::core::v1::Namespace};
 use kube::{
@@ -52,8 +52,9 @@ impl ScopedClient {
         Self { client, scope, owner: None }
     }
 
-    /// A client for the objects that belong to one namespace. Those in other namespaces are read like its cluster-scoped ones: the
-    /// reconcile has checked the scope of their owner, and must clean up after it is gone (class.md C26, C42).
+    /// A client for the objects that belong to one namespace. Those in other namespaces are read like its
+    /// cluster-scoped ones: the reconcile has checked the scope of their owner, and must clean up after it is gone
+    /// (class.md C26, C42).
     #[must_use]
     pub fn for_objects_of(self, owner: &str) -> Self {
         Self { owner: Some(owner.to_owned()), ..self }
@@ -90,8 +91,8 @@ impl ScopedClient {
         self.read(Some(namespace), request.map_err(kube::Error::BuildRequest)?).await
     }
 
-    /// Lists the objects of one namespace, or of the whole cluster without those that are not in scope. A page can be empty
-    /// although more follow.
+    /// Lists the objects of one namespace, or of the whole cluster without those that are not in scope. A page can be
+    /// empty although more follow.
     ///
     /// # Errors
     /// The request failed.
@@ -106,11 +107,13 @@ impl ScopedClient {
     {
         let request = Request::new(K::url_path(kind, namespace)).list(params).map_err(kube::Error::BuildRequest)?;
         let mut listed = self.read::<ObjectList<K>>(namespace, request).await?;
-        // The list of one namespace stays whole. Otherwise a change of scope during the request would make it look empty.
+        // The list of one namespace stays whole. Otherwise a change of scope during the request would make it look
+        // empty.
         if let (Scoped::InScope(list), None) = (&mut listed, namespace) {
             let scope = self.scope.load();
-            list.items
-                .retain(|it| it.meta().namespace.as_ref().is_none_or(|name| scope.verdict(name) == Verdict::InScope));
+            list.items.retain(|object| {
+                object.meta().namespace.as_ref().is_none_or(|name| scope.verdict(name) == Verdict::InScope)
+            });
         }
         Ok(listed)
     }

@@ -17,11 +17,12 @@ use tokio_util::sync::CancellationToken;
 /// The time between two comparisons.
 const INTERVAL: Duration = Duration::from_secs(10);
 
-/// The same while there is no answer. A restore comes with an outage, and new writes soon hide how far time has gone back.
+/// The same while there is no answer. A restore comes with an outage, and new writes soon hide how far time has gone
+/// back.
 const AFTER_FAILURE: Duration = Duration::from_secs(2);
 
-/// How often an older read is repeated, and the pause before that. API servers that share an SQL database, as in k3s, can be a
-/// second apart. A longer wait would give new writes time to hide a restore.
+/// How often an older read is repeated, and the pause before that. API servers that share an SQL database, as in k3s,
+/// can be a second apart. A longer wait would give new writes time to hide a restore.
 const MORE_LOOKS: u32 = 4;
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -92,8 +93,8 @@ impl Timeline {
     /// The read is older, and so are those that follow it.
     pub async fn check(&self, client: &Client) -> Result<bool, WentBack> {
         let seen = self.highest.load(Relaxed).to_string();
-        let (api, one) =
-            (Api::<DynamicObject>::all_with(client.clone(), &self.resource), ListParams::default().limit(1));
+        let api = Api::<DynamicObject>::all_with(client.clone(), &self.resource);
+        let one = ListParams::default().limit(1);
         self.compare(|| async {
             let now = api.list_metadata(&one).await.ok()?.metadata.resource_version;
             self.saw(now.as_deref());

@@ -20,7 +20,8 @@ use crate::scope::Verdict;
 pub use pauses::FailureLog;
 use rebound::Rebound;
 
-/// Objects on one page of a list, unless they are known to be small. An object can have 1.5 megabytes, and decoding needs several copies of a page.
+/// Objects on one page of a list, unless they are known to be small. An object can have 1.5 megabytes, and decoding
+/// needs several copies of a page.
 pub const PAGE: u32 = 20;
 
 /// Watches a cluster-scoped kind. After an error, the stream restarts the watch with backoff, so errors only need to be

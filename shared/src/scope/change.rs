@@ -9,23 +9,23 @@ use super::Verdict;
 pub struct Change {
     /// The name of the namespace.
     pub namespace: Arc<str>,
-    /// Whether it entered or left the scope (scope.md S21).
+    /// Whether the namespace entered or left the scope (scope.md S21).
     pub direction: Option<Direction>,
-    /// Whether an event for this namespace caused the change, and not a list or a new rule, which affect many
-    /// namespaces.
+    /// True if a watch event for this namespace caused the change. False if a list or a new rule caused it, because
+    /// those affect many namespaces at once.
     pub is_urgent: bool,
-    /// The epoch of the first snapshot with this change.
+    /// The sequence number of the first snapshot with this change.
     pub epoch: u64,
 }
 
 /// How a namespace entered or left the scope.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Direction {
-    /// It is in scope and was unknown before.
+    /// The namespace is in scope and was unknown before.
     Appeared,
-    /// It is in scope and was outside before.
+    /// The namespace is in scope and was outside before.
     Entered,
-    /// It is outside the scope and was inside before.
+    /// The namespace is outside the scope and was inside before.
     Left,
 }
 

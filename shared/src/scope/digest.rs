@@ -21,9 +21,12 @@ impl Digest {
         Self::of(["\0rule\0", rule])
     }
 
+    /// The first 128 bits of the SHA-256 hash of the parts.
     fn of<'a>(parts: impl IntoIterator<Item = &'a str>) -> Self {
         let mut hash = Sha256::new();
-        parts.into_iter().for_each(|part| hash.update(part.as_bytes()));
+        for part in parts {
+            hash.update(part.as_bytes());
+        }
         Self(hash.finalize().iter().take(16).fold(0, |number, byte| (number << 8) | u128::from(*byte)))
     }
 
@@ -39,7 +42,7 @@ impl Digest {
         Self(self.0.wrapping_sub(other.0))
     }
 
-    /// 48 bits for a gauge, because Prometheus stores doubles, which cannot represent more exactly.
+    /// The highest 48 bits, for a gauge. Prometheus stores doubles, which cannot hold the whole digest exactly.
     pub fn as_gauge(self) -> i64 {
         i64::try_from(self.0 >> 80).unwrap_or_default()
     }

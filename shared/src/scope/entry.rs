@@ -1,4 +1,4 @@
-//! The stored state of a namespace.
+//! The state that the index and its snapshots store for each namespace.
 
 use std::sync::Arc;
 
@@ -15,6 +15,7 @@ pub type WatchedNamespace = PartialObjectMeta<Namespace>;
 #[derive(Clone, Debug)]
 pub struct Entry {
     pub(super) namespace: Arc<WatchedNamespace>,
+    /// The resourceVersion as a number.
     pub(super) revision: u64,
     pub(super) in_scope: bool,
     pub(super) last_flip: Option<LastFlip>,
@@ -25,7 +26,7 @@ pub struct Entry {
 pub struct LastFlip {
     /// The direction.
     pub direction: Direction,
-    /// When it was published, by the clock of this process.
+    /// When the change was published, by the clock of this process.
     pub at: Timestamp,
 }
 
@@ -40,19 +41,19 @@ impl Entry {
         self.namespace.metadata.uid.as_deref().unwrap_or_default()
     }
 
-    /// Whether the rule selects it.
+    /// Whether the rule selects the namespace.
     pub fn is_in_scope(&self) -> bool {
         self.in_scope
     }
 
-    /// When it last entered or left the scope.
+    /// When the namespace last entered or left the scope.
     pub fn last_flip(&self) -> Option<LastFlip> {
         self.last_flip
     }
 }
 
-/// `metadata.resourceVersion` as a number, or 0 if it is not one. It increases within a kind in every API server with
-/// etcd, which Kubernetes guarantees since 1.35 (KEP-5504).
+/// `metadata.resourceVersion` as a number, or 0 if it is not a number. The version increases within a kind in every API
+/// server with etcd, which Kubernetes guarantees since 1.35 (KEP-5504).
 pub(super) fn revision(namespace: &WatchedNamespace) -> u64 {
     namespace.metadata.resource_version.as_deref().and_then(|version| version.parse().ok()).unwrap_or(0)
 }

@@ -1,4 +1,8 @@
-//! The state of the only writer. It accepts observations in any order and publishes snapshots.
+//! Collects observations of namespaces, in any order, and publishes them as snapshots.
+//!
+//! - A **revision** is the resourceVersion of a namespace as a number. It tells which of two observations is newer.
+//! - A **relist** is a list of all namespaces, which the watch makes when it starts or cannot resume.
+//! - A **tombstone** records a deletion, so that an older observation does not bring the namespace back.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -16,15 +20,18 @@ use super::{
 #[derive(Clone, Debug)]
 pub struct Index {
     rule: Arc<ScopeRule>,
+    /// How many rules the index has had.
     generation: u64,
+    /// The current namespaces, including changes that are not published yet.
     entries: Entries,
     tombstones: Tombstones,
     /// The part of the current list that was received so far. It is used only when the list is complete.
     relist: Option<HashMap<Arc<str>, Entry>>,
-    /// The deletions since that list began.
-    buried_in_relist: Tombstones,
+    /// The deletions since the current list began.
+    deleted_during_relist: Tombstones,
+    /// Whether the first list is complete.
     seeded: bool,
-    /// Namespaces that can differ from the published snapshot, and whether an event for them was the reason.
+    /// Namespaces that can differ from the published snapshot. The value becomes [`Change::is_urgent`].
     touched: HashMap<Arc<str>, bool>,
     published: Arc<Snapshot>,
 }
@@ -48,7 +55,7 @@ impl Index {
             entries: Entries::default(),
             tombstones: Tombstones::default(),
             relist: None,
-            buried_in_relist: Tombstones::default(),
+            deleted_during_relist: Tombstones::default(),
             seeded: false,
             touched: HashMap::new(),
             published: Arc::new(Snapshot::empty(rule)),
@@ -65,30 +72,35 @@ impl Index {
     pub fn apply(&mut self, seen: WatchedNamespace) {
         let name: Arc<str> = name(&seen).into();
         let entry = self.entry_of(seen);
-        let is_news = self.entries.get(&name).is_none_or(|known| known.revision < entry.revision);
-        if !is_news || self.tombstones.covers(&name, entry.revision) {
+        let is_newer = self.entries.get(&name).is_none_or(|known| known.revision < entry.revision);
+        if !is_newer || self.tombstones.covers(&name, entry.revision) {
             return;
         }
+
         if let Some(relist) = &mut self.relist {
             relist.insert(name.clone(), entry.clone());
         }
-        self.keep(name, entry, true);
+        self.store(name, entry, true);
     }
 
     /// Removes a deleted namespace. This is not a change of the scope (S08).
     pub fn delete(&mut self, gone: &WatchedNamespace) {
-        let (name, revision) = (name(gone), revision(gone));
-        self.tombstones.bury(name, revision);
+        let name = name(gone);
+        let revision = revision(gone);
+        self.tombstones.record(name, revision);
         if self.relist.is_some() {
-            self.buried_in_relist.bury(name, revision);
+            self.deleted_during_relist.record(name, revision);
         }
-        let is_meant = |entry: &Entry| entry.namespace.metadata.uid == gone.metadata.uid || entry.revision <= revision;
+
+        // A newer namespace with the same name and another UID must stay.
+        let is_deleted =
+            |entry: &Entry| entry.namespace.metadata.uid == gone.metadata.uid || entry.revision <= revision;
         if let Some(relist) = &mut self.relist
-            && relist.get(name).is_some_and(is_meant)
+            && relist.get(name).is_some_and(is_deleted)
         {
             relist.remove(name);
         }
-        if self.entries.get(name).is_some_and(is_meant) {
+        if self.entries.get(name).is_some_and(is_deleted) {
             self.entries.remove_mut(name);
             self.touched.insert(name.into(), true);
         }
@@ -97,24 +109,25 @@ impl Index {
     /// A complete list begins. The parts of an earlier, incomplete list are dropped.
     pub fn relist_begins(&mut self) {
         self.relist = Some(HashMap::new());
-        self.buried_in_relist = Tombstones::default();
+        self.deleted_during_relist = Tombstones::default();
     }
 
     /// Adds a namespace of the current list. It is not published until the list is complete.
     pub fn relist_holds(&mut self, seen: WatchedNamespace) {
         let name: Arc<str> = name(&seen).into();
         let entry = self.entry_of(seen);
-        if self.buried_in_relist.covers(&name, entry.revision) {
+        if self.deleted_during_relist.covers(&name, entry.revision) {
             return;
         }
+
         let relist = self.relist.get_or_insert_default();
         if relist.get(&name).is_none_or(|known| known.revision < entry.revision) {
             relist.insert(name, entry);
         }
     }
 
-    /// The list is complete. It replaces what was known before it began, also if that has a higher resourceVersion, as after a
-    /// restore of etcd (S08, S12).
+    /// The list is complete. It replaces the entries from before the list began, even those with a higher revision,
+    /// which exist after a restore of etcd (S08, S12).
     pub fn relist_done(&mut self) {
         let relist = self.relist.take().unwrap_or_default();
         let vanished: Vec<Arc<str>> = self.entries.keys().filter(|name| !relist.contains_key(*name)).cloned().collect();
@@ -122,16 +135,17 @@ impl Index {
             self.entries.remove_mut(&name);
             self.touched.entry(name).or_insert(false);
         }
+
         for (name, mut entry) in relist {
             self.tombstones.forget_from(&name, entry.revision);
-            if self
+            let is_unchanged = self
                 .entries
                 .get(&name)
-                .is_none_or(|known| known.revision != entry.revision || known.uid() != entry.uid())
-            {
+                .is_some_and(|known| known.revision == entry.revision && known.uid() == entry.uid());
+            if !is_unchanged {
                 // The rule can have changed since the list began.
                 entry.in_scope = self.rule.picks(&name, entry.namespace.labels());
-                self.keep(name, entry, false);
+                self.store(name, entry, false);
             }
         }
         self.seeded = true;
@@ -144,6 +158,7 @@ impl Index {
         }
         self.rule = Arc::new(rule);
         self.generation += 1;
+
         let names: Vec<Arc<str>> = self.entries.keys().cloned().collect();
         for name in names {
             let Some(entry) = self.entries.get(&name) else { continue };
@@ -152,7 +167,7 @@ impl Index {
                 let entry = Entry { in_scope, ..entry.clone() };
                 self.entries.insert_mut(name.clone(), entry);
             }
-            // Check every namespace, because the previous rule may not have used the entries.
+            // Let `publish` compare every namespace, because a verdict can come from the rule alone, without the entry.
             self.touched.entry(name).or_insert(false);
         }
         true
@@ -162,11 +177,17 @@ impl Index {
     pub fn publish(&mut self, now: Timestamp) -> Option<Published> {
         let before = self.published.clone();
         let epoch = before.epoch + 1;
-        let (mut in_scope, mut digest, mut changes) = (before.in_scope, before.digest, Vec::new());
-        for (namespace, is_urgent) in std::mem::take(&mut self.touched) {
-            let (old, new) = (before.entries.get(&namespace), self.entries.get(&namespace));
-            let direction = Direction::between(verdict_before(&before, &namespace, new), self.verdict(&namespace, new));
+        let mut in_scope = before.in_scope;
+        let mut digest = before.digest;
+        let mut changes = Vec::new();
+
+        let touched = std::mem::take(&mut self.touched);
+        for (namespace, is_urgent) in touched {
+            let old = before.entries.get(&namespace);
+            let new = self.entries.get(&namespace);
             let is_same = old.map(visible) == new.map(visible);
+
+            // Replace the old entry with the new entry in the digest and in the count.
             if let Some(old) = old {
                 digest = digest.without(Digest::of_namespace(&namespace, old.uid(), old.in_scope));
                 in_scope -= usize::from(old.in_scope);
@@ -175,7 +196,11 @@ impl Index {
                 digest = digest.with(Digest::of_namespace(&namespace, new.uid(), new.in_scope));
                 in_scope += usize::from(new.in_scope);
             }
-            let direction = direction.filter(|_| new.is_some());
+
+            // A deleted namespace neither enters nor leaves the scope.
+            let direction = new.and_then(|new| {
+                Direction::between(verdict_before(&before, &namespace, new), self.verdict(&namespace, new))
+            });
             if let (Some(direction), Some(new)) = (direction, new) {
                 let entry = Entry { last_flip: Some(LastFlip { direction, at: now }), ..new.clone() };
                 self.entries.insert_mut(namespace.clone(), entry);
@@ -184,28 +209,37 @@ impl Index {
                 changes.push(Change { namespace, direction, is_urgent, epoch });
             }
         }
+
         if changes.is_empty() && self.generation == before.generation && self.seeded == before.seeded {
             return None;
         }
-        let (rule, entries) = (self.rule.clone(), self.entries.clone());
-        let (generation, seeded) = (self.generation, self.seeded);
-        self.published = Arc::new(Snapshot { rule, entries, in_scope, digest, epoch, generation, seeded });
+        self.published = Arc::new(Snapshot {
+            rule: self.rule.clone(),
+            entries: self.entries.clone(),
+            in_scope,
+            digest,
+            epoch,
+            generation: self.generation,
+            seeded: self.seeded,
+        });
         Some(Published { snapshot: self.published.clone(), changes })
     }
 
     fn entry_of(&self, seen: WatchedNamespace) -> Entry {
-        let (revision, in_scope) = (revision(&seen), self.rule.picks(name(&seen), seen.labels()));
+        let revision = revision(&seen);
+        let in_scope = self.rule.picks(name(&seen), seen.labels());
         Entry { namespace: Arc::new(seen), revision, in_scope, last_flip: None }
     }
 
-    /// Stores an entry in place of the existing one.
-    fn keep(&mut self, name: Arc<str>, mut entry: Entry, is_urgent: bool) {
-        entry.last_flip = self.entries.get(&name).filter(|old| old.uid() == entry.uid()).and_then(|old| old.last_flip);
+    /// Stores an entry in place of the existing entry. Keeps `last_flip`, unless the namespace was recreated.
+    fn store(&mut self, name: Arc<str>, mut entry: Entry, is_urgent: bool) {
+        let same_namespace = self.entries.get(&name).filter(|old| old.uid() == entry.uid());
+        entry.last_flip = same_namespace.and_then(|old| old.last_flip);
         self.entries.insert_mut(name.clone(), entry);
         *self.touched.entry(name).or_default() |= is_urgent;
     }
 
-    fn verdict(&self, namespace: &str, entry: Option<&Entry>) -> Verdict {
+    fn verdict(&self, namespace: &str, entry: &Entry) -> Verdict {
         if self.rule.is_always_in_scope(namespace) { Verdict::InScope } else { verdict_of(entry) }
     }
 }
@@ -215,18 +249,17 @@ fn visible(entry: &Entry) -> (u64, &str, bool) {
     (entry.revision, entry.uid(), entry.in_scope)
 }
 
-fn verdict_of(entry: Option<&Entry>) -> Verdict {
-    match entry {
-        Some(entry) if entry.in_scope => Verdict::InScope,
-        Some(_) => Verdict::OutOfScope,
-        None => Verdict::Unknown,
-    }
+fn verdict_of(entry: &Entry) -> Verdict {
+    if entry.in_scope { Verdict::InScope } else { Verdict::OutOfScope }
 }
 
 /// The previous verdict for the current namespace. A namespace that was deleted and recreated was unknown before.
-fn verdict_before(before: &Snapshot, namespace: &str, now: Option<&Entry>) -> Verdict {
+fn verdict_before(before: &Snapshot, namespace: &str, current: &Entry) -> Verdict {
     if before.rule.is_always_in_scope(namespace) {
         return Verdict::InScope;
     }
-    verdict_of(before.entries.get(namespace).filter(|old| now.is_none_or(|now| now.uid() == old.uid())))
+    match before.entries.get(namespace) {
+        Some(old) if old.uid() == current.uid() => verdict_of(old),
+        _ => Verdict::Unknown,
+    }
 }

@@ -126,7 +126,8 @@ impl World {
                 self.index.relist_done();
             }
             Event::SetRule(number) => {
-                let (before, now) = (std::mem::replace(&mut self.rule, rule(*number)), rule(*number));
+                let before = std::mem::replace(&mut self.rule, rule(*number));
+                let now = rule(*number);
                 assert_eq!(self.index.set_rule(now), before != self.rule);
             }
             Event::Publish => self.publish(),
@@ -150,7 +151,8 @@ impl World {
         let told: BTreeMap<_, _> = changes.iter().map(|change| (&*change.namespace, change.direction)).collect();
         assert_eq!(told.len(), changes.len(), "told twice: {changes:?}");
         let expected = NAMES.into_iter().filter_map(|name| {
-            let (old, new) = (before.entry(name), after.entry(name));
+            let old = before.entry(name);
+            let new = after.entry(name);
             let seen = |entry: Option<&Entry>| entry.map(|entry| (entry.revision, entry.in_scope));
             let is_same = old.zip(new).is_some_and(|(old, new)| old.uid() == new.uid());
             let known = is_same || before.rule().is_always_in_scope(name);

@@ -56,13 +56,16 @@ impl ScopeRule {
         if self.picks(namespace, labels) { Verdict::InScope } else { Verdict::OutOfScope }
     }
 
+    /// Whether a namespace with these labels is in scope.
     pub(super) fn picks(&self, namespace: &str, labels: &BTreeMap<String, String>) -> bool {
-        self.is_always_in_scope(namespace)
-            || match &self.pick {
-                Pick::Every => true,
-                Pick::Named(names) => names.contains(namespace),
-                Pick::Selected(selector) => selector.picks(|key| labels.get(key).map(String::as_str)),
-            }
+        if self.is_always_in_scope(namespace) {
+            return true;
+        }
+        match &self.pick {
+            Pick::Every => true,
+            Pick::Named(names) => names.contains(namespace),
+            Pick::Selected(selector) => selector.picks(|key| labels.get(key).map(String::as_str)),
+        }
     }
 }
 

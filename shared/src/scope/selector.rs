@@ -1,4 +1,4 @@
-//! A compiled `metav1.LabelSelector`.
+//! Validates a Kubernetes label selector, matches it against labels, and prints it in the syntax of kubectl.
 
 mod parse;
 
@@ -82,18 +82,19 @@ impl Selector {
     /// # Errors
     /// The first invalid field.
     pub fn compile(selector: &LabelSelector) -> Result<Self, SelectorError> {
-        Self::checked(selector, |_, value| validity::is_label_value(value))
+        Self::compile_with(selector, |_, value| validity::is_label_value(value))
     }
 
-    /// The same, but names of namespaces can be patterns with `*` and `?` (class.md C25). The API server cannot evaluate such a selector.
+    /// Like [`Self::compile`], but names of namespaces can be patterns with `*` and `?` (class.md C25). The API server
+    /// cannot evaluate such a selector.
     ///
     /// # Errors
     /// The first invalid field.
     pub fn with_patterns(selector: &LabelSelector) -> Result<Self, SelectorError> {
-        Self::checked(selector, is_value_or_pattern)
+        Self::compile_with(selector, is_value_or_pattern)
     }
 
-    fn checked(selector: &LabelSelector, is_valid: IsValid) -> Result<Self, SelectorError> {
+    fn compile_with(selector: &LabelSelector, is_valid: IsValid) -> Result<Self, SelectorError> {
         let mut requirements = Vec::new();
         for (key, value) in selector.match_labels.iter().flatten() {
             let at = || format!("matchLabels[{key:?}]");
@@ -104,22 +105,23 @@ impl Selector {
         for (index, expression) in selector.match_expressions.iter().flatten().enumerate() {
             requirements.push(Requirement::compile(expression, index, is_valid)?);
         }
+
         requirements.sort();
         requirements.dedup();
         Ok(Self(requirements))
     }
 
-    /// Whether it matches everything.
+    /// Whether the selector matches everything.
     pub fn is_everything(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Whether it matches these labels.
+    /// Whether the selector matches these labels.
     pub fn matches(&self, labels: &BTreeMap<String, String>) -> bool {
         self.picks(|key| labels.get(key).map(String::as_str))
     }
 
-    /// Whether it matches the labels that `get` returns.
+    /// Whether the selector matches the labels that `get` returns.
     pub fn picks<'a>(&self, get: impl Fn(&str) -> Option<&'a str>) -> bool {
         self.0.iter().all(|requirement| requirement.allows(get(requirement.key())))
     }
@@ -137,17 +139,18 @@ impl Selector {
         })
     }
 
-    /// The keys that it reads.
+    /// The label keys that the selector reads.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(Requirement::key)
     }
 }
 
 impl Requirement {
+    /// Whether a label with this value meets the requirement. `None` means that the label is missing.
     fn allows(&self, value: Option<&str>) -> bool {
         match self {
-            Self::In(key, values) => value.is_some_and(|value| has(key, values, value)),
-            Self::NotIn(key, values) => value.is_none_or(|value| !has(key, values, value)),
+            Self::In(key, values) => value.is_some_and(|value| is_among(key, values, value)),
+            Self::NotIn(key, values) => value.is_none_or(|value| !is_among(key, values, value)),
             Self::Exists(_) => value.is_some(),
             Self::DoesNotExist(_) => value.is_none(),
         }
@@ -167,6 +170,7 @@ impl Requirement {
         for value in &values {
             check_value(is_valid(key, value), value, || at("values"))?;
         }
+
         let key = key.clone();
         match (operator.as_str(), values.is_empty()) {
             ("In", false) => Ok(Self::In(key, values)),
@@ -188,11 +192,11 @@ impl Requirement {
 
 /// The syntax of `kubectl --selector`.
 impl Selector {
-    /// As its `Display`, but with `=` and `!=` for a single value, as people write it.
+    /// Like `Display`, but with `=` and `!=` for a single value, as people write selectors.
     pub(crate) fn as_written(&self) -> String {
         let text = |requirement: &Requirement| match requirement {
-            Requirement::In(key, values) if values.len() == 1 => format!("{key}={}", listed(values)),
-            Requirement::NotIn(key, values) if values.len() == 1 => format!("{key}!={}", listed(values)),
+            Requirement::In(key, values) if values.len() == 1 => format!("{key}={}", comma_separated(values)),
+            Requirement::NotIn(key, values) if values.len() == 1 => format!("{key}!={}", comma_separated(values)),
             other => Self([other.clone()].into()).to_string(),
         };
         self.0.iter().map(text).collect::<Vec<_>>().join(",")
@@ -202,10 +206,12 @@ impl Selector {
 impl fmt::Display for Selector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, requirement) in self.0.iter().enumerate() {
-            f.write_str(if index == 0 { "" } else { "," })?;
+            if index > 0 {
+                f.write_str(",")?;
+            }
             match requirement {
-                Requirement::In(key, values) => write!(f, "{key} in ({})", listed(values))?,
-                Requirement::NotIn(key, values) => write!(f, "{key} notin ({})", listed(values))?,
+                Requirement::In(key, values) => write!(f, "{key} in ({})", comma_separated(values))?,
+                Requirement::NotIn(key, values) => write!(f, "{key} notin ({})", comma_separated(values))?,
                 Requirement::Exists(key) => f.write_str(key)?,
                 Requirement::DoesNotExist(key) => write!(f, "!{key}")?,
             }
@@ -214,22 +220,24 @@ impl fmt::Display for Selector {
     }
 }
 
-/// Whether a key can have a value.
+/// Takes a key and a value, and returns whether the value is valid for that key.
 type IsValid = fn(&str, &str) -> bool;
 
 const WILDCARDS: [char; 2] = ['*', '?'];
 
+/// Whether `value` is a valid label value, or a valid pattern for the label with the namespace's name.
 fn is_value_or_pattern(key: &str, value: &str) -> bool {
     validity::is_label_value(value)
         || (key == NAMESPACE_NAME_LABEL && validity::is_dns_label(&value.replace(WILDCARDS, "x")))
 }
 
-fn has(key: &str, values: &BTreeSet<String>, value: &str) -> bool {
+/// Whether `value` is among `values`. For the label with the namespace's name, `values` can have patterns.
+fn is_among(key: &str, values: &BTreeSet<String>, value: &str) -> bool {
     let matches = |pattern: &String| pattern.contains(WILDCARDS) && WildMatch::new(pattern).matches(value);
     values.contains(value) || (key == NAMESPACE_NAME_LABEL && values.iter().any(matches))
 }
 
-fn listed(values: &BTreeSet<String>) -> String {
+fn comma_separated(values: &BTreeSet<String>) -> String {
     values.iter().map(String::as_str).collect::<Vec<_>>().join(",")
 }
 

@@ -1,4 +1,4 @@
-//! The immutable state that readers use.
+//! An immutable view of all known namespaces, which tells readers whether a namespace is managed.
 
 use std::sync::Arc;
 
@@ -14,7 +14,9 @@ pub(super) type Entries = HashTrieMapSync<Arc<str>, Entry>;
 pub struct Snapshot {
     pub(super) rule: Arc<ScopeRule>,
     pub(super) entries: Entries,
+    /// How many entries are in scope.
     pub(super) in_scope: usize,
+    /// The digest of the entries, without the rule.
     pub(super) digest: Digest,
     pub(super) epoch: u64,
     pub(super) generation: u64,
@@ -62,15 +64,21 @@ impl Snapshot {
 
     /// All known managed namespaces and the operator's own (S09), in any order.
     pub fn matching(&self) -> impl Iterator<Item = &str> {
-        let own = Some(self.rule.operator_namespace());
-        let own = own.filter(|own| !own.is_empty() && !self.entries.contains_key(*own));
-        own.into_iter().chain(self.entries().filter(|(_, entry)| entry.in_scope).map(|(name, _)| name))
+        let managed = self.entries().filter(|(_, entry)| entry.in_scope).map(|(name, _)| name);
+
+        // The operator's namespace is managed even before it is observed.
+        let own = self.rule.operator_namespace();
+        let unobserved_own = if own.is_empty() || self.entries.contains_key(own) { None } else { Some(own) };
+        unobserved_own.into_iter().chain(managed)
     }
 
     /// How many known namespaces have this verdict, without the operator's own.
     pub fn count(&self, verdict: Verdict) -> usize {
         match verdict {
-            Verdict::InScope => self.in_scope - usize::from(self.entries.contains_key(self.rule.operator_namespace())),
+            Verdict::InScope => {
+                let has_own = self.entries.contains_key(self.rule.operator_namespace());
+                self.in_scope - usize::from(has_own)
+            }
             Verdict::OutOfScope => self.entries.size() - self.in_scope,
             Verdict::Unknown => 0,
         }
@@ -82,7 +90,7 @@ impl Snapshot {
         self.digest.with(Digest::of_rule(&format!("{}\0{}", self.rule.operator_namespace(), self.rule)))
     }
 
-    /// The number of this snapshot in this process.
+    /// The sequence number of this snapshot in this process.
     pub fn epoch(&self) -> u64 {
         self.epoch
     }
@@ -92,7 +100,7 @@ impl Snapshot {
         self.generation
     }
 
-    /// Whether it has the first complete list. Before that, a missing namespace means nothing.
+    /// Whether the snapshot has the first complete list. Before that list, any namespace can be missing.
     pub fn is_seeded(&self) -> bool {
         self.seeded
     }

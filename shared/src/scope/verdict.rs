@@ -4,11 +4,11 @@
 /// exact value (scope.md S05).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Verdict {
-    /// It is managed.
+    /// The namespace is managed.
     InScope,
-    /// It exists but is not managed.
+    /// The namespace exists but is not managed.
     OutOfScope,
-    /// It was never seen, or was deleted. This proves nothing.
+    /// The namespace was never seen, or was deleted. It can still exist, because the watch can lag behind.
     Unknown,
 }
 

@@ -8,7 +8,8 @@ const ENDS: [&str; 2] = [", details: None })", " }) })"];
 
 /// The text without these responses.
 pub fn without_debug(text: &str) -> Cow<'_, str> {
-    let (mut plain, mut rest) = (String::new(), text);
+    let mut plain = String::new();
+    let mut rest = text;
     while let Some((before, response)) = rest.split_once(START) {
         let Some(end) = ENDS.iter().filter_map(|end| Some(response.find(end)? + end.len())).min() else { break };
         plain.push_str(before);

@@ -7,10 +7,12 @@ pub fn nearest<'w>(word: &str, others: impl IntoIterator<Item = &'w str>) -> Opt
 
 /// How many letters of `word` are wrong if `right` was meant, in any letter case. `None` if they are too different.
 ///
-/// Of two keys, either the names or the prefixes may differ. A long part that is the same excuses no letter of the other.
+/// Of two keys, either the names or the prefixes may differ. A long part that is the same excuses no letter of the
+/// other.
 pub(crate) fn distance(word: &str, right: &str) -> Option<usize> {
     if let Some(((prefix, name), (right_prefix, right_name))) = word.rsplit_once('/').zip(right.rsplit_once('/')) {
-        let [of_prefix, of_name] = [letters(prefix, right_prefix)?, letters(name, right_name)?];
+        let of_prefix = letters(prefix, right_prefix)?;
+        let of_name = letters(name, right_name)?;
         return (of_prefix == 0 || of_name == 0).then_some(of_prefix + of_name);
     }
     letters(word, right)

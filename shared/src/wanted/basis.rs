@@ -69,8 +69,8 @@ impl Basis {
     pub fn missing_class(&self, used: Option<&Self>) -> Option<String> {
         let of_binding = self.binding.iter().flat_map(|binding| {
             let status = binding.status.iter();
-            let objects = status.clone().flat_map(|it| &it.inventory).map(|entry| entry.from.as_str());
-            let fields = status.flat_map(|it| &it.fields).map(|entry| entry.from.as_str());
+            let objects = status.clone().flat_map(|status| &status.inventory).map(|entry| entry.from.as_str());
+            let fields = status.flat_map(|status| &status.fields).map(|entry| entry.from.as_str());
             binding.waiting_classes().chain([binding.spec.class_name.as_str()]).chain(objects).chain(fields)
         });
         let included = self.classes.values().flatten().filter_map(|class| class.data["spec"]["includes"].as_array());
@@ -85,10 +85,12 @@ impl Basis {
         self.classes.insert(name, class);
     }
 
-    /// Whether the cached inputs still match those in `live`, from the API server. `binding` is the last one that the plan has written.
+    /// Whether the cached inputs still match those in `live`, from the API server. `binding` is the last one that the
+    /// plan has written.
     pub fn holds(&self, live: &Self, binding: Option<&NamespaceClassBinding>) -> bool {
         let version = |binding: &NamespaceClassBinding| (binding.uid(), binding.resource_version());
-        let [used, read] = [self, live].map(|it| it.namespace.as_ref().map(|it| of_namespace(it, binding)));
+        let [used, read] =
+            [self, live].map(|basis| basis.namespace.as_ref().map(|namespace| of_namespace(namespace, binding)));
         let is_same = |(name, class): (&String, &Option<Arc<DynamicObject>>)| {
             live.classes.get(name).is_some_and(|live| live.as_deref().map(of_class) == class.as_deref().map(of_class))
         };
@@ -125,14 +127,17 @@ impl Basis {
 fn of_namespace(namespace: &WatchedNamespace, binding: Option<&NamespaceClassBinding>) -> Value {
     let fields = binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.fields);
     let mut labels = namespace.labels().clone();
-    for key in fields.filter(|it| it.id.kind == Host::Namespace).map(|it| &*it.id.key).chain([PROTECTED_LABEL]) {
+    for key in
+        fields.filter(|field| field.id.kind == Host::Namespace).map(|field| &*field.id.key).chain([PROTECTED_LABEL])
+    {
         labels.remove(key);
     }
     json!([labels, of_metadata(namespace)])
 }
 
 fn of_class(class: &DynamicObject) -> (&Value, Value) {
-    let (spec, status) = (&class.data["spec"], &class.data["status"]);
+    let spec = &class.data["spec"];
+    let status = &class.data["status"];
     let progress = [&status["revision"], &status["rollout"]["previous"], &status["rollout"]["below"]];
     (spec, json!([of_metadata(class), spec.get("rollout").map(|_| progress), UndoMark::of(class)]))
 }
@@ -153,16 +158,17 @@ impl Catalog for Overlay<'_> {
     }
 
     fn all(&self) -> Vec<Arc<DynamicObject>> {
-        let others = self.cached.all().into_iter().filter(|it| !self.basis.classes.contains_key(&it.name_any()));
+        let others = self.cached.all().into_iter().filter(|other| !self.basis.classes.contains_key(&other.name_any()));
         others.chain(self.basis.classes.values().flatten().cloned()).collect()
     }
 
     fn parsed(&self, class: &DynamicObject) -> ParsedClass {
-        let (name, generation) = (class.name_any(), class.metadata.generation);
+        let name = class.name_any();
+        let generation = class.metadata.generation;
         // After a restore of etcd, one generation can have had two specs.
-        let is_same = |it: &Arc<DynamicObject>| {
-            it.metadata.generation == generation
-                && (std::ptr::eq(Arc::as_ptr(it), class) || it.data["spec"] == class.data["spec"])
+        let is_same = |other: &Arc<DynamicObject>| {
+            other.metadata.generation == generation
+                && (std::ptr::eq(Arc::as_ptr(other), class) || other.data["spec"] == class.data["spec"])
         };
         match self.cached.get(&name).filter(is_same) {
             Some(cached) => self.cached.parsed(&cached),

@@ -35,7 +35,8 @@ pub trait Catalog: Sync {
     fn is_accepted(&self, class: &DynamicObject) -> bool {
         ClassStatus::of(class).is_some_and(|status| {
             let accepted = get_condition(&status.conditions, conditions::ACCEPTED);
-            status.observed_generation == class.metadata.generation && accepted.is_some_and(|it| it.status == "True")
+            status.observed_generation == class.metadata.generation
+                && accepted.is_some_and(|condition| condition.status == "True")
         })
     }
 
@@ -46,7 +47,8 @@ pub trait Catalog: Sync {
 
     /// The names of a class and of all classes that it includes, whether they exist or not.
     fn included_in(&self, name: &str) -> BTreeSet<String> {
-        let (mut names, mut next) = (BTreeSet::new(), vec![name.to_owned()]);
+        let mut names = BTreeSet::new();
+        let mut next = vec![name.to_owned()];
         while let Some(name) = next.pop() {
             let includes = self.get(&name).and_then(|class| class.data.pointer("/spec/includes")?.as_array().cloned());
             if names.insert(name) {
@@ -74,7 +76,7 @@ pub trait Catalog: Sync {
         let copies = |class: &Arc<DynamicObject>| {
             self.parsed(class)
                 .compiled
-                .is_ok_and(|class| class.items().iter().any(|it| it.source().as_ref() == Some(source)))
+                .is_ok_and(|class| class.items().iter().any(|item| item.source().as_ref() == Some(source)))
         };
         self.all().into_iter().filter(copies).map(|class| class.name_any()).collect()
     }
@@ -100,7 +102,7 @@ pub(super) fn composed(
 pub fn is_starting(class: &DynamicObject) -> bool {
     let status = ClassStatus::of(class).unwrap_or_default();
     status.revision.is_none()
-        && get_condition(&status.conditions, conditions::ACCEPTED).is_none_or(|it| it.status != "False")
+        && get_condition(&status.conditions, conditions::ACCEPTED).is_none_or(|accepted| accepted.status != "False")
 }
 
 /// Whether a class has our finalizer.

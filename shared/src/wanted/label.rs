@@ -18,11 +18,13 @@ pub fn class_of(namespace: &WatchedNamespace) -> Option<&str> {
     namespace.labels().get(CLASS_LABEL).map(String::as_str).filter(|class| !class.is_empty())
 }
 
-/// The selector of a class, if it takes effect. A class that was accepted once goes on selecting, or a mistake in it would
-/// leave new namespaces without guardrails.
+/// The selector of a class, if it takes effect. A class that was accepted once goes on selecting, or a mistake in it
+/// would leave new namespaces without guardrails.
 pub fn selecting(catalog: &dyn Catalog, settings: &Settings, class: &DynamicObject) -> Option<Selecting> {
-    let was_accepted = || catalog.is_accepted(class) || ClassStatus::of(class).is_some_and(|it| it.revision.is_some());
-    selector(catalog, settings, class).filter(|_| was_accepted())
+    let selecting = selector(catalog, settings, class)?;
+    let was_accepted =
+        catalog.is_accepted(class) || ClassStatus::of(class).is_some_and(|status| status.revision.is_some());
+    was_accepted.then_some(selecting)
 }
 
 /// The selector of a class, unless the class is being deleted or tenants can set its labels.
@@ -65,17 +67,18 @@ pub fn class_label<'c>(
 pub fn is_deselected(catalog: &dyn Catalog, settings: &Settings, namespace: &WatchedNamespace) -> bool {
     let class = selected_by(namespace).and_then(|class| catalog.get(class));
     class.is_some_and(|class| {
-        selector(catalog, settings, &class).is_none_or(|it| !it.selector.matches(namespace.labels()))
+        selector(catalog, settings, &class).is_none_or(|selecting| !selecting.selector.matches(namespace.labels()))
     })
 }
 
 /// The class in the label, if the controller has set it.
 fn selected_by(namespace: &WatchedNamespace) -> Option<&str> {
-    class_of(namespace).filter(|class| namespace.annotations().get(SELECTED_ANNOTATION).is_some_and(|it| it == class))
+    class_of(namespace)
+        .filter(|class| namespace.annotations().get(SELECTED_ANNOTATION).is_some_and(|selected| selected == class))
 }
 
-/// The class to which the label moves now, because the class that had selected the namespace is deleted and its `optOutDelay` has ended.
-/// Only the binding can tell a deleted class from an absent one (class.md C03).
+/// The class to which the label moves now, because the class that had selected the namespace is deleted and its
+/// `optOutDelay` has ended. Only the binding can tell a deleted class from an absent one (class.md C03).
 pub fn next_class(
     catalog: &dyn Catalog,
     settings: &Settings,
@@ -83,9 +86,10 @@ pub fn next_class(
     binding: &NamespaceClassBinding,
     now: Timestamp,
 ) -> Option<String> {
-    let (class, gone) = (&binding.spec.class_name, binding.status.as_ref()?.objects_go.as_ref()?);
+    let class = &binding.spec.class_name;
+    let gone = binding.status.as_ref()?.objects_go.as_ref()?;
     let is_due = gone.class_deleted && gone.at.0 <= now && class_of(namespace) == Some(class);
-    is_due.then(|| class_after_deletion(catalog, settings, namespace, scope))?
+    if is_due { class_after_deletion(catalog, settings, namespace, scope) } else { None }
 }
 
 /// The class to which the label moves, provided that the class in the label has been deleted.
@@ -97,7 +101,10 @@ pub fn class_after_deletion(
 ) -> Option<String> {
     let may_move =
         may_be_labelled(settings, namespace, scope) && catalog.suspended_part(class_of(namespace)?).is_none();
-    may_move.then(|| successor(catalog, settings, namespace))?.filter(|it| it.is_usable).map(|it| it.class)
+    if !may_move {
+        return None;
+    }
+    successor(catalog, settings, namespace).filter(|next| next.is_usable).map(|next| next.class)
 }
 
 /// Another class that selects the namespace, if the one that had selected it is deleted or absent.
@@ -107,7 +114,8 @@ pub(super) fn successor(catalog: &dyn Catalog, settings: &Settings, namespace: &
         return None;
     }
     let candidate = |class: &DynamicObject| {
-        let found = selector(catalog, settings, class).filter(|it| it.selector.matches(namespace.labels()))?;
+        let found =
+            selector(catalog, settings, class).filter(|selecting| selecting.selector.matches(namespace.labels()))?;
         let is_usable = catalog.is_accepted(class) && catalog.suspended_part(&found.name).is_none();
         Some((!is_usable, found.created, found.name))
     };

@@ -1,5 +1,5 @@
-//! The revision that a namespace has. While no class can be applied, its objects are repaired to that, and its access still follows
-//! its keys (class.md C02, C50).
+//! The revision that a namespace has. While no class can be applied, its objects are repaired to that, and its access
+//! still follows its keys (class.md C02, C50).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,17 +42,24 @@ impl OwnRevision {
         settings: &Settings,
         binding: &NamespaceClassBinding,
     ) -> Result<Option<Self>, E> {
-        let (name, has) = (&binding.spec.class_name, binding.status.as_ref().and_then(|status| status.revision));
+        let name = &binding.spec.class_name;
+        let has = binding.status.as_ref().and_then(|status| status.revision);
         let last = catalog.get(name).map(|class| catalog.composed(&class, &settings.guarded));
         // An included class that is being deleted counts for the revision, but gives no items.
-        let is_last = last.as_ref().is_some_and(|it| Some(it.revision) == has && it.usable(&settings.guarded).is_ok());
-        let stored = has.filter(|_| !is_last).map(|revision| history(name, revision)).transpose()?.flatten();
+        let is_last = last
+            .as_ref()
+            .is_some_and(|parsed| Some(parsed.revision) == has && parsed.usable(&settings.guarded).is_ok());
+        let stored = match has {
+            Some(revision) if !is_last => history(name, revision)?,
+            _ => None,
+        };
         let Some(parsed) = stored.or(last) else { return Ok(None) };
         Ok(parsed.compiled.ok().map(|class| Self { class, is_lost: Some(parsed.revision) != has }))
     }
 
-    /// The access that it gives while a switch waits. Today's keys are meant for the new class, so they only take away: objects get the
-    /// recorded keys, without the elements that a list has lost. The pass lets role bindings only lose subjects.
+    /// The access that it gives while a switch waits. Today's keys are meant for the new class, so they only take away:
+    /// objects get the recorded keys, without the elements that a list has lost. The pass lets role bindings only lose
+    /// subjects.
     pub(super) fn access_without_additions(
         &self,
         target: Target<'_>,
@@ -61,7 +68,8 @@ impl OwnRevision {
         latest: Option<&CompiledClass<'_>>,
     ) -> Option<(Rendering, ItemFacts)> {
         let (mut rendering, items) = self.access(target, lookups, settings, latest)?;
-        let (mut labels, mut annotations) = (BTreeMap::new(), BTreeMap::new());
+        let mut labels = BTreeMap::new();
+        let mut annotations = BTreeMap::new();
         let recorded = &target.binding?.status.as_ref()?.values;
         for (key, value) in self.class.without_additions(recorded, &target.variables(lookups, "")) {
             match Variable::parse(&key) {
@@ -70,8 +78,8 @@ impl OwnRevision {
                 _ => {}
             }
         }
-        let (target, lookups) =
-            (Target { labels: &labels, ..target }, Lookups { annotations: &annotations, ..*lookups });
+        let target = Target { labels: &labels, ..target };
+        let lookups = Lookups { annotations: &annotations, ..*lookups };
         let (narrow, narrow_items) = self.access(target, &lookups, settings, latest)?;
         let narrowed = |object: Desired| {
             if is_role_binding(&object.identity) {
@@ -81,7 +89,7 @@ impl OwnRevision {
                 .desired
                 .iter()
                 .chain(narrow_items.updated(&narrow))
-                .find(|it| it.identity == object.identity)
+                .find(|narrowed| narrowed.identity == object.identity)
                 .cloned()
         };
         rendering.desired = rendering.desired.into_iter().filter_map(narrowed).collect();
@@ -105,16 +113,19 @@ impl OwnRevision {
         let (state, mut items) = version.state_and_items(target, lookups, settings, latest);
         let ClassState::Accepted(_, rendering) = state else { return None };
         let mut rendering = Arc::unwrap_or_clone(rendering);
-        rendering.desired.retain(|it| gives_access(&it.identity.group, &it.identity.kind) || it.is_elsewhere());
+        rendering
+            .desired
+            .retain(|desired| gives_access(&desired.identity.group, &desired.identity.kind) || desired.is_elsewhere());
         if self.is_lost {
             // An edit must not count, so only those items do that still give exactly what was applied.
             let mut proved = target.as_recorded(&self.class, lookups, settings);
             proved.retain(|object| target.has_applied(object));
-            let has = |select: &dyn Fn(&ObjectIdentity) -> bool| proved.iter().any(|it| select(&it.identity));
-            let is_named =
-                |(kind, name): &(GroupKind, String)| has(&|it| it.name == *name && kind.is(&it.group, &it.kind));
-            rendering.desired.retain(|desired| has(&|it| *it == desired.identity));
-            rendering.waiting.retain(|item| has(&|it| item.is_named(it)));
+            let has = |select: &dyn Fn(&ObjectIdentity) -> bool| proved.iter().any(|object| select(&object.identity));
+            let is_named = |(kind, name): &(GroupKind, String)| {
+                has(&|identity| identity.name == *name && kind.is(&identity.group, &identity.kind))
+            };
+            rendering.desired.retain(|desired| has(&|identity| *identity == desired.identity));
+            rendering.waiting.retain(|item| has(&|identity| item.is_named(identity)));
             rendering.revoked.retain(is_named);
             items.fallbacks.retain(|object, _| is_named(object));
         }

@@ -18,8 +18,8 @@ use crate::plan::record::lifecycle::Lifecycle;
 use crate::plan::record::object::ObjectRecord;
 use crate::plan::{ClassState, Situation};
 
-/// Finds what must not be deleted now: the source of a copy, and what its item or its class orphans. A rollout does not delay this.
-/// The pass records `Orphan` for these, and `plan/record/rules.rs` then releases them (class.md C51).
+/// Finds what must not be deleted now: the source of a copy, and what its item or its class orphans. A rollout does not
+/// delay this. The pass records `Orphan` for these, and `plan/record/rules.rs` then releases them (class.md C51).
 ///
 /// It also finds the objects whose element has left its list.
 pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: &Settings, target: Target<'_>) {
@@ -30,7 +30,8 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
         _ => None,
     };
     let orphans = |class: &str| catalog.get(class).is_some_and(|class| on_delete(&class) == OnDelete::Orphan);
-    let (mut classes, none) = (BTreeMap::new(), BTreeMap::new());
+    let mut classes = BTreeMap::new();
+    let none = BTreeMap::new();
     let recorded_class_orphans = |record: &Lifecycle| record.retention.class().is_some_and(orphans);
     let mut is_orphaned = |object: &ObjectIdentity, record: &Lifecycle| {
         let name = record.removal.class().unwrap_or(bound);
@@ -60,7 +61,7 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
         object.group.is_empty() && !catalog.that_copy(&source()).is_empty()
     };
     let desired = rendering.map_or(&[][..], |rendering| &rendering.desired);
-    for entry in status.inventory.iter().filter(|entry| !desired.iter().any(|it| entry.is(&it.identity))) {
+    for entry in status.inventory.iter().filter(|entry| !desired.iter().any(|object| entry.is(&object.identity))) {
         let ObjectRecord { identity, lifecycle, .. } = ObjectRecord::read(entry);
         if is_orphaned(&identity, &lifecycle) || is_source(&identity) {
             spared.insert(identity);
@@ -71,18 +72,22 @@ pub(super) fn spare(situation: &mut Situation, catalog: &dyn Catalog, settings: 
             Host::Namespace => recorded_class_orphans(&field.lifecycle),
             Host::ServiceAccount => is_orphaned(&field.host, &field.lifecycle),
         };
-        spared_fields.extend(stays.then_some(field.id));
+        if stays {
+            spared_fields.insert(field.id);
+        }
     }
 }
 
 /// Finds the recorded objects in other namespaces that the policy no longer permits there (class.md C26).
 pub(super) fn check_permits(situation: &mut Situation, settings: &Settings) {
     let inventory = situation.observed.status().into_iter().flat_map(|status| &status.inventory);
-    let unpermitted = inventory.filter(|it| it.is_elsewhere() && !settings.policy.permits(&it.gvk(), &it.namespace));
+    let unpermitted =
+        inventory.filter(|entry| entry.is_elsewhere() && !settings.policy.permits(&entry.gvk(), &entry.namespace));
     situation.unpermitted = unpermitted.map(InventoryEntry::identity).collect();
 }
 
-/// Finds what the lists of objects in other namespaces have lost, and the items that should give such an object and cannot.
+/// Finds what the lists of objects in other namespaces have lost, and the items that should give such an object and
+/// cannot.
 pub(super) fn note_elsewhere(
     situation: &mut Situation,
     class: &CompiledClass<'_>,
@@ -92,7 +97,10 @@ pub(super) fn note_elsewhere(
 ) {
     let has_any =
         situation.observed.status().is_some_and(|status| status.inventory.iter().any(InventoryEntry::is_elsewhere));
-    let (true, Some(recorded)) = (has_any, target.bound().and_then(|bound| target.recorded(bound))) else { return };
+    if !has_any {
+        return;
+    }
+    let Some(recorded) = target.bound().and_then(|bound| target.recorded(bound)) else { return };
     situation.lists_elsewhere = class.lists_elsewhere(today, &recorded, &settings.guarded);
     let Some((_, ClassState::Accepted(_, rendering))) = &situation.observed.requested else { return };
     for item in class.items().iter().filter(|item| item.is_plain_elsewhere(target.name)) {
@@ -106,8 +114,8 @@ pub(super) fn note_elsewhere(
     }
 }
 
-/// Finds the grants that depend on a key which a former home has `withdrawn`, and names that home where such a key is a bad value
-/// (class.md C112). An emptied key gives nothing.
+/// Finds the grants that depend on a key which a former home has `withdrawn`, and names that home where such a key is a
+/// bad value (class.md C112). An emptied key gives nothing.
 pub(super) fn note_withdrawn_keys(
     situation: &mut Situation,
     class: &CompiledClass<'_>,
@@ -120,33 +128,39 @@ pub(super) fn note_withdrawn_keys(
         bad.problem = format!("{}, because the former home {home} has deleted or changed it", bad.problem);
         bad.remedy = format!("give it the value that {home} has, or make {home} a home again");
     }
-    let Some((_, ClassState::Accepted(_, rendering))) = observed.requested.as_ref().filter(|_| !withdrawn.is_empty())
-    else {
+    if withdrawn.is_empty() {
         return;
-    };
+    }
+    let Some((_, ClassState::Accepted(_, rendering))) = &observed.requested else { return };
     let recorded = observed.status().into_iter().flat_map(|status| &status.inventory).map(InventoryEntry::identity);
-    for grant in
-        recorded.chain(rendering.desired.iter().map(|it| it.identity.clone())).filter(|it| it.group == RBAC_GROUP)
+    for grant in recorded
+        .chain(rendering.desired.iter().map(|object| object.identity.clone()))
+        .filter(|identity| identity.group == RBAC_GROUP)
     {
         let read: Vec<_> = class
             .item_for(&grant, today, &settings.guarded)
             .into_iter()
             .flat_map(CompiledItem::variables_read)
             .collect();
-        let is_emptied = |key: &str| read.iter().any(|it| it.key() == Some(key) && today.get(it) == Some(""));
-        let key = read.iter().filter_map(|it| it.key()).find(|key| withdrawn.contains(key) && !is_emptied(key));
+        let is_emptied =
+            |key: &str| read.iter().any(|variable| variable.key() == Some(key) && today.get(variable) == Some(""));
+        let key =
+            read.iter().filter_map(|variable| variable.key()).find(|key| withdrawn.contains(key) && !is_emptied(key));
         of_former_home.extend(key.map(|key| (grant, key.to_owned())));
     }
 }
 
-/// Compares the guarded keys that the binding has recorded with those of today. No grant waits for its turn after one has changed,
-/// because nothing can tell any more whether it was built from that key (class.md C47).
+/// Compares the guarded keys that the binding has recorded with those of today. No grant waits for its turn after one
+/// has changed, because nothing can tell any more whether it was built from that key (class.md C47).
 pub(super) fn compare_keys(situation: &mut Situation, settings: &Settings, today: &Variables<'_>) {
     let Situation { observed, unchanged_keys, has_changed_keys, .. } = situation;
     let Some(status) = observed.status() else { return };
-    let is_current = |key: &String, value: &String| matches!(&observed.requested, Some((_, ClassState::Accepted(_, it))) if it.values.get(key) == Some(value));
+    let is_current = |key: &String, value: &String| matches!(&observed.requested, Some((_, ClassState::Accepted(_, rendering))) if rendering.values.get(key) == Some(value));
     for (key, value) in status.values.iter().filter(|(key, value)| !is_current(key, value)) {
-        match Variable::parse(key).ok().filter(|it| *it != Variable::ClassName && settings.guarded.trusts(it)) {
+        match Variable::parse(key)
+            .ok()
+            .filter(|variable| *variable != Variable::ClassName && settings.guarded.trusts(variable))
+        {
             Some(variable) if today.get(&variable) == Some(value) => {
                 unchanged_keys.insert(key.clone(), value.clone());
             }

@@ -12,7 +12,8 @@ use crate::names::GUARDED_PREFIX;
 use crate::scope::WatchedNamespace;
 
 pub(super) fn of(catalog: &dyn Catalog, settings: &Settings, class: &str, namespace: &WatchedNamespace) -> Vec<Slip> {
-    let (labels, annotations) = (namespace.labels(), namespace.annotations());
+    let labels = namespace.labels();
+    let annotations = namespace.annotations();
     if !labels.keys().chain(annotations.keys()).any(|key| key.starts_with(GUARDED_PREFIX)) {
         return Vec::new();
     }

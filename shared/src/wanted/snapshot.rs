@@ -41,7 +41,7 @@ impl ClassSnapshot {
         };
         let mut snapshot = Self(classes.into_iter().map(parse).collect());
         let all: Vec<_> =
-            snapshot.0.values().map(|it| composed(&snapshot, &it.object, &settings.guarded, missing)).collect();
+            snapshot.0.values().map(|class| composed(&snapshot, &class.object, &settings.guarded, missing)).collect();
         for (class, composed) in snapshot.0.values_mut().zip(all) {
             class.errors = match composed.errors(settings, kinds) {
                 Ok(errors) => errors.iter().map(Finding::to_string).collect(),
@@ -90,7 +90,8 @@ impl Catalog for ClassSnapshot {
     }
 
     fn composed(&self, class: &DynamicObject, guarded: &GuardedKeys) -> ParsedClass {
-        self.find(class).map_or_else(|| composed(self, class, guarded, "does not exist"), |it| it.composed.clone())
+        self.find(class)
+            .map_or_else(|| composed(self, class, guarded, "does not exist"), |found| found.composed.clone())
     }
 
     fn is_starting(&self, _: &DynamicObject) -> bool {

@@ -28,14 +28,16 @@ pub(super) fn revision<E>(
     else {
         return Ok(None);
     };
-    // A class that only one of the revisions has came or went with an edit of `includes`, and that edit is checked here.
+    // A class that only one of the revisions has came or went with an edit of `includes`, and that edit is checked
+    // here.
     let is_undo = class.specs.iter().all(|(part, to)| {
         before.specs.get(part).is_none_or(|from| from == to || mark(part).is_some_and(|mark| mark.covers(*from, *to)))
     });
     Ok(is_undo.then_some(Version::Whole(facts, before)))
 }
 
-/// What the namespace would keep without the undo. Today's keys count, because what a changed key removes is no part of the undo.
+/// What the namespace would keep without the undo. Today's keys count, because what a changed key removes is no part of
+/// the undo.
 pub(super) fn contents(
     undone: &Version,
     target: Target<'_>,

@@ -28,8 +28,8 @@ use crate::rollout::RolloutState;
 use crate::scope::WatchedNamespace;
 use crate::text::first_few;
 
-/// Finds a revision of a class, or nothing if it was deleted. A caller that reads revisions on demand fails here, reads the
-/// revision, and asks again.
+/// Finds a revision of a class, or nothing if it was deleted. A caller that reads revisions on demand fails here, reads
+/// the revision, and asks again.
 pub type History<'h, E> = dyn Fn(&str, Revision) -> Result<Option<ParsedClass>, E> + 'h;
 
 /// The namespace that a class is rendered for.
@@ -81,16 +81,17 @@ impl Version {
         name: &str,
         target: Target<'_>,
     ) -> Result<Self, E> {
-        let Some(object) = catalog.get(name).filter(|it| it.metadata.deletion_timestamp.is_none()) else {
+        let Some(object) = catalog.get(name).filter(|object| object.metadata.deletion_timestamp.is_none()) else {
             return Ok(Self::Unusable(left(catalog, name)));
         };
-        let (last, had) = (catalog.composed(&object, &settings.guarded), target.status_for(name));
+        let last = catalog.composed(&object, &settings.guarded);
+        let had = target.status_for(name);
         let has = had.and_then(|status| status.revision);
         let state = LazyCell::new(|| ClassStatus::of(&object).as_ref().map(RolloutState::of).unwrap_or_default());
         let due = || {
             let canary = last.compiled.as_ref().ok().and_then(|class| class.canary());
             if state.revision == Some(last.revision) {
-                state.wanted(name, target.name, canary.is_some_and(|it| it.matches(target.labels)), has)
+                state.wanted(name, target.name, canary.is_some_and(|selector| selector.matches(target.labels)), has)
             } else {
                 state.before_edit(has)
             }
@@ -179,11 +180,12 @@ impl Version {
             keys_in_binding: target
                 .bound()
                 .and_then(|bound| target.recorded(bound))
-                .map(|it| it.in_class(class.name())),
+                .map(|recorded| recorded.in_class(class.name())),
             has_recorded_all: &|gvk, name| {
                 let mut inventory = status.into_iter().flat_map(|status| &status.inventory);
-                inventory
-                    .any(|it| it.name == name && it.group_kind() == gvk.group_kind() && it.rendered_hash().is_some())
+                inventory.any(|entry| {
+                    entry.name == name && entry.group_kind() == gvk.group_kind() && entry.rendered_hash().is_some()
+                })
             },
             latest,
         }
@@ -224,7 +226,10 @@ impl Version {
         let kinds = class.items().iter().map(CompiledItem::gvk);
         let included = |object: &RenderedObject| {
             let item = class.items().iter().find(|item| *item.item_ref() == object.item)?;
-            let from = item.included_class().filter(|_| item.on_delete().is_none())?;
+            if item.on_delete().is_some() {
+                return None;
+            }
+            let from = item.included_class()?;
             Some((object.identity.clone()?, from.to_owned()))
         };
         let (namespace_metadata, failed_keys) = class.render_metadata(&target.variables(lookups, class.name()));
@@ -256,12 +261,18 @@ fn item_facts(
     };
     let failed_access = |Withheld { gvk, name, .. }: &Withheld| {
         let is_here = gives_access(&gvk.group, &gvk.kind) && lookups.kinds.scope(gvk) == Scope::Namespaced;
-        let identity = ObjectIdentity::new(&gvk.group_kind(), Some(target.name), name.as_ref().filter(|_| is_here)?);
+        if !is_here {
+            return None;
+        }
+        let identity = ObjectIdentity::new(&gvk.group_kind(), Some(target.name), name.as_ref()?);
         Some(ObjectRef { identity, version: gvk.version.clone() })
     };
     let inputs = |object: &RenderedObject| {
         let keys = class.items().iter().find(|item| *item.item_ref() == object.item)?.input_keys();
-        Some((object.identity.clone().filter(|_| !keys.is_empty())?, first_few(keys, ", ")))
+        if keys.is_empty() {
+            return None;
+        }
+        Some((object.identity.clone()?, first_few(keys, ", ")))
     };
     let lacking_casts = |object: &RenderedObject| {
         let leaves = class.items().iter().find(|item| *item.item_ref() == object.item)?.leaves();
@@ -270,7 +281,10 @@ fn item_facts(
             _ => None,
         };
         let fields: Vec<_> = leaves.iter().filter_map(field).collect();
-        Some((object.identity.as_ref().filter(|_| !fields.is_empty())?.clone(), fields))
+        if fields.is_empty() {
+            return None;
+        }
+        Some((object.identity.clone()?, fields))
     };
     ItemFacts {
         lacking_casts: rendered.objects.iter().filter(|_| class.has_inputs()).filter_map(lacking_casts).collect(),
@@ -281,8 +295,8 @@ fn item_facts(
 }
 
 impl Lookups<'_> {
-    /// When the CRD is deleted, the API server deletes all classes. No one chose to delete each of them, so they count as
-    /// absent (class.md C03).
+    /// When the CRD is deleted, the API server deletes all classes. No one chose to delete each of them, so they count
+    /// as absent (class.md C03).
     pub(super) fn unless_withdrawn(&self, state: &ClassState) -> ClassState {
         match state {
             ClassState::Deleting(_) if self.definition_is_going => ClassState::Absent,
@@ -314,7 +328,7 @@ impl<'a> Target<'a> {
     /// This namespace.
     pub fn of(namespace: &'a WatchedNamespace, binding: Option<&'a NamespaceClassBinding>) -> Self {
         let [name, uid] =
-            [&namespace.metadata.name, &namespace.metadata.uid].map(|it| it.as_deref().unwrap_or_default());
+            [&namespace.metadata.name, &namespace.metadata.uid].map(|field| field.as_deref().unwrap_or_default());
         Self { name, uid, labels: namespace.labels(), binding }
     }
 

@@ -1,5 +1,5 @@
-//! Stored fields that the released structs of a binding lack. Programs build those structs, so they cannot grow, and these fields
-//! travel in `unknown`. No other file reads or writes that map.
+//! Stored fields that the released structs of a binding lack. Programs build those structs, so they cannot grow, and
+//! these fields travel in `unknown`. No other file reads or writes that map.
 
 use jiff::Timestamp;
 use schemars::Schema;
@@ -94,7 +94,9 @@ impl InventoryEntry {
     pub(crate) fn with_extras(self, extras: &EntryExtras) -> Self {
         let mut unknown = extras.of_later_releases.clone();
         for (field, is_set) in [(ELSEWHERE, extras.is_elsewhere), (AWAITS_ROLE, extras.awaits_role)] {
-            unknown.extend(is_set.then(|| (field.to_owned(), true.into())));
+            if is_set {
+                unknown.insert(field.to_owned(), true.into());
+            }
         }
         if !extras.lost.is_empty() {
             unknown.insert(LOST.to_owned(), json!(extras.lost));

@@ -175,7 +175,8 @@ proptest! {
             };
             names.iter().zip(&graph).map(one).collect()
         };
-        let (all, turned) = (composed(&classes(false)), composed(&classes(true)));
+        let all = composed(&classes(false));
+        let turned = composed(&classes(true));
         prop_assert_eq!(items(&all), items(&turned));
         let own = items(&read(&classes(false), "a").unwrap());
         prop_assert_eq!(&items(&all)[..own.len()], &own[..]);

@@ -12,7 +12,8 @@ pub(super) fn parse(text: &str) -> Result<BTreeMap<&str, &str>, String> {
     let mut keys = BTreeMap::new();
     for entry in text.split(',') {
         let (from, to) = entry.split_once('=').unwrap_or((entry, entry));
-        let (from, to) = (from.trim(), to.trim());
+        let from = from.trim();
+        let to = to.trim();
         if let Some(key) = [from, to].into_iter().find(|key| !is_key(key)) {
             return Err(format!("{} is not a valid key", excerpt(key)));
         }

@@ -20,7 +20,7 @@ fn classes() -> Vec<ClassKeys> {
 }
 
 /// Keys without a prefix are under `var.nsclass.io/`.
-fn keys(text: &str) -> Keys {
+fn keys(text: &str) -> KeyValues {
     let entries = text.split_whitespace().map(|entry| entry.split_once('=').unwrap());
     entries
         .map(|(key, value)| {

@@ -32,7 +32,7 @@ fn after(lists: &[&str]) -> Rendered {
 }
 
 fn names(rendered: &Rendered) -> String {
-    rendered.objects.iter().map(|it| it.name.as_str()).collect::<Vec<_>>().join(" ")
+    rendered.objects.iter().map(|object| object.name.as_str()).collect::<Vec<_>>().join(" ")
 }
 
 #[test]
@@ -47,7 +47,8 @@ fn c69_each_element_gives_one_object() {
         (&(0..100).collect::<Value>().to_string(), "about", "leave room for 99"),
     ] {
         let rendered = after(&[list]);
-        let errors: String = rendered.withheld.iter().flat_map(|it| &it.findings).map(ToString::to_string).collect();
+        let errors: String =
+            rendered.withheld.iter().flat_map(|withheld| &withheld.findings).map(ToString::to_string).collect();
         assert_eq!(names(&rendered), objects);
         assert!(errors.contains(error) && errors.is_empty() == error.is_empty(), "{list}: {errors}");
     }
@@ -57,7 +58,7 @@ fn c69_each_element_gives_one_object() {
 
 #[test]
 fn c69_only_a_list_that_can_be_read_revokes_a_grant() {
-    let revoked = |lists: &[&str]| after(lists).revoked.into_iter().map(|it| it.1).collect::<Vec<_>>().join(" ");
+    let revoked = |lists: &[&str]| after(lists).revoked.into_iter().map(|grant| grant.1).collect::<Vec<_>>().join(" ");
     assert_eq!(revoked(&["a,b", "["]), "");
     assert_eq!(revoked(&["a,b", "[", "a"]), "b");
     assert_eq!(revoked(&["a", "a,b,no/name", "no/name"]), "a b");

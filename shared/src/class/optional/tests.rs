@@ -28,7 +28,9 @@ fn class_with(mut spec: Value) -> CompiledClass<'static> {
 }
 
 fn class([version, kind]: [&str; 2], mut item: Value) -> CompiledClass<'static> {
-    (item["apiVersion"], item["kind"], item["metadata"]["name"]) = (json!(version), json!(kind), json!("a"));
+    item["apiVersion"] = json!(version);
+    item["kind"] = json!(kind);
+    item["metadata"]["name"] = json!("a");
     class_with(json!({ "resources": [item] }))
 }
 
@@ -38,10 +40,13 @@ fn keys(inputs: &[(&str, &str)]) -> BTreeMap<String, String> {
 
 /// The object for a namespace with these inputs, or the error.
 fn render(kind: [&str; 2], item: &Value, inputs: &[(&str, &str)]) -> Result<Value, String> {
-    let (class, none, keys) = (class(kind, item.clone()), BTreeMap::new(), keys(inputs));
-    let (variables, kinds) = (Variables::live("pay", "uid", &none, &keys, "std"), |_: &Gvk| Scope::Namespaced);
+    let class = class(kind, item.clone());
+    let none = BTreeMap::new();
+    let keys = keys(inputs);
+    let variables = Variables::live("pay", "uid", &none, &keys, "std");
+    let kinds = |_: &Gvk| Scope::Namespaced;
     let mut rendered = class.render_under(&Policy::default(), &variables, None, &kinds, &GuardedKeys::default());
-    rendered.objects.pop().map(|it| it.manifest).ok_or_else(|| sentences(&rendered.withheld[0].findings))
+    rendered.objects.pop().map(|object| object.manifest).ok_or_else(|| sentences(&rendered.withheld[0].findings))
 }
 
 #[test]
@@ -73,7 +78,7 @@ fn c128_an_entry_is_left_out_only_if_its_input_is_not_set() {
     let annotations = json!({ "host": "at {{ .Inputs.host | optional | upper }}" });
     let item = json!({ "metadata": { "annotations": annotations }, "spec": { "hard": { "pods": "5", "gpus": GPUS } } });
     let parts = |inputs: &[_]| {
-        render(QUOTA, &item, inputs).map(|it| json!([it["metadata"]["annotations"], it["spec"]["hard"]]))
+        render(QUOTA, &item, inputs).map(|quota| json!([quota["metadata"]["annotations"], quota["spec"]["hard"]]))
     };
     assert_eq!(parts(&[]), Ok(json!([null, { "pods": "5" }])));
     assert_eq!(parts(&[("host", ""), ("gpus", "2")]), Ok(json!([{ "host": "at " }, { "pods": "5", "gpus": "2" }])));
@@ -101,7 +106,8 @@ fn c128_a_label_of_the_namespace_can_be_optional_unless_it_is_for_pod_security()
 
 #[test]
 fn c128_nothing_is_left_out_where_that_could_widen_access() {
-    let (role, element) = (["rbac.authorization.k8s.io/v1", "Role"], json!([{ WHEN: MAIL }]));
+    let role = ["rbac.authorization.k8s.io/v1", "Role"];
+    let element = json!([{ WHEN: MAIL }]);
     let repeated = json!([{ "nsclass.io/for-each": ".Inputs.peers", "name": "{{ .Item }}", "inner": element }]);
     for (kind, item, words) in [
         (role, json!({ "rules": element }), "a role or a role binding"),
@@ -145,9 +151,11 @@ proptest! {
             holds.inspect(|holds| element[WHEN] = json!(format!(".Inputs.mail={holds}")));
             element
         };
-        let (mut written, mut expected) = (Vec::new(), Vec::new());
+        let mut written = Vec::new();
+        let mut expected = Vec::new();
         for (number, (holds, lists)) in rules.into_iter().enumerate() {
-            let (mut rule, mut kept) = (json!({}), json!({}));
+            let mut rule = json!({});
+            let mut kept = json!({});
             for (key, list) in ["from", "ports"].into_iter().zip(lists) {
                 let element = |index: usize, name: &str| json!({ "name": format!("{name}-{number}-{index}") });
                 let all = || list.iter().enumerate();

@@ -11,13 +11,13 @@ use crate::text::excerpt;
 /// `version/Kind` for the core group, `group/version/Kind` for other groups. Each part can be `*`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    group: Part,
-    version: Part,
-    kind: Part,
+    group: NamePattern,
+    version: NamePattern,
+    kind: NamePattern,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Part {
+enum NamePattern {
     Any,
     Is(String),
 }
@@ -73,12 +73,12 @@ impl Entry {
             format!("{}/{}", concrete(group, "g"), concrete(version, "v1"))
         };
         Gvk::parse(&api_version, &concrete(kind, "K")).map_err(|_| "contains an invalid character")?;
-        Ok(Self { group: Part::new(group), version: Part::new(version), kind: Part::new(kind) })
+        Ok(Self { group: NamePattern::new(group), version: NamePattern::new(version), kind: NamePattern::new(kind) })
     }
 
     /// The entry that matches exactly this kind and version.
     pub fn of(gvk: &Gvk) -> Self {
-        let part = |text: &str| Part::Is(text.to_owned());
+        let part = |text: &str| NamePattern::Is(text.to_owned());
         Self { group: part(&gvk.group), version: part(&gvk.version), kind: part(&gvk.kind) }
     }
 
@@ -93,7 +93,7 @@ impl Entry {
     }
 }
 
-impl Part {
+impl NamePattern {
     fn new(text: &str) -> Self {
         if text == "*" { Self::Any } else { Self::Is(text.to_owned()) }
     }
@@ -116,7 +116,9 @@ impl Part {
 /// As written in the configuration.
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (group, version, kind) = (self.group.as_str(), self.version.as_str(), self.kind.as_str());
+        let group = self.group.as_str();
+        let version = self.version.as_str();
+        let kind = self.kind.as_str();
         if group.is_empty() { write!(f, "{version}/{kind}") } else { write!(f, "{group}/{version}/{kind}") }
     }
 }
@@ -139,8 +141,10 @@ mod tests {
 
     #[test]
     fn c20_two_parts_match_only_the_core_group() {
-        let (core, all) = (Entry::parse("*/*").unwrap(), Entry::parse("*/*/*").unwrap());
-        let (pod, deployment) = (Gvk::parse("v1", "Pod").unwrap(), Gvk::parse("apps/v1", "Deployment").unwrap());
+        let core = Entry::parse("*/*").unwrap();
+        let all = Entry::parse("*/*/*").unwrap();
+        let pod = Gvk::parse("v1", "Pod").unwrap();
+        let deployment = Gvk::parse("apps/v1", "Deployment").unwrap();
         assert!(core.covers(&pod) && !core.covers(&deployment));
         assert!(all.covers(&pod) && all.covers(&deployment));
     }

@@ -1,5 +1,5 @@
-//! Items that give access: grants, and the rules of network policies. Access ends as soon as its guarded key no longer gives it
-//! (class.md C50, C69, C76).
+//! Items that give access: grants, and the rules of network policies. Access ends as soon as its guarded key no longer
+//! gives it (class.md C50, C69, C76).
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -26,8 +26,8 @@ pub(super) fn is_built_in_network_policy(group: &str, kind: &str) -> bool {
     (group, kind) == ("networking.k8s.io", "NetworkPolicy")
 }
 
-/// The names of the grants that the item gave with the `last` values, and that give less or nothing now. With `all_lose`, these are
-/// all of them. A list that cannot be read takes nothing away.
+/// The names of the grants that the item gave with the `last` values, and that give less or nothing now. With
+/// `all_lose`, these are all of them. A list that cannot be read takes nothing away.
 pub(super) fn revoked(
     item: &CompiledItem<'_>,
     all_lose: bool,
@@ -40,7 +40,7 @@ pub(super) fn revoked(
     };
     let all_lose = all_lose || item.repeated_lists().any(|(_, list)| !removed(list).is_empty());
     if item.list().is_none() {
-        return name(item, last).filter(|_| all_lose).into_iter().collect();
+        return if all_lose { name(item, last).into_iter().collect() } else { Vec::new() };
     }
     let elements = if all_lose { item.list().elements(last).unwrap_or_default() } else { removed(item.list()) };
     elements.iter().filter_map(|element| name(item, &last.at(Some(element)))).collect()
@@ -57,14 +57,17 @@ pub(super) fn unnamed_subjects<'i>(item: &'i CompiledItem<'_>, today: &Variables
     lacking.filter_map(|leaf| subject_of(&leaf.path)).collect()
 }
 
-/// The subjects that an item names, each rendered alone. The keys count as they are, so a stricter declaration removes no subject. A
-/// list that cannot be read has its `recorded` elements. `None` if the subjects are too large for an object.
+/// The subjects that an item names, each rendered alone. The keys count as they are, so a stricter declaration removes
+/// no subject. A list that cannot be read has its `recorded` elements. `None` if the subjects are too large for an
+/// object.
 pub(super) fn named_subjects(
     item: &CompiledItem<'_>,
     today: &Variables<'_>,
     recorded: Option<&Variables<'_>>,
 ) -> Option<Vec<Value>> {
-    let (manifest, mut named, mut left) = (item.manifest().to_value(), Vec::new(), MAX_OBJECT_BYTES);
+    let manifest = item.manifest().to_value();
+    let mut named = Vec::new();
+    let mut left = MAX_OBJECT_BYTES;
     for (index, subject) in manifest["subjects"].as_array().into_iter().flatten().enumerate() {
         let path = FieldPath::of(["subjects"]).then(Step::Index(index));
         let list = item.repeated_lists().find(|(repeat, _)| repeat.path == path).map(|(_, list)| list);
@@ -106,8 +109,8 @@ pub(super) fn refused_range(element: &Value, is_refused: &dyn Fn(&str) -> bool) 
                 excerpt(text)
             )
         }),
-        Value::Array(items) => items.iter().find_map(|it| refused_range(it, is_refused)),
-        _ => element.as_object()?.values().find_map(|it| refused_range(it, is_refused)),
+        Value::Array(items) => items.iter().find_map(|item| refused_range(item, is_refused)),
+        _ => element.as_object()?.values().find_map(|value| refused_range(value, is_refused)),
     }
 }
 

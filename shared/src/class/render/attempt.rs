@@ -15,11 +15,11 @@ use crate::kinds::Scope;
 
 /// The result of the first step.
 #[derive(Default)]
-pub(super) struct Attempt<'a> {
+pub(super) struct RenderAttempt<'a> {
     /// The items that the namespace gets, or may get once a bad value is corrected.
     pub(super) items: Vec<&'a CompiledItem<'a>>,
     pub(super) objects: Vec<(&'a CompiledItem<'a>, RenderedObject)>,
-    pub(super) failures: Vec<Failure<'a>>,
+    pub(super) failures: Vec<FailedItem<'a>>,
     /// Objects that were rendered, but may not be applied.
     pub(super) rejected: Vec<(RenderedObject, Rejection)>,
     /// Objects that lack an element which is not valid.
@@ -28,7 +28,7 @@ pub(super) struct Attempt<'a> {
 
 /// An item, or one element of its list, that cannot be rendered.
 #[derive(Clone)]
-pub(super) struct Failure<'a> {
+pub(super) struct FailedItem<'a> {
     pub(super) item: &'a CompiledItem<'a>,
     pub(super) element: Option<String>,
     pub(super) cause: Cause,
@@ -56,10 +56,10 @@ pub(super) enum Rejection {
 }
 
 impl<'a> Renderer<'a> {
-    pub(super) fn render_with_todays_keys(&self) -> Attempt<'a> {
+    pub(super) fn render_with_todays_keys(&self) -> RenderAttempt<'a> {
         let items: Vec<_> =
             self.class.items().iter().filter(|item| item.applies(&self.today, self.guarded) != Holds::No).collect();
-        let mut attempt = Attempt::default();
+        let mut attempt = RenderAttempt::default();
         let mut room = None;
         for item in &items {
             let mut checked = self.check(item);
@@ -71,20 +71,21 @@ impl<'a> Renderer<'a> {
             match room.get_or_insert_with(|| Room::beside(&items)).take(item, &self.today) {
                 Ok(elements) if checked.findings.is_empty() => {
                     for element in elements {
-                        self.render_object(Failure { element: Some(element), ..checked.clone() }, &mut attempt);
+                        self.render_object(FailedItem { element: Some(element), ..checked.clone() }, &mut attempt);
                     }
                 }
                 elements => {
                     checked.findings.extend(elements.err().into_iter().flatten());
-                    attempt.failures.push(Failure { cause: Cause::Unusable, ..checked });
+                    attempt.failures.push(FailedItem { cause: Cause::Unusable, ..checked });
                 }
             }
         }
         attempt.keep_within_budget();
-        Attempt { items, ..attempt }
+        RenderAttempt { items, ..attempt }
     }
 
-    /// A required list that is missing is empty. But the guardrails of its elements stay, because the key may only be mistyped.
+    /// A required list that is missing is empty. But the guardrails of its elements stay, because the key may only be
+    /// mistyped.
     fn missing_list_of_guardrails(&self, item: &CompiledItem<'_>) -> Option<Finding> {
         let input = item.list().0.first()?.input().filter(|input| input.is_missing(&self.today))?;
         let is_guardrail = Rank::of(&item.gvk().group, &item.gvk().kind) == Rank::Restriction;
@@ -105,11 +106,11 @@ impl<'a> Renderer<'a> {
     }
 
     /// What is known to be wrong before the item is rendered. Usually there are no findings.
-    fn check(&self, item: &'a CompiledItem<'a>) -> Failure<'a> {
+    fn check(&self, item: &'a CompiledItem<'a>) -> FailedItem<'a> {
         let scope = self.kinds.scope(item.gvk());
         let is_elsewhere =
             scope != Scope::ClusterScoped && item.target().is_some_and(|target| target != self.today.namespace());
-        let refusal = is_elsewhere.then(|| placement::refusal(item, self.policy)).flatten();
+        let refusal = if is_elsewhere { placement::refusal(item, self.policy) } else { None };
         let mut findings: Vec<Finding> = self.class.errors_of(item).cloned().collect();
         let cause = if findings.is_empty() {
             findings.extend(trust::check(item, scope, is_elsewhere, self.guarded));
@@ -118,11 +119,11 @@ impl<'a> Renderer<'a> {
         } else {
             Cause::Unusable
         };
-        Failure { item, element: None, cause, findings, refusal, is_emptied: false }
+        FailedItem { item, element: None, cause, findings, refusal, is_emptied: false }
     }
 
     /// Adds the object of an item or of one element, or else its failure.
-    fn render_object(&self, mut checked: Failure<'a>, attempt: &mut Attempt<'a>) {
+    fn render_object(&self, mut checked: FailedItem<'a>, attempt: &mut RenderAttempt<'a>) {
         if checked.cause == Cause::Unusable {
             return attempt.failures.push(checked);
         }
@@ -133,7 +134,7 @@ impl<'a> Renderer<'a> {
         checked.findings.extend(if bad.is_empty() { made.errors } else { Vec::new() });
         checked.findings.extend(bad.iter().map(|input| reads_bad_value(item, input)));
         let (Some(object), []) = (made.object, &checked.findings[..]) else {
-            return attempt.failures.push(Failure { is_emptied: made.is_emptied, ..checked });
+            return attempt.failures.push(FailedItem { is_emptied: made.is_emptied, ..checked });
         };
         if let Some(refusal) = checked.refusal {
             return attempt.rejected.push((object, Rejection::Target(refusal)));
@@ -151,7 +152,7 @@ fn reads_bad_value(item: &CompiledItem<'_>, input: &Input) -> Finding {
     item.item_ref().error(Reason::RenderFailed, &FieldPath::default(), input.why_readers_fail(), "")
 }
 
-impl Attempt<'_> {
+impl RenderAttempt<'_> {
     /// Keeps the objects that fit into the size limit, each identity once.
     fn keep_within_budget(&mut self) {
         // Values that a tenant sets must not displace a guardrail, or take its name.

@@ -1,7 +1,7 @@
 //! The lists in the rules of a `CiliumNetworkPolicy` that allow traffic (class.md C27).
 //!
-//! Cilium denies by default only in a direction that has a rule, and a rule with ports alone allows every peer. So a rule that loses
-//! its last peer stays, without its ports.
+//! Cilium denies by default only in a direction that has a rule, and a rule with ports alone allows every peer. So a
+//! rule that loses its last peer stays, without its ports.
 
 use serde_json::{Value, json};
 
@@ -30,8 +30,9 @@ impl<'p> Allowing<'p> {
     /// The list at this path, if it is one.
     pub(super) fn at(kind: &Gvk, list: &'p [Step], manifest: &mut Value) -> Option<Self> {
         let is_rules = |path: &[Step]| matches!(path, [_, Step::Key(key)] | [_, Step::Index(_), Step::Key(key)] if key == "ingress" || key == "egress");
-        let is_peers =
-            |field: &str| field.strip_prefix("from").or(field.strip_prefix("to")).is_some_and(|it| PEERS.contains(&it));
+        let is_peers = |field: &str| {
+            field.strip_prefix("from").or(field.strip_prefix("to")).is_some_and(|peer| PEERS.contains(&peer))
+        };
         match list {
             _ if (&*kind.group, &*kind.kind) != ("cilium.io", "CiliumNetworkPolicy") => None,
             [rules @ .., Step::Index(_), Step::Key(field)] if is_rules(rules) && is_peers(field) => {

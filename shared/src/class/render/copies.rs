@@ -40,8 +40,8 @@ fn copied(mut object: RenderedObject, sources: &Sources) -> Result<RenderedObjec
     let content = match (sources.get(source), object.manifest.text(&keys::PATH)) {
         (Some(Ok(content)), None) => Ok(content.clone()),
         (Some(Ok(content)), Some(keys)) => content.only(keys).map(Arc::new).map_err(|missing| {
-            let (message, remedy) =
-                (format!("{source} has no key {missing}"), "add it there, or correct the annotation");
+            let message = format!("{source} has no key {missing}");
+            let remedy = "add it there, or correct the annotation";
             object.item.error(Reason::SourceNotFound, &FieldPath::of(keys::PATH), message, remedy)
         }),
         (Some(Err((reason, message))), _) => Err(unreadable(*reason, message.clone())),

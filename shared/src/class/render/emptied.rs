@@ -1,5 +1,5 @@
-//! What an emptied list takes with it (class.md C27, C76). In roles and network policies, an empty list often allows everything. So
-//! the rule or peer that has the list goes, and a rule goes with its last peer.
+//! What an emptied list takes with it (class.md C27, C76). In roles and network policies, an empty list often allows
+//! everything. So the rule or peer that has the list goes, and a rule goes with its last peer.
 
 use serde_json::{Value, json};
 
@@ -13,7 +13,8 @@ const DIRECTIONS: [(&str, &str); 2] = [("ingress", "from"), ("egress", "to")];
 /// The rules and peers of one object that lists have emptied.
 pub(super) struct EmptyRules {
     is_rbac: bool,
-    /// The default of `policyTypes` for the whole item. Without its only egress rule, a policy would no longer limit egress.
+    /// The default of `policyTypes` for the whole item. Without its only egress rule, a policy would no longer limit
+    /// egress.
     types: Option<Value>,
     found: bool,
 }
@@ -29,11 +30,12 @@ impl EmptyRules {
 
     /// The rule or peer that allows less without the element at `path`, if there is one.
     pub(super) fn allowing<'p>(&self, manifest: &Value, path: &'p FieldPath) -> Option<&'p [Step]> {
-        let is_in_rules = self.types.is_some() && DIRECTIONS.iter().any(|(it, _)| path.starts_with(&["spec", it, "*"]));
+        let is_in_rules =
+            self.types.is_some() && DIRECTIONS.iter().any(|(direction, _)| path.starts_with(&["spec", direction, "*"]));
         let is_selected_value = || {
             let mut expression = path.clone();
             (0..2).for_each(|_| expression.pop());
-            expression.find(manifest).is_some_and(|it| it["operator"] == "In")
+            expression.find(manifest).is_some_and(|requirement| requirement["operator"] == "In")
         };
         let depth = match path.steps().len() {
             // rules[0].verbs[0]

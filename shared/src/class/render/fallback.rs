@@ -1,13 +1,14 @@
 //! The second step of rendering: what a failed item keeps and loses (class.md C50, rules 1 to 4).
 //!
-//! An object that gives access gets a [`Fallback`]. Any other object is rendered with the recorded keys, so that it can be repaired.
+//! An object that gives access gets a [`Fallback`]. Any other object is rendered with the recorded keys, so that it can
+//! be repaired.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::attempt::{Attempt, Cause, Failure, Rejection};
+use super::attempt::{Cause, FailedItem, Rejection, RenderAttempt};
 use super::object::{self, Made};
 use super::{NAME, Rendered, RenderedObject, Renderer, Withheld, access, name, unnamed, values};
 use crate::class::condition::Holds;
@@ -26,7 +27,8 @@ type Values = BTreeMap<String, String>;
 /// What happens to an object that gives access, while the keys of its namespace do not fit its item.
 #[derive(Clone, Debug)]
 pub(crate) enum Fallback<Object> {
-    /// It is updated to [`Withheld::last`]. With `has_old_keys`, that is built on a guarded value which the namespace no longer has.
+    /// It is updated to [`Withheld::last`]. With `has_old_keys`, that is built on a guarded value which the namespace
+    /// no longer has.
     Updated { has_old_keys: bool },
     /// A role binding keeps its role and the subjects that `named` has, and gains none. `named` is never applied.
     SubjectsOnly { named: Object, keeps_all: bool },
@@ -51,10 +53,10 @@ struct Decided<'a> {
 impl<'a> Renderer<'a> {
     pub(super) fn decide_what_failed_items_keep(
         &self,
-        attempt: Attempt<'a>,
+        attempt: RenderAttempt<'a>,
         recorded: Option<&Variables<'_>>,
     ) -> (Rendered, Fallbacks<RenderedObject>) {
-        let Attempt { items, objects, failures, rejected, left_out } = attempt;
+        let RenderAttempt { items, objects, failures, rejected, left_out } = attempt;
         let rendered = Rendered {
             objects: objects.into_iter().map(|(_, object)| object).collect(),
             faults: self.class.faults(self.guarded),
@@ -72,7 +74,11 @@ impl<'a> Renderer<'a> {
         self.record_keys_of_access(&items, &mut all);
         let Decided { mut rendered, mut fallbacks, repaired, .. } = all;
         // Of several items for one object, only the one that is updated counts.
-        for item in rendered.withheld.iter_mut().filter(|it| repaired.iter().any(|item| *item.item_ref() == it.item)) {
+        for item in rendered
+            .withheld
+            .iter_mut()
+            .filter(|withheld| repaired.iter().any(|item| *item.item_ref() == withheld.item))
+        {
             item.last.take_if(|last| matches!(fallbacks.get(&key(last)), Some(Fallback::Updated { .. })));
         }
         rendered.withheld.extend(rejected.into_iter().map(|(object, rejection)| withhold_rejected(object, rejection)));
@@ -85,10 +91,13 @@ impl<'a> Renderer<'a> {
         access::gives_access(&item.gvk().group, &item.gvk().kind) || item.is_plain_elsewhere(self.today.namespace())
     }
 
-    /// Records the guarded keys that access has followed, also those that a failed item reads. Otherwise a later fallback would bring a
-    /// removed subject back. A bad value is never recorded, or the next rendering would trust it.
+    /// Records the guarded keys that access has followed, also those that a failed item reads. Otherwise a later
+    /// fallback would bring a removed subject back. A bad value is never recorded, or the next rendering would trust
+    /// it.
     fn record_keys_of_access(&self, items: &[&CompiledItem<'_>], all: &mut Decided<'_>) {
-        let (today, in_binding, values) = (&self.today, self.keys_in_binding.as_ref(), &mut all.rendered.values);
+        let today = &self.today;
+        let in_binding = self.keys_in_binding.as_ref();
+        let values = &mut all.rendered.values;
         let follows = |item: &CompiledItem<'_>| {
             self.gives_access(item) && all.repaired.iter().all(|repaired| repaired.item_ref() != item.item_ref())
         };
@@ -114,7 +123,7 @@ impl<'a> Renderer<'a> {
             let applies = item.applies(today, guarded);
             let may_exist = applies == Holds::Undecided || item.applies(recorded, guarded) == Holds::Yes;
             if may_exist && item.holders().all(|holder| guarded.trusts(holder)) {
-                let keys = Keys::new(self, item, None);
+                let keys = ItemKeys::new(self, item, None);
                 let all_lose = applies == Holds::No || keys.have_changed_in(trust::granting(item));
                 let names = access::revoked(item, all_lose, &keys.today, &item.variables(recorded));
                 revoked.extend(names.into_iter().map(|name| (item.gvk().group_kind(), name)));
@@ -124,13 +133,15 @@ impl<'a> Renderer<'a> {
     }
 
     /// Adds a failed item with the object that it keeps, and says whether its grant is withdrawn.
-    fn withhold(&self, failure: Failure<'a>, recorded: Option<&Variables<'_>>, all: &mut Decided<'a>) {
-        let Failure { item, element, cause, mut findings, refusal, is_emptied } = failure;
-        let (gvk, keys) = (item.gvk(), Keys::new(self, item, element.as_deref()));
+    fn withhold(&self, failure: FailedItem<'a>, recorded: Option<&Variables<'_>>, all: &mut Decided<'a>) {
+        let FailedItem { item, element, cause, mut findings, refusal, is_emptied } = failure;
+        let gvk = item.gvk();
+        let keys = ItemKeys::new(self, item, element.as_deref());
         let recorded = recorded.map(|recorded| item.variables(recorded).at(element.as_deref()));
 
         // What it keeps.
-        let (mut kept, mut fallback) = (Made::default(), None);
+        let mut kept = Made::default();
+        let mut fallback = None;
         let old_keys = keys.unusable();
         if cause == Cause::Keys && self.gives_access(item) {
             let tenants: Vec<_> =
@@ -147,7 +158,7 @@ impl<'a> Renderer<'a> {
             Some(Fallback::Frozen) => Rank::is_network_policy(&gvk.group_kind()),
             _ => cause != Cause::Unusable && !self.gives_access(item),
         };
-        if let Some(recorded) = recorded.filter(|_| is_repaired) {
+        if is_repaired && let Some(recorded) = recorded {
             kept = object::make(item, self.kinds, &recorded, None);
             if kept.object.is_some() {
                 let all_values = &mut all.rendered.values;
@@ -172,19 +183,21 @@ impl<'a> Renderer<'a> {
                 || keys.condition_became_bad()
                 || keys.have_taken_last_subject(granted)
                 || (!has_todays_role && keys.have_changed_role()));
-        let name = keys.name().or_else(|| keys.recorded_name().filter(|_| withdrawn));
+        let name = keys.name().or_else(|| if withdrawn { keys.recorded_name() } else { None });
         if name.is_none() && !withdrawn && Rank::of(&gvk.group, &gvk.kind) == Rank::Grant {
             let names = unnamed::possible_names(item, &keys.today, recorded.as_ref());
             all.rendered.unnamed_grants.extend(names.into_iter().map(|name| (gvk.group_kind(), name)));
         }
 
         let object_name = granted.map(|object| object.name.clone()).or_else(|| name.clone());
-        if let Some((name, fallback)) = object_name.zip(fallback).filter(|_| !withdrawn) {
+        if !withdrawn && let Some((name, fallback)) = object_name.zip(fallback) {
             add(all.fallbacks.entry((gvk.group_kind(), name)), fallback);
         }
-        let last = kept.object.filter(|_| refusal.is_none() || is_role_binding(gvk));
+        let last = if refusal.is_none() || is_role_binding(gvk) { kept.object } else { None };
         findings.extend(refusal);
-        let (item, gvk, findings) = (item.item_ref().clone(), gvk.clone(), most_of(findings));
+        let item = item.item_ref().clone();
+        let gvk = gvk.clone();
+        let findings = most_of(findings);
         all.rendered.withheld.push(Withheld { item, gvk, name, findings, withdrawn, last });
     }
 }
@@ -193,7 +206,8 @@ fn key(object: &RenderedObject) -> (GroupKind, String) {
     (object.gvk.group_kind(), object.name.clone())
 }
 
-/// Several items can be for one object. If a bad value leaves open which of them counts, a subject stays while one of them names it.
+/// Several items can be for one object. If a bad value leaves open which of them counts, a subject stays while one of
+/// them names it.
 fn add(entry: Entry<'_, (GroupKind, String), Fallback<RenderedObject>>, new: Fallback<RenderedObject>) {
     match (entry.or_insert(Fallback::Frozen), new) {
         (Fallback::SubjectsOnly { named, keeps_all }, Fallback::SubjectsOnly { named: other, keeps_all: also }) => {
@@ -206,9 +220,9 @@ fn add(entry: Entry<'_, (GroupKind, String), Fallback<RenderedObject>>, new: Fal
     }
 }
 
-/// The keys of a namespace as one item reads them, or one element of its list. Two classes can declare one key differently, so each item
-/// is judged alone.
-struct Keys<'a> {
+/// The keys of a namespace as one item reads them, or one element of its list. Two classes can declare one key
+/// differently, so each item is judged alone.
+struct ItemKeys<'a> {
     renderer: &'a Renderer<'a>,
     item: &'a CompiledItem<'a>,
     today: Variables<'a>,
@@ -216,7 +230,7 @@ struct Keys<'a> {
     in_binding: Option<Variables<'a>>,
 }
 
-impl<'a> Keys<'a> {
+impl<'a> ItemKeys<'a> {
     fn new(renderer: &'a Renderer<'a>, item: &'a CompiledItem<'a>, element: Option<&'a str>) -> Self {
         let of_item = |variables: Variables<'a>| item.variables(&variables).at(element);
         Self { renderer, item, today: of_item(renderer.today), in_binding: renderer.keys_in_binding.map(of_item) }
@@ -252,8 +266,8 @@ impl<'a> Keys<'a> {
 
     /// The object with the recorded values of these keys, and today's values of all others (rule 3).
     ///
-    /// A bad value needs a recorded one that is still allowed. A default may never have been in use here, and a value that the class has
-    /// renamed would select the next item for the object.
+    /// A bad value needs a recorded one that is still allowed. A default may never have been in use here, and a value
+    /// that the class has renamed would select the next item for the object.
     fn render_with_recorded(&self, keys: impl Iterator<Item = &'a Variable>) -> Made {
         let Self { renderer, item, today, in_binding } = self;
         let mut values = renderer.class.values(&renderer.today);
@@ -283,9 +297,12 @@ impl<'a> Keys<'a> {
         }
         // The recorded role could make admins of new subjects (rule 2).
         let object_name = self.name().or_else(|| self.recorded_name()).or_else(|| name(item, today));
-        let Some(object_name) = object_name.filter(|_| is_role_binding) else { return Fallback::Frozen };
+        let Some(object_name) = object_name else { return Fallback::Frozen };
+        if !is_role_binding {
+            return Fallback::Frozen;
+        }
         let is_recorded = self.has_recorded_unreadable_lists();
-        let subjects = access::named_subjects(item, today, in_binding.as_ref()).filter(|_| is_recorded);
+        let subjects = if is_recorded { access::named_subjects(item, today, in_binding.as_ref()) } else { None };
         let keeps_all = subjects.is_none();
         let named = object::of_subjects(item, renderer.kinds, &object_name, subjects.unwrap_or_default(), today);
         Fallback::SubjectsOnly { named, keeps_all }
@@ -326,11 +343,12 @@ impl<'a> Keys<'a> {
         leaves.flat_map(|leaf| leaf.template.single_operands()).any(|operand| self.has_changed(operand))
     }
 
-    /// Whether a key has another value than the binding has recorded. A value that the latest revision allows does not count, because it
-    /// is only early.
+    /// Whether a key has another value than the binding has recorded. A value that the latest revision allows does not
+    /// count, because it is only early.
     fn has_changed(&self, operand: &Operand) -> bool {
         let Self { renderer, item, today, in_binding: Some(recorded) } = self else { return false };
-        // That the binding lacks a key means nothing if the binding was lost, or the item reads the key only since an edit.
+        // That the binding lacks a key means nothing if the binding was lost, or the item reads the key only since an
+        // edit.
         let is_complete = || self.recorded_name().is_some_and(|name| (renderer.has_recorded_all)(item.gvk(), &name));
         let is_early = |input: &Input| {
             today.keys_of(input) != [None, None] && renderer.latest.is_some_and(|latest| latest.allows(input, today))

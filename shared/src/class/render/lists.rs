@@ -33,7 +33,8 @@ impl Room {
             vec![item.item_ref().error(Reason::RenderFailed, &FieldPath::of(list::PATH), message, remedy)]
         };
         let elements = item.list().elements(variables).map_err(|why| error(why, list::REMEDY))?;
-        let (length, each) = (elements.len(), count(item.manifest()));
+        let length = elements.len();
+        let each = count(item.manifest());
         let most = self.objects.min(self.values / each);
         if length > most {
             let limits = format!("{MAX_ITEMS} objects and {MAX_VALUES} values");

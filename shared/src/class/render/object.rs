@@ -50,8 +50,8 @@ pub(super) struct Made {
 
 /// Renders an item with these values.
 ///
-/// With `today`, it makes the best of an item that gives access and has failed: the lists are today's if they can be read, and a label
-/// or an annotation that cannot be rendered is left out. So is a subject whose key is missing.
+/// With `today`, it makes the best of an item that gives access and has failed: the lists are today's if they can be
+/// read, and a label or an annotation that cannot be rendered is left out. So is a subject whose key is missing.
 pub(super) fn make(
     item: &CompiledItem<'_>,
     kinds: &dyn Kinds,
@@ -115,7 +115,8 @@ pub(super) fn check_fields<'l>(
     leaves: impl Iterator<Item = &'l Leaf>,
     variables: &Variables<'_>,
 ) -> Vec<Finding> {
-    let (kinds, empty_rules) = (&|_: &Gvk| Scope::Namespaced, EmptyRules::of(item, &Value::Null));
+    let kinds = &|_: &Gvk| Scope::Namespaced;
+    let empty_rules = EmptyRules::of(item, &Value::Null);
     let mut filler = Filler { item, kinds, left: Some(MAX_OBJECT_BYTES), made: Made::default(), empty_rules };
     filler.fill(&mut Value::Null, 0, leaves, variables)
 }
@@ -136,8 +137,8 @@ pub(super) fn of_subjects(
 struct Filler<'a> {
     item: &'a CompiledItem<'a>,
     kinds: &'a dyn Kinds,
-    /// The bytes that values can still take; nothing once they were too many. Sizes are checked before values are built,
-    /// because a long annotation that is used a thousand times could fill the memory.
+    /// The bytes that values can still take; nothing once they were too many. Sizes are checked before values are
+    /// built, because a long annotation that is used a thousand times could fill the memory.
     left: Option<usize>,
     made: Made,
     empty_rules: EmptyRules,
@@ -171,7 +172,9 @@ impl Filler<'_> {
                     }
                 }
                 Err(errors) => {
-                    self.left = self.left.filter(|_| !matches!(errors[..], [EvaluateError::TooLong { .. }]));
+                    if matches!(errors[..], [EvaluateError::TooLong { .. }]) {
+                        self.left = None;
+                    }
                     findings.extend(errors.iter().map(|error| refused(self.item, &leaf.path, &leaf.template, error)));
                 }
             }
@@ -188,7 +191,8 @@ impl Filler<'_> {
         variables: &Variables<'_>,
         today: Option<&Variables<'_>>,
     ) {
-        let (item, path) = (self.item, &repeat.path);
+        let item = self.item;
+        let path = &repeat.path;
         let error = |message: String, remedy: &str| item.item_ref().error(Reason::RenderFailed, path, message, remedy);
         let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
         let allowing = self.empty_rules.allowing(manifest, path);
@@ -208,14 +212,16 @@ impl Filler<'_> {
             && must_not_be_empty()
             && item.is_plain_elsewhere(variables.namespace())
         {
-            // This empty list made the item fail, so keep its last elements. Its other lists must still follow their keys.
+            // This empty list made the item fail, so keep its last elements. Its other lists must still follow their
+            // keys.
             elements = list.last_given(variables);
             self.made.kept_lists.push((list.kept_key(), Value::from(elements.clone()).to_string()));
         }
         let mut marked = siblings[*index].take();
         marked.as_object_mut().map(|fields| fields.remove(FOR_EACH_ANNOTATION));
         let is_in = |list: &str| item.gvk().group == RBAC_GROUP && path.matches(&[list, "*"]);
-        let (size, mut copies) = (budget::json_bytes(&marked), Vec::new());
+        let size = budget::json_bytes(&marked);
+        let mut copies = Vec::new();
         for element in &elements {
             let mut copy = marked.clone();
             self.left = self.left.and_then(|left| left.checked_sub(size));
@@ -240,7 +246,9 @@ impl Filler<'_> {
             } else if is_in("subjects") || is_in("rules") || allows {
                 // The object gives less without it, and the rest must still follow its key.
                 if !leaves.iter().any(|leaf| trust::lacks_key(leaf, &variables.at(Some(element)))) {
-                    let (list, text, why) = (list.clone(), element.clone(), findings[0].clone());
+                    let list = list.clone();
+                    let text = element.clone();
+                    let why = findings[0].clone();
                     self.made.invalid_elements.push(Element { list, text, why });
                 }
                 self.made.left_out.append(&mut findings);
@@ -253,10 +261,11 @@ impl Filler<'_> {
 
     /// Puts these elements in the place of a marked one, and follows the rules for a list that this empties.
     fn replace(&mut self, manifest: &mut Value, repeat: &Repeat, elements: Vec<Value>) {
-        let (kind, path) = (self.item.gvk(), &repeat.path);
+        let kind = self.item.gvk();
+        let path = &repeat.path;
         let Some((Step::Index(index), above)) = path.steps().split_last() else { return };
-        let (allowing, of_cilium) =
-            (self.empty_rules.allowing(manifest, path), cilium::Allowing::at(kind, above, manifest));
+        let allowing = self.empty_rules.allowing(manifest, path);
+        let of_cilium = cilium::Allowing::at(kind, above, manifest);
         let Some(siblings) = Step::find_mut(above, manifest).and_then(Value::as_array_mut) else { return };
         siblings.splice(*index..=*index, elements);
         if siblings.is_empty() && !(kind.group == RBAC_GROUP && path.matches(&["subjects", "*"])) {
@@ -270,7 +279,8 @@ impl Filler<'_> {
 
     /// Fails the item because of an empty list, unless its author has asked for that.
     fn refuse_empty(&mut self, repeat: &Repeat) {
-        let (item, list) = (self.item, repeat.list());
+        let item = self.item;
+        let list = repeat.list();
         if may_be_empty(item, repeat) {
             return;
         }
@@ -337,7 +347,10 @@ fn bad_subject(subject: &Value) -> Option<String> {
 
 /// Reports a label of the object that the API server would refuse, and names the keys that it is made from.
 fn refused_label(item: &CompiledItem<'_>, leaf: &Leaf, text: &str) -> Option<Finding> {
-    let why = leaf.path.matches(&["metadata", "labels", "*"]).then(|| bad_label(text)).flatten()?;
+    if !leaf.path.matches(&["metadata", "labels", "*"]) {
+        return None;
+    }
+    let why = bad_label(text)?;
     let keys: BTreeSet<&str> = leaf.template.variables().filter_map(Variable::key).collect();
     let remedy = if keys.is_empty() {
         "correct the template".to_owned()
@@ -386,7 +399,8 @@ fn place(item: &CompiledItem<'_>, scope: Scope, mut manifest: Value, target: &st
         Scope::ClusterScoped => Some(ObjectIdentity::new(&kind, None, &name)),
         Scope::NotServed | Scope::Unreachable | Scope::Unknown => None,
     };
-    let (settings, gvk) = (item.settings(), item.gvk().clone());
+    let settings = item.settings();
+    let gvk = item.gvk().clone();
     let source = item.source();
     RenderedObject {
         item: item.item_ref().clone(),

@@ -79,7 +79,8 @@ fn c76_an_element_repeats_in_the_order_that_was_written_and_a_bad_subject_is_lef
         ("a", "Not_A_Name,ci", "a on-call ci", "is not a valid name for a ServiceAccount"),
     ] {
         let rendered = after(binding(), &[(admins, robots, true)]);
-        let errors: String = rendered.left_out.iter().flat_map(|it| &it.findings).map(ToString::to_string).collect();
+        let errors: String =
+            rendered.left_out.iter().flat_map(|left_out| &left_out.findings).map(ToString::to_string).collect();
         assert_eq!((subjects(&rendered).as_str(), rendered.withheld.len()), (expected, 0));
         assert!(errors.contains(error) && errors.is_empty() == error.is_empty(), "{errors}");
     }
@@ -92,8 +93,10 @@ fn c76_a_rule_without_peers_or_ports_is_left_out_and_the_policy_keeps_its_types(
         item["spec"] = spec;
         after(item, &[("shop", "", true), (admins, "", true)]).objects[0].manifest["spec"].clone()
     };
-    let (shop, all) = (json!({ "podSelector": { "matchLabels": { "app": "shop" } } }), json!({ "podSelector": {} }));
-    let (port, both) = (each(ROBOTS, json!({ "port": "{{ .Item }}" })), json!(["Ingress", "Egress"]));
+    let shop = json!({ "podSelector": { "matchLabels": { "app": "shop" } } });
+    let all = json!({ "podSelector": {} });
+    let port = each(ROBOTS, json!({ "port": "{{ .Item }}" }));
+    let both = json!(["Ingress", "Egress"]);
     let rules = json!({ "ingress": [{ "from": [peer()] }, { "from": [peer(), all] }], "egress": [{ "to": [peer()] }] });
     assert_eq!(spec(rules.clone(), ""), json!({ "ingress": [{ "from": [all] }], "policyTypes": both }));
     assert_eq!(spec(rules, "shop")["egress"], json!([{ "to": [shop] }]));
@@ -117,7 +120,8 @@ fn c50_an_invalid_peer_is_left_out_and_keeps_no_other() {
 
 #[test]
 fn c50_a_grant_that_cannot_be_rendered_follows_its_keys_right_after_a_switch() {
-    let (class, blue) = (CompiledClass::compile("standard", &[binding()]), Blue::annotated([(ADMINS, "a")]));
+    let class = CompiledClass::compile("standard", &[binding()]);
+    let blue = Blue::annotated([(ADMINS, "a")]);
     assert_eq!(
         subjects(&class.render_under(&Policy::default(), &blue.variables(), None, &scope, &GuardedKeys::default())),
         "a on-call"
@@ -135,7 +139,8 @@ fn c76_other_lists_than_subjects_cannot_end_up_empty() {
     assert_eq!(Blue::default().render(&[only]).unwrap().objects[0].manifest["subjects"], json!([]));
 
     let mut custom = policy(&json!([peer()]));
-    (custom["apiVersion"], custom["kind"]) = (json!("example.com/v1"), json!("Widget"));
+    custom["apiVersion"] = json!("example.com/v1");
+    custom["kind"] = json!("Widget");
     let rendered = after(custom, &[("shop", "", true), ("", "", true), ("", "", true)]);
     assert!(rendered.objects.is_empty() && rendered.withheld[0].findings[0].message.contains("would be empty"));
     let kept = json!([{ "podSelector": { "matchLabels": { "app": "shop" } } }]);
@@ -202,7 +207,7 @@ proptest! {
         let states: Vec<_> = [("a,b", "x", true)].into_iter().chain(later).collect();
         let admins = states.iter().rev().map(|state| state.0).find(|list| *list != "[").unwrap();
         let robots = states.iter().rev().map(|state| state.1).find(|list| *list != "[").unwrap();
-        let mut expected: Vec<&str> = admins.split(',').chain(["on-call", robots]).filter(|it| !it.is_empty()).collect();
+        let mut expected: Vec<&str> = admins.split(',').chain(["on-call", robots]).filter(|name| !name.is_empty()).collect();
         expected.dedup();
         let rendered = after(binding(), &states);
         prop_assert_eq!(subjects(&rendered), expected.join(" "));

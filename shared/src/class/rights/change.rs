@@ -2,12 +2,12 @@
 //!
 //! | the change … | requires |
 //! | --- | --- |
-//! | adds or edits an item | `create`, `patch` and `delete` on its kind; also `escalate` and `bind` for grants, and `get`
-//! on the object that it copies |
+//! | adds or edits an item | `create`, `patch` and `delete` on its kind |
+//! | adds or edits a grant | also `escalate` and `bind` |
+//! | adds or edits a copy | also `get` on the object that it copies |
 //! | edits a value or an input | the same as an edit of what reads it |
 //! | changes which items for the same object come before an item | the same as an edit of that item |
-//! | changes how objects are managed: a setting of the class, suspension, our finalizer | `create`, `patch` and
-//! `delete` on the kinds of all items |
+//! | changes a setting, the suspension or our finalizer | `create`, `patch` and `delete` on the kinds of all items |
 //! | removes objects faster, with `allow-removals` or an undo | `delete` on the kinds of all items |
 //! | changes the owners of the class, with which it is garbage-collected | `delete` on the kinds of all items |
 //! | changes `namespaceMetadata`, or how it is managed | `patch` on namespaces |
@@ -75,7 +75,8 @@ pub fn needed(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
     needed_for(old, new, false)
 }
 
-/// The same for a change that also sets the annotation `nsclass.io/undo`, which lifts the pace of removals (class.md C47).
+/// The same for a change that also sets the annotation `nsclass.io/undo`, which lifts the pace of removals
+/// (class.md C47).
 pub fn needed_to_undo(old: Option<&State<'_>>, new: Option<&State<'_>>) -> Vec<Needed> {
     needed_for(old, new, true)
 }
@@ -84,7 +85,8 @@ fn needed_for(old: Option<&State<'_>>, new: Option<&State<'_>>, lifts_pace: bool
     if [old, new].into_iter().flatten().any(|state| state.class.is_err()) {
         return everything();
     }
-    let (before, after) = (old.map_or(&[][..], State::items), new.map_or(&[][..], State::items));
+    let before = old.map_or(&[][..], State::items);
+    let after = new.map_or(&[][..], State::items);
     let is_in = |items: &[CompiledItem<'_>], item: &CompiledItem<'_>| {
         items.iter().any(|other| other.manifest() == item.manifest())
     };
@@ -113,7 +115,8 @@ fn needed_for(old: Option<&State<'_>>, new: Option<&State<'_>>, lifts_pace: bool
             rights.entry(right).gone.push(item.item_ref().clone());
         }
     }
-    let (before, after) = (old.map_or(&[][..], State::includes), new.map_or(&[][..], State::includes));
+    let before = old.map_or(&[][..], State::includes);
+    let after = new.map_or(&[][..], State::includes);
     for class in before.iter().chain(after) {
         let is_kept = before.contains(class) && after.contains(class);
         if !is_kept || is_kept_otherwise || may_go_sooner {
@@ -161,7 +164,8 @@ pub fn all_of(rights: impl IntoIterator<Item = Right>) -> Vec<Needed> {
 /// Whether an item is new, or can apply to other namespaces than before.
 fn is_edited(item: &CompiledItem<'_>, before: &[CompiledItem<'_>]) -> bool {
     let Some(was) = before.iter().find(|other| other.is_same_as(item)) else { return true };
-    let (old, new) = (&was.yields_to, &item.yields_to);
+    let old = &was.yields_to;
+    let new = &item.yields_to;
     old.iter().any(|earlier| !new.contains(earlier)) || new.iter().any(|earlier| !old.contains(earlier))
 }
 

@@ -31,7 +31,7 @@ impl Spelled {
 /// Whether one of `rules` grants the permission. All of them must apply in all namespaces. A rule with resource names
 /// does not grant a permission for all objects.
 pub fn is_given(rules: &[PolicyRule], right: &Spelled) -> bool {
-    let has = |words: &[String], word: &str| words.iter().any(|it| it == "*" || it == word);
+    let has = |words: &[String], word: &str| words.iter().any(|listed| listed == "*" || listed == word);
     let groups = |rule: &PolicyRule| has(rule.api_groups.as_deref().unwrap_or_default(), &right.group);
     let resources = |rule: &PolicyRule| has(rule.resources.as_deref().unwrap_or_default(), &right.resource);
     let gives = |rule: &PolicyRule, verb: &str| {
@@ -50,7 +50,8 @@ struct Common<'a> {
     verbs: BTreeSet<(Verb, &'static str)>,
 }
 
-/// The fewest rules that grant exactly these permissions, which are all for the same namespace, or for all. Resources of one group with the same verbs share a rule.
+/// The fewest rules that grant exactly these permissions, which are all for the same namespace, or for all. Resources
+/// of one group with the same verbs share a rule.
 pub fn rules(rights: &[Spelled]) -> Vec<PolicyRule> {
     let mut verbs: BTreeMap<(&str, Option<&str>, &str), BTreeSet<_>> = BTreeMap::new();
     for right @ Spelled { group, resource, name, verb, .. } in rights {
@@ -103,7 +104,7 @@ mod tests {
             for right in &rights {
                 prop_assert!(is_given(&rules, right), "{right:?} by {rules:?}");
             }
-            let is_implied = rights.iter().any(|it| *it == other || *it == Spelled { name: None, ..other.clone() });
+            let is_implied = rights.iter().any(|granted| *granted == other || *granted == Spelled { name: None, ..other.clone() });
             prop_assert_eq!(is_given(&rules, &other), is_implied);
         }
     }

@@ -7,8 +7,8 @@ use crate::identity::Gvk;
 /// The kinds that a binding can refer to.
 const ROLES: [&str; 2] = ["ClusterRole", "Role"];
 
-/// The permission to bind the role in `roleRef`. If its name is an input with an `enum`, each of those roles, and for any other template
-/// all roles. If its kind is a template, both kinds.
+/// The permission to bind the role in `roleRef`. If its name is an input with an `enum`, each of those roles, and for
+/// any other template all roles. If its kind is a template, both kinds.
 pub(super) fn bound_roles(item: &CompiledItem<'_>) -> Vec<Right> {
     const NAME: [&str; 2] = ["roleRef", "name"];
     let choices = item.leaves().iter().find(|leaf| leaf.path.matches(&NAME)).and_then(|leaf| leaf.template.choices());

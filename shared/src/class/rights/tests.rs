@@ -130,7 +130,8 @@ fn a01_c49_an_enum_that_is_the_whole_name_of_a_role_requires_bind_only_on_its_en
         let roles = all.lines().filter_map(|line| line.strip_prefix("bind rbac.authorization.k8s.io/ClusterRole "));
         roles.collect::<Vec<_>>().join(", ")
     };
-    let (role, two) = ("{{ .Inputs.role }}", ["view", "edit"]);
+    let role = "{{ .Inputs.role }}";
+    let two = ["view", "edit"];
     assert_eq!(bound(None, &with_role(role, &two)), r#""edit" <- 0, "view" <- 0"#);
     let added = bound(Some(&with_role(role, &two)), &with_role(role, &["view", "edit", "admin"]));
     assert!(added.contains(r#""admin""#), "{added}");
@@ -261,7 +262,8 @@ fn a05_each_missing_permission_is_named_with_its_remedy() {
 
 #[test]
 fn a05_an_edited_item_is_named_once_and_a_removed_one_without_its_index() {
-    let (old, new) = ([config_map("a", json!({})), config_map("b", json!({}))], [config_map("b", json!({ "x": "1" }))]);
+    let old = [config_map("a", json!({})), config_map("b", json!({}))];
+    let new = [config_map("b", json!({ "x": "1" }))];
     let lacking =
         needed(Some(&class(&old)), Some(&class(&new))).into_iter().filter(|one| one.right.verb == Verb::Delete);
     let lacking: Vec<_> = lacking.map(|needed| Missing { needed, resource: "configmaps".to_owned() }).collect();
@@ -274,9 +276,12 @@ fn a05_an_edited_item_is_named_once_and_a_removed_one_without_its_index() {
 #[test]
 fn c62_including_a_class_requires_use_as_does_every_change_that_concerns_all_items() {
     let includes = |names: &[&str]| with(&[], &json!({ "includes": names }));
-    let (none, one, two) = (includes(&[]), includes(&["a"]), includes(&["a", "b"]));
+    let none = includes(&[]);
+    let one = includes(&["a"]);
+    let two = includes(&["a", "b"]);
     let rights = |old: Option<&State<'_>>, new: Option<&State<'_>>| lines(&needed(old, new));
-    let (a, b) = ("use nsclass.io/NamespaceClass \"a\" <- ", "use nsclass.io/NamespaceClass \"b\" <- ");
+    let a = "use nsclass.io/NamespaceClass \"a\" <- ";
+    let b = "use nsclass.io/NamespaceClass \"b\" <- ";
     for (old, new) in [(Some(&none), Some(&one)), (Some(&one), Some(&none)), (None, Some(&one)), (Some(&one), None)] {
         assert_eq!(rights(old, new), a);
     }
@@ -294,7 +299,9 @@ fn c62_including_a_class_requires_use_as_does_every_change_that_concerns_all_ite
 fn c58_metadata_of_namespaces_requires_permission_to_patch_them() {
     let items = [config_map("a", json!({}))];
     let metadata = |level: &str| json!({ "namespaceMetadata": { "labels": { "level": level } } });
-    let (none, low, high) = (class(&items), with(&items, &metadata("low")), with(&items, &metadata("high")));
+    let none = class(&items);
+    let low = with(&items, &metadata("low"));
+    let high = with(&items, &metadata("high"));
     for (old, new) in [(&none, Some(&low)), (&low, Some(&high)), (&low, Some(&none)), (&low, None)] {
         assert!(lines(&needed(Some(old), new)).contains("patch Namespace <- "));
     }
@@ -323,7 +330,9 @@ fn c65_a_copy_requires_permission_to_read_its_source() {
 fn c66_every_change_of_a_selector_requires_permission_to_patch_namespaces() {
     let selecting =
         |env: &str| with(&[], &json!({ "namespaceSelector": { "matchLabels": { "var.nsclass.io/env": env } } }));
-    let (none, test, prod) = (class(&[]), selecting("test"), selecting("prod"));
+    let none = class(&[]);
+    let test = selecting("test");
+    let prod = selecting("prod");
     for (old, new) in [(None, &test), (Some(&none), &test), (Some(&test), &prod), (Some(&test), &none)] {
         assert_eq!(
             lines(&needed(old, Some(new))),
@@ -343,7 +352,9 @@ fn grant_when(key: &str, role: &str) -> Value {
 
 #[test]
 fn a01_an_item_is_edited_when_other_items_for_its_object_come_before_it() {
-    let (view, admin, map) = (|| grant_when("a", "view"), || grant_when("b", "admin"), || config_map("a", json!({})));
+    let view = || grant_when("a", "view");
+    let admin = || grant_when("b", "admin");
+    let map = || config_map("a", json!({}));
     let bound = |new: &[Value]| -> Vec<&str> {
         let all = rights(Some(&[view(), admin(), map()]), new);
         ["admin", "edit", "view"].into_iter().filter(|role| all.contains(&format!("ClusterRole {role:?}"))).collect()

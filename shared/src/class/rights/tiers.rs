@@ -1,5 +1,5 @@
-//! The rights that Calico asks for. It opens its policies to all users in RBAC, and then checks `get` on the tier of a policy, and the
-//! verb on a resource such as `tier.networkpolicies`.
+//! The rights that Calico asks for. It opens its policies to all users in RBAC, and then checks `get` on the tier of a
+//! policy, and the verb on a resource such as `tier.networkpolicies`.
 
 use super::{Object, Right, Verb};
 use crate::class::CompiledItem;
@@ -22,7 +22,8 @@ pub fn unlisted_resource(gvk: &Gvk) -> Option<String> {
 }
 
 impl Verb {
-    /// The verbs in RBAC that the controller needs for this one. With its native CRDs, Calico checks a patch in a tier as `update`.
+    /// The verbs in RBAC that the controller needs for this one. With its native CRDs, Calico checks a patch in a tier
+    /// as `update`.
     pub fn for_controller(self, group: &str, resource: &str) -> Vec<&'static str> {
         let is_in_tier = group == GROUP && IN_TIERS.iter().any(|(_, in_tier)| *in_tier == resource);
         if self == Self::Patch && is_in_tier { vec![self.as_str(), "update"] } else { vec![self.as_str()] }
@@ -44,8 +45,8 @@ pub(super) fn rights(item: &CompiledItem<'_>, verbs: &[Verb]) -> Vec<Right> {
     in_tier.chain([right(TIERS, tier.clone(), Verb::Get)]).collect()
 }
 
-/// The tier of a policy. `None` if it can be any: a variable names it, or the name of the policy begins with another one, which
-/// older versions of Calico go by.
+/// The tier of a policy. `None` if it can be any: a variable names it, or the name of the policy begins with another
+/// one, which older versions of Calico go by.
 fn tier(item: &CompiledItem<'_>) -> Option<String> {
     let path = ["spec", "tier"];
     let tier = if item.manifest().at(&path).is_some() { item.constant(&path)? } else { "default".to_owned() };

@@ -134,7 +134,9 @@ impl Document {
         let mut document = Self::default();
         for (name, mut schema) in serde_json::from_slice::<Whole>(text)?.components.schemas {
             // Options and watch events are kinds of every group, and subresources can have kinds of another one.
-            if let (Some(kind), true) = (schema.kinds.pop(), schema.kinds.is_empty())
+            let last_kind = schema.kinds.pop();
+            if let Some(kind) = last_kind
+                && schema.kinds.is_empty()
                 && kind.group == group
                 && kind.version == version
             {

@@ -26,36 +26,36 @@ pub(super) fn check(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding
         let finding = if remedy == ADD_CAST { ItemRef::warning } else { ItemRef::error };
         finding(item.item_ref(), Reason::InvalidManifest, &path, message, remedy)
     };
-    mistakes(item, item.manifest(), Search::LikelyMistakes, document).into_iter().map(error).collect()
+    mistakes(item, item.manifest(), LookFor::LikelyMistakes, document).into_iter().map(error).collect()
 }
 
 /// The first fields of an item that the API server is certain to refuse.
 pub(super) fn refusals(item: &CompiledItem<'_>, document: &Document) -> Vec<Finding> {
     let error =
         |Mistake { path, message, remedy }| item.item_ref().error(Reason::InvalidManifest, &path, message, remedy);
-    mistakes(item, item.manifest(), Search::Refusals, document).into_iter().map(error).collect()
+    mistakes(item, item.manifest(), LookFor::Refusals, document).into_iter().map(error).collect()
 }
 
 /// The first wrong values in an object that was rendered from an item.
 pub(super) fn wrong_values(item: &CompiledItem<'_>, object: &Json<'_>, document: &Document) -> Vec<Mistake> {
-    mistakes(item, object, Search::WrongValues, document)
+    mistakes(item, object, LookFor::WrongValues, document)
 }
 
 /// What to look for in a manifest.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Search {
+enum LookFor {
     LikelyMistakes,
     Refusals,
     WrongValues,
 }
 
-fn mistakes(item: &CompiledItem<'_>, manifest: &Json<'_>, search: Search, document: &Document) -> Vec<Mistake> {
+fn mistakes(item: &CompiledItem<'_>, manifest: &Json<'_>, search: LookFor, document: &Document) -> Vec<Mistake> {
     let shape = document.kinds.get(item.gvk()).and_then(|name| document.shapes.get(name));
     let (Some(Shape::Map { fields, others }), Json::Map(manifest)) = (shape, manifest) else {
         return Vec::new();
     };
-    let is_template = search != Search::WrongValues && metadata::is_template(item.manifest());
-    let mut walk = Walk { document, is_template, search, item, path: Vec::new(), mistakes: Vec::new() };
+    let is_template = search != LookFor::WrongValues && metadata::is_template(item.manifest());
+    let mut walk = SchemaWalk { document, is_template, search, item, path: Vec::new(), mistakes: Vec::new() };
     for (key, value) in manifest.iter().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
         walk.entry(key, value, fields, others.as_deref());
     }
@@ -69,31 +69,34 @@ pub(super) struct Mistake {
     remedy: &'static str,
 }
 
-struct Walk<'a> {
+struct SchemaWalk<'a> {
     document: &'a Document,
     is_template: bool,
-    search: Search,
+    search: LookFor,
     item: &'a CompiledItem<'a>,
     /// Borrowed, because few paths are reported.
-    path: Vec<At<'a>>,
+    path: Vec<SchemaStep<'a>>,
     mistakes: Vec<Mistake>,
 }
 
-enum At<'a> {
+enum SchemaStep<'a> {
     Key(&'a str),
     Index(usize),
 }
 
-impl<'a> Walk<'a> {
+impl<'a> SchemaWalk<'a> {
     fn entry(&mut self, key: &'a str, value: &'a Json<'_>, fields: &[(String, Shape)], others: Option<&Shape>) {
-        let is_repeat = key == FOR_EACH_ANNOTATION && self.item.repeats().iter().any(|it| it.path == self.here());
-        if is_repeat || (key == WHEN_ANNOTATION && self.is_template && matches!(self.path.last(), Some(At::Index(_)))) {
+        let is_repeat =
+            key == FOR_EACH_ANNOTATION && self.item.repeats().iter().any(|repeat| repeat.path == self.here());
+        if is_repeat
+            || (key == WHEN_ANNOTATION && self.is_template && matches!(self.path.last(), Some(SchemaStep::Index(_))))
+        {
             return;
         }
-        self.path.push(At::Key(key));
+        self.path.push(SchemaStep::Key(key));
         match fields.iter().find(|(name, _)| name == key).map(|(_, shape)| shape).or(others) {
             Some(shape) => self.value(value, shape),
-            None if self.search == Search::WrongValues => {}
+            None if self.search == LookFor::WrongValues => {}
             None if key == FOR_EACH_ANNOTATION => self.report("use {{ .Item }}, or remove the key", || {
                 "repeats only an element of a list that uses .Item".to_owned()
             }),
@@ -134,7 +137,7 @@ impl<'a> Walk<'a> {
             }
             (Shape::List(element), Json::List(list)) => {
                 for (index, inner) in list.iter().enumerate() {
-                    self.path.push(At::Index(index));
+                    self.path.push(SchemaStep::Index(index));
                     self.value(inner, element);
                     self.path.pop();
                 }
@@ -161,19 +164,20 @@ impl<'a> Walk<'a> {
 
     /// The function that a template lacks in a field of this shape. A port can have a name, but no name is only digits.
     fn lacking_cast(&self, value: &Json<'_>, shape: Option<&Shape>, is_int_or_name: bool) -> Option<Cast> {
-        let is_port = || matches!(self.path.last(), Some(At::Key(key)) if key.to_ascii_lowercase().ends_with("port"));
+        let is_port =
+            || matches!(self.path.last(), Some(SchemaStep::Key(key)) if key.to_ascii_lowercase().ends_with("port"));
         value.as_text().filter(|text| self.is_template && leaves::has_open(text))?;
         let needed = match shape? {
             Shape::Number => Cast::Int,
             Shape::TextOrNumber if is_int_or_name => Cast::Int,
             // The API server can accept digits as the name of a port in a custom kind.
-            Shape::TextOrNumber if self.search == Search::LikelyMistakes && is_port() => Cast::Int,
+            Shape::TextOrNumber if self.search == LookFor::LikelyMistakes && is_port() => Cast::Int,
             Shape::Bool => Cast::Bool,
             _ => return None,
         };
         let here = self.here();
         let leaf = self.item.leaves().iter().find(|leaf| leaf.path == here)?;
-        if self.search == Search::Refusals && !is_int_or_name && !leaf.template.is_typed() {
+        if self.search == LookFor::Refusals && !is_int_or_name && !leaf.template.is_typed() {
             // The field takes no text at all, whatever the template reads.
             return Some(needed);
         }
@@ -188,8 +192,8 @@ impl<'a> Walk<'a> {
 
     fn here(&self) -> FieldPath {
         self.path.iter().fold(FieldPath::default(), |path, at| match at {
-            At::Key(key) => path.key(key),
-            At::Index(index) => path.then(Step::Index(*index)),
+            SchemaStep::Key(key) => path.key(key),
+            SchemaStep::Index(index) => path.then(Step::Index(*index)),
         })
     }
 }

@@ -10,8 +10,8 @@ use crate::class::finding::{Finding, Reason};
 use crate::class::path::FieldPath;
 use crate::identity::Gvk;
 
-/// An error if the item has a built-in kind in the wrong letter case or in another built-in group. Another version, or a
-/// kind with a similar name, can be served later, so these are warnings.
+/// An error if the item has a built-in kind in the wrong letter case or in another built-in group. Another version, or
+/// a kind with a similar name, can be served later, so these are warnings.
 pub(super) fn check<'k>(item: &CompiledItem<'_>, served: &(impl Iterator<Item = &'k Gvk> + Clone)) -> Option<Finding> {
     let written = item.gvk();
     let is_moved = |right: &Gvk| {

@@ -14,9 +14,13 @@ use crate::json::Json;
 use crate::text::{excerpt, first_few};
 
 impl Schemas {
-    /// The errors in the fields of an object that its item fills from variables. [`Self::check`] finds those in the other fields.
+    /// The errors in the fields of an object that its item fills from variables. [`Self::check`] finds those in the
+    /// other fields.
     pub fn check_rendered(&self, item: &CompiledItem<'_>, object: &Value, variables: &Variables<'_>) -> Vec<Finding> {
-        let Some(document) = self.0.get(item.gvk()).filter(|_| !item.leaves().is_empty()) else { return Vec::new() };
+        if item.leaves().is_empty() {
+            return Vec::new();
+        }
+        let Some(document) = self.0.get(item.gvk()) else { return Vec::new() };
         let variables = item.variables(variables);
         let error = |Mistake { path, message, .. }| {
             let gives_value = |leaf: &&Leaf| {
@@ -36,7 +40,8 @@ impl Schemas {
 }
 
 impl CompiledClass<'_> {
-    /// The errors in the Pod Security levels that it fills from variables. One invalid level makes the API server refuse all labels of the class.
+    /// The errors in the Pod Security levels that it fills from variables. One invalid level makes the API server
+    /// refuse all labels of the class.
     pub fn check_security_levels(&self, variables: &Variables<'_>) -> Vec<Finding> {
         let labels = self.render_metadata(variables).0.labels;
         let error = |mode| {

@@ -116,8 +116,14 @@ fn a19_an_integer_or_a_boolean_as_text_gets_a_warning_where_the_field_refuses_te
         let item = json!({ "apiVersion": version, "kind": kind, "metadata": { "name": "a" }, "spec": spec });
         let class = crate::class::ReadClass::of_value("std", json!({ "inputs": inputs, "resources": [item] })).unwrap();
         let found = Schemas::compiled_in().check(&class.compiled.items()[0], Scope::Namespaced);
-        let found: Vec<_> =
-            found.iter().map(|it| (it.severity, it.message.split(',').next().unwrap().to_owned())).collect();
-        assert_eq!(found, Vec::from_iter(function.map(|it| (Severity::Warning, format!("needs | {it}")))), "{item}");
+        let found: Vec<_> = found
+            .iter()
+            .map(|finding| (finding.severity, finding.message.split(',').next().unwrap().to_owned()))
+            .collect();
+        assert_eq!(
+            found,
+            Vec::from_iter(function.map(|function| (Severity::Warning, format!("needs | {function}")))),
+            "{item}"
+        );
     }
 }

@@ -42,8 +42,11 @@ impl Template {
         limit: usize,
         lookup: impl Fn(&Variable) -> Option<&'v str>,
     ) -> Result<Value, Vec<EvaluateError>> {
-        let (mut parts, mut bytes) = (Vec::with_capacity(self.segments.len()), 0_usize);
-        let (mut errors, mut cast, mut fits) = (Vec::new(), None, true);
+        let mut parts = Vec::with_capacity(self.segments.len());
+        let mut bytes = 0_usize;
+        let mut errors = Vec::new();
+        let mut cast = None;
+        let mut fits = true;
         for segment in &self.segments {
             let (text, functions) = match segment {
                 Segment::Text(text) | Segment::Quoted(text) => (Cow::from(text), &[][..]),
@@ -63,7 +66,7 @@ impl Template {
                 }
             };
             if fits {
-                let part = functions.iter().try_fold(text, |text, it| it.apply(&text).map(Cow::Owned));
+                let part = functions.iter().try_fold(text, |text, function| function.apply(&text).map(Cow::Owned));
                 bytes += part.as_deref().map_or(0, str::len);
                 fits = part.is_some() && bytes <= limit;
                 parts.extend(part);

@@ -25,10 +25,13 @@ pub(super) fn our_spelling(source: &str, column: usize) -> Option<String> {
     let (at, _) = source.char_indices().nth(column.checked_sub(1)?)?;
     let start = source[..at].rfind(OPEN)? + OPEN.len();
     let (written, _) = source[start..].split_once(CLOSE)?;
+    if written.len() > MAX_LENGTH {
+        return None;
+    }
     let trimmed = written.trim_matches('-');
     let theirs = words(trimmed);
     let mut stages = theirs.split(|word| word == "|");
-    let mut ours = first_stage(stages.next().filter(|_| written.len() <= MAX_LENGTH)?)?;
+    let mut ours = first_stage(stages.next()?)?;
     for stage in
         stages.filter(|stage| stage.first().is_some_and(|function| function != "quote" && function != "required"))
     {
@@ -50,14 +53,20 @@ fn first_stage(words: &[String]) -> Option<String> {
 
 /// Splits at blanks, parentheses and bars, but not within quotes. A bar is a word.
 fn words(text: &str) -> Vec<String> {
-    let (mut words, mut word, mut is_quoted) = (Vec::new(), String::new(), false);
+    let mut words = Vec::new();
+    let mut word = String::new();
+    let mut is_quoted = false;
     for letter in text.chars().take(MAX_LENGTH).chain([' ']) {
         is_quoted ^= letter == '"' && !word.ends_with('\\');
         if is_quoted || !(letter.is_whitespace() || "()|".contains(letter)) {
             word.push(letter);
         } else {
-            words.extend((!word.is_empty()).then(|| std::mem::take(&mut word)));
-            words.extend((letter == '|').then(|| letter.to_string()));
+            if !word.is_empty() {
+                words.push(std::mem::take(&mut word));
+            }
+            if letter == '|' {
+                words.push(letter.to_string());
+            }
         }
     }
     words

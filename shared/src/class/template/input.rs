@@ -30,7 +30,8 @@ pub(crate) struct Input {
 impl Input {
     pub(crate) const PREFIX: &str = ".Inputs.";
 
-    /// The annotation, or else the label, or else the default. It is not validated, because a recorded value must stay usable.
+    /// The annotation, or else the label, or else the default. It is not validated, because a recorded value must stay
+    /// usable.
     pub(crate) fn value<'v>(&self, lookup: Lookup<'_, 'v>) -> Option<Cow<'v, str>> {
         if let Some(text) = self.keys.iter().find_map(lookup) {
             return Some(text.into());

@@ -9,13 +9,14 @@ use super::{CLOSE, Cast, Declarations, Expression, OPEN, Operand, Segment, Templ
 const EACH: &str = "each once in a string, directly after an input of type list, a guarded key or its default";
 const OPTIONAL: &str = "optional only with an input, and without default or each";
 
-/// Parses a string in linear time. After an error it continues, to find all of them. Also returns the type of the result, which
-/// the template lacks if it comes from a value of the class.
+/// Parses a string in linear time. After an error it continues, to find all of them. Also returns the type of the
+/// result, which the template lacks if it comes from a value of the class.
 pub(super) fn template(source: &str, declared: &Declarations) -> Result<(Template, Option<Cast>), Vec<TemplateError>> {
     let mut segments = Vec::new();
     let mut mistakes = Vec::new();
     let mut casts = Vec::new();
-    let (mut at, mut has_list) = (0, false);
+    let mut at = 0;
+    let mut has_list = false;
     while let Some(offset) = source[at..].find(OPEN) {
         let open = at + offset;
         if open > at {
@@ -25,8 +26,11 @@ pub(super) fn template(source: &str, declared: &Declarations) -> Result<(Templat
         at = match segment(&mut scanner) {
             Ok((segment, cast)) => {
                 casts.extend(cast.map(|cast| (open, cast)));
-                if matches!(&segment, Segment::Expression(it) if it.is_list) && std::mem::replace(&mut has_list, true) {
-                    mistakes.push((open, Kind::Argument(EACH)));
+                if matches!(&segment, Segment::Expression(expression) if expression.is_list) {
+                    if has_list {
+                        mistakes.push((open, Kind::Argument(EACH)));
+                    }
+                    has_list = true;
                 }
                 segments.push(segment);
                 scanner.at
@@ -54,7 +58,8 @@ pub(super) fn template(source: &str, declared: &Declarations) -> Result<(Templat
 /// Converts byte positions to columns in characters, in one pass over the text.
 fn with_columns(source: &str, mut mistakes: Vec<(usize, Kind)>) -> Vec<TemplateError> {
     mistakes.sort_by_key(|(at, _)| *at);
-    let (mut from, mut column) = (0, 1);
+    let mut from = 0;
+    let mut column = 1;
     let error = |(at, kind)| {
         column += source[from..at].chars().count();
         from = at;
@@ -86,8 +91,12 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
     let start = scanner.at;
     let first = scanner.variable()?;
     let is_key = first.variables().iter().any(|variable| variable.key().is_some()) && !first.is_single_input();
-    let (mut is_list, mut is_optional) = (false, false);
-    let (mut default, mut functions, mut before_default, mut cast) = (None, Vec::new(), 0, None);
+    let mut is_list = false;
+    let mut is_optional = false;
+    let mut default = None;
+    let mut functions = Vec::new();
+    let mut before_default = 0;
+    let mut cast = None;
     loop {
         scanner.skip_blanks();
         let bar = scanner.at;
@@ -128,7 +137,9 @@ fn expression(scanner: &mut Scanner<'_>) -> Result<(Segment, Option<Cast>), Kind
             return if is_wrong { Err(scanner.back_to(start, wrong)) } else { Ok((Segment::Quoted(text), cast)) };
         }
     };
-    if let (Some(Operand::Text(default)), Some(cast), false) = (&default, cast, is_list)
+    if let Some(Operand::Text(default)) = &default
+        && let Some(cast) = cast
+        && !is_list
         && before_default == functions.len()
     {
         cast.apply(default).map_err(|error| scanner.back_to(start, Kind::Default(error)))?;
@@ -195,7 +206,8 @@ impl<'s> Scanner<'s> {
 
     /// A variable, an input, or the text of a value of the class.
     fn variable(&mut self) -> Result<Operand, Kind> {
-        let (start, word) = (self.at, self.word());
+        let start = self.at;
+        let word = self.word();
         if word.is_empty() {
             return Err(self.unexpected());
         }

@@ -1,7 +1,7 @@
 //! `spec.values`: constants of a class (class.md C28).
 //!
-//! They are written into the strings of the class before anything else reads those. So for the rights of authors, for the checks and
-//! for the plan, an edit of a value is an edit of the items that use it.
+//! They are written into the strings of the class before anything else reads those. So for the rights of authors, for
+//! the checks and for the plan, an edit of a value is an edit of the items that use it.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,7 +52,8 @@ impl Declarations {
         }
     }
 
-    /// What an author would have written without values. Their braces are quoted, so that they are never read as a template.
+    /// What an author would have written without values. Their braces are quoted, so that they are never read as a
+    /// template.
     pub(crate) fn filled(&self, source: &str) -> Result<Json<'static>, Vec<TemplateError>> {
         let (template, cast) = parse::template(source, self)?;
         let Some(text) = template.constant().filter(|text| !text.contains(OPEN)) else {
@@ -66,10 +67,11 @@ impl Declarations {
     pub(crate) fn error(&self) -> Option<Finding> {
         let path = FieldPath::of(["spec", "values"]);
         let is_key = |key: &str| {
-            (1..=63).contains(&key.len()) && key.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it))
+            (1..=63).contains(&key.len())
+                && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
         };
         let (message, remedy) = if self.by_key.len() > MAX_DECLARATIONS
-            || self.by_key.values().any(|it| it.chars().count() > MAX_VALUE_LENGTH)
+            || self.by_key.values().any(|value| value.chars().count() > MAX_VALUE_LENGTH)
         {
             (
                 format!("a class can have {MAX_DECLARATIONS} values of {MAX_VALUE_LENGTH} characters each"),
@@ -109,7 +111,7 @@ impl Declarations {
 
     /// Beyond the limit, the text is empty, and [`Self::error`] refuses the class.
     fn counted(&self, make: impl FnOnce() -> Option<String>) -> String {
-        let text = (self.used.get() <= MAX_CLASS_BYTES).then(make).flatten();
+        let text = if self.used.get() <= MAX_CLASS_BYTES { make() } else { None };
         self.used.set(text.as_ref().map_or(usize::MAX, |text| self.used.get() + text.len()));
         text.unwrap_or_default()
     }

@@ -190,7 +190,10 @@ fn all_findings_are_reported_first_of_the_class_then_of_each_item() {
 fn c37_a_job_that_would_run_again_gets_a_warning() {
     let job = |spec| manifest("batch/v1", "Job", "seed", json!({ "spec": spec }));
     let warnings = |spec| {
-        validate(&[job(spec)]).iter().filter(|it| !it.is_error() && it.message.contains("will run again")).count()
+        validate(&[job(spec)])
+            .iter()
+            .filter(|finding| !finding.is_error() && finding.message.contains("will run again"))
+            .count()
     };
     assert_eq!([warnings(json!({ "ttlSecondsAfterFinished": 0 })), warnings(json!({}))], [1, 0]);
 }

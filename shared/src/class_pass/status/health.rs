@@ -16,7 +16,7 @@ pub(super) struct Health {
 }
 
 /// The namespaces of the class.
-pub(super) struct Usage<'a> {
+pub(super) struct ClassNamespaces<'a> {
     /// Those in the scope.
     pub(super) namespaces: &'a [&'a NamespaceSummary],
     pub(super) failing: &'a [&'a NamespaceSummary],
@@ -24,17 +24,27 @@ pub(super) struct Usage<'a> {
     pub(super) left: usize,
 }
 
-impl Usage<'_> {
+impl ClassNamespaces<'_> {
     pub(super) fn have_all_left(&self) -> bool {
         self.left > 0 && self.namespaces.is_empty()
     }
 }
 
-pub(super) fn of(class: &ClassNow<'_>, usage: &Usage<'_>, suspended: Option<&str>, rolled_out: &Assessment) -> Health {
-    let ((state, wait), namespaces) = (&class.rollout, usage.namespaces);
-    let (total, has_steps) = (namespaces.len(), *wait != Wait::Over && !usage.have_all_left());
-    let underway = (has_steps || namespaces.iter().any(|it| it.awaits(state.revision))).then(|| {
-        let done = namespaces.iter().filter(|it| it.ready == Some(true) && it.revision == state.revision).count();
+pub(super) fn of(
+    class: &ClassNow<'_>,
+    usage: &ClassNamespaces<'_>,
+    suspended: Option<&str>,
+    rolled_out: &Assessment,
+) -> Health {
+    let (state, wait) = &class.rollout;
+    let namespaces = usage.namespaces;
+    let total = namespaces.len();
+    let has_steps = *wait != Wait::Over && !usage.have_all_left();
+    let underway = (has_steps || namespaces.iter().any(|summary| summary.awaits(state.revision))).then(|| {
+        let done = namespaces
+            .iter()
+            .filter(|summary| summary.ready == Some(true) && summary.revision == state.revision)
+            .count();
         format!("{done} of {total} namespaces are ready with the latest revision")
     });
     let stalled = if class.accepted.status == Some(true) {
@@ -51,8 +61,9 @@ pub(super) fn of(class: &ClassNow<'_>, usage: &Usage<'_>, suspended: Option<&str
     Health { reconciling: condition(reconciling), stalled: condition(stalled), ready }
 }
 
-fn ready(class: &ClassNow<'_>, usage: &Usage<'_>, suspended: &str, underway: Option<&str>) -> Assessment {
-    let (total, failing) = (usage.namespaces.len(), usage.failing);
+fn ready(class: &ClassNow<'_>, usage: &ClassNamespaces<'_>, suspended: &str, underway: Option<&str>) -> Assessment {
+    let total = usage.namespaces.len();
+    let failing = usage.failing;
     let (status, reason, message) = if class.suspended {
         let message = format!(
             "NamespaceClass {suspended} has the annotation nsclass.io/suspend, so nothing is written in the namespaces of this \

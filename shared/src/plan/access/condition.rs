@@ -74,7 +74,8 @@ impl Remaining {
         let mut details = format!("Cause: {}.", why.message);
         if can_be_deleted {
             let place = object.namespace.as_ref().map(|namespace| format!(" -n {namespace}")).unwrap_or_default();
-            let (kind, name) = (object.kind.to_lowercase(), shell_word(&object.name));
+            let kind = object.kind.to_lowercase();
+            let name = shell_word(&object.name);
             details = format!(
                 "{details} Fix that, or undo the change. To end the access now, also for the subjects that should keep it: \
                  kubectl delete {kind}{place} -- {name}"

@@ -26,13 +26,18 @@ impl ItemFacts {
     /// `None` if the item of the object fits the keys of the namespace, or the object gives no access.
     pub(crate) fn fallback(&self, object: &ObjectIdentity) -> Option<&Fallback<Desired>> {
         let mut all = self.fallbacks.iter();
-        all.find(|((kind, name), _)| *name == object.name && kind.is(&object.group, &object.kind)).map(|(_, it)| it)
+        all.find(|((kind, name), _)| *name == object.name && kind.is(&object.group, &object.kind))
+            .map(|(_, fallback)| fallback)
     }
 
-    /// The objects that are updated although their items fail. Otherwise a tenant could keep access by removing a label.
+    /// The objects that are updated although their items fail. Otherwise a tenant could keep access by removing a
+    /// label.
     pub(crate) fn updated<'s>(&'s self, class: &'s Rendering) -> impl Iterator<Item = &'s Desired> {
         let updated = |item: &'s Waiting| {
-            let last = item.last.as_ref().filter(|_| !item.withdrawn)?;
+            if item.withdrawn {
+                return None;
+            }
+            let last = item.last.as_ref()?;
             let is_updated = match self.fallback(&last.identity) {
                 Some(fallback) => matches!(fallback, Fallback::Updated { .. }) && item.reason != Reason::GVKDenied,
                 None => item.reason == Reason::RenderFailed,

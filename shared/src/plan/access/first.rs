@@ -9,8 +9,8 @@ use crate::plan::{Failure, Rendering, Situation, Waiting};
 use crate::reason::Reason;
 use crate::text::first_few;
 
-/// What must happen before a namespace without grants gets any, in words that follow "until". `failures` are those of this pass, after
-/// it has written the guardrails and the labels.
+/// What must happen before a namespace without grants gets any, in words that follow "until". `failures` are those of
+/// this pass, after it has written the guardrails and the labels.
 pub(crate) fn awaited(
     situation: &Situation,
     class: &Rendering,
@@ -31,7 +31,8 @@ pub(crate) fn awaited(
         if class.unserved.contains(&item.kind) && Rank::resembles_guardrail(&item.kind.kind) {
             return true;
         }
-        let is_kept = || records.objects.iter().any(|it| item.is_named(&it.identity) && exists(&it.identity));
+        let is_kept =
+            || records.objects.iter().any(|record| item.is_named(&record.identity) && exists(&record.identity));
         Rank::of(&item.kind.group, &item.kind.kind) == Rank::Restriction
             && (item.reason == Reason::KindNotFound || !is_kept())
     };

@@ -1,7 +1,7 @@
 //! Which objects may give more access than their class does with today's keys (class.md C50, rule 5).
 //!
-//! [`decide`] judges the state at the end of a pass, and not what has changed. So its answer also holds after a crash, or if the binding
-//! was lost.
+//! [`decide`] judges the state at the end of a pass, and not what has changed. So its answer also holds after a crash,
+//! or if the binding was lost.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::plan::{Desired, Failure, Fate, Intent, Refusal, Situation, Waiting};
 use crate::reason::Reason;
 
 /// The state at the end of a pass.
-pub(crate) struct Outcome<'a> {
+pub(crate) struct PassResult<'a> {
     pub(crate) situation: &'a Situation,
     pub(crate) intent: &'a Intent,
     pub(crate) records: &'a Records,
@@ -25,13 +25,13 @@ pub(crate) struct Outcome<'a> {
 }
 
 /// Everything that the condition `AccessRemains` names.
-pub(crate) fn decide(outcome: &Outcome<'_>) -> Vec<Remaining> {
+pub(crate) fn decide(outcome: &PassResult<'_>) -> Vec<Remaining> {
     let remaining = |object: &ObjectIdentity, excess| {
         // The operator would create any other grant again.
         let can_be_deleted = Rank::of(&object.group, &object.kind) == Rank::Grant && outcome.failure(object).is_some();
         Remaining::new(object, &excess, &outcome.cause(object), can_be_deleted)
     };
-    let unrecorded = outcome.unrecorded().into_iter().filter(|it| gives_access(&it.group, &it.kind));
+    let unrecorded = outcome.unrecorded().into_iter().filter(|object| gives_access(&object.group, &object.kind));
     let unrecorded = unrecorded.map(|object| remaining(object, Excess::Unknown));
     let recorded = outcome.records.objects.iter().filter_map(|record| match outcome.excess(record) {
         Some(excess) => Some(remaining(&record.identity, excess)),
@@ -40,22 +40,31 @@ pub(crate) fn decide(outcome: &Outcome<'_>) -> Vec<Remaining> {
     unrecorded.chain(recorded).collect()
 }
 
-impl Outcome<'_> {
-    /// The objects that have our marks and no record. While no whole class is applied, nothing says that any of them is right.
+impl PassResult<'_> {
+    /// The objects that have our marks and no record. While no whole class is applied, nothing says that any of them is
+    /// right.
     fn unrecorded(&self) -> Vec<&ObjectIdentity> {
         let Self { situation, intent, records, failures, .. } = self;
-        let is_held = matches!(intent, Intent::Hold(..)) || intent.rendering().is_some_and(|it| it.partial.is_some());
+        let is_held =
+            matches!(intent, Intent::Hold(..)) || intent.rendering().is_some_and(|class| class.partial.is_some());
         if is_held && situation.observed.allows_writes(intent) {
             let seen = situation.unrecorded.iter().map(|object| &object.identity);
-            return seen.filter(|it| records.object(it).is_none() && !situation.exceptions.covers_object(it)).collect();
+            return seen
+                .filter(|object| records.object(object).is_none() && !situation.exceptions.covers_object(object))
+                .collect();
         }
-        failures.iter().filter(|it| it.reason == Reason::Unrecorded).filter_map(|it| it.object.as_ref()).collect()
+        failures
+            .iter()
+            .filter(|failure| failure.reason == Reason::Unrecorded)
+            .filter_map(|failure| failure.object.as_ref())
+            .collect()
     }
 
     /// What a recorded object gives beyond its class.
     fn excess(&self, record: &ObjectRecord) -> Option<Excess> {
         let Self { situation, intent, .. } = self;
-        let (object, failure) = (&record.identity, self.failure(&record.identity).map(|failure| failure.reason));
+        let object = &record.identity;
+        let failure = self.failure(&record.identity).map(|failure| failure.reason);
         let is_exempt = record.lifecycle.is_exception || record.leaves_as_it_is(situation, intent);
         if is_exempt || !(gives_access(&object.group, &object.kind) || record.extras.is_elsewhere) {
             return None;
@@ -64,8 +73,10 @@ impl Outcome<'_> {
             // Its deletion was refused. A grant that only waits for finalizers is empty by now.
             Fate::DeleteNow | Fate::DeleteInTurn => {
                 let is_empty = record.rank() == Rank::Grant && failure == Some(Reason::DeleteBlocked);
-                let holders = || self.holders.get(object).map_or(Some(Excess::Unknown), Holders::excess);
-                (record.state.was_created() && failure.is_some() && !is_empty).then(holders).flatten()
+                if !record.state.was_created() || failure.is_none() || is_empty {
+                    return None;
+                }
+                self.holders.get(object).map_or(Some(Excess::Unknown), Holders::excess)
             }
             Fate::Keep if situation.observed.allows_writes(intent) && !matches!(intent, Intent::Leave(..)) => {
                 match self.holders.get(object) {
@@ -82,7 +93,10 @@ impl Outcome<'_> {
     fn of_former_home(&self, record: &ObjectRecord) -> Option<Remaining> {
         let Situation { of_former_home, home, .. } = self.situation;
         let is_in_effect = record.state.uid().is_some() && record.lifecycle.fate() == Fate::Keep;
-        let key = of_former_home.get(&record.identity).filter(|_| is_in_effect)?;
+        if !is_in_effect {
+            return None;
+        }
+        let key = of_former_home.get(&record.identity)?;
         Some(Remaining::of_former_home(&record.identity, home.as_ref()?, key))
     }
 
@@ -94,10 +108,14 @@ impl Outcome<'_> {
         if record.state.uid().is_none() || waits_for_turn {
             return false;
         }
-        let Some(class) = situation.access(intent).filter(|_| !situation.is_leaving_class) else { return true };
-        let is_applied = |wanted: &Desired| record.state.hashes().is_some_and(|it| it.manifest == wanted.hash);
+        if situation.is_leaving_class {
+            return true;
+        }
+        let Some(class) = situation.access(intent) else { return true };
+        let is_applied = |wanted: &Desired| record.state.hashes().is_some_and(|hashes| hashes.manifest == wanted.hash);
         if let Some(wanted) = class.desired.iter().find(|desired| desired.identity == *object) {
-            let was_refused = failure.is_some_and(|it| !matches!(it, Reason::AdmissionChanged | Reason::NotOwned));
+            let was_refused =
+                failure.is_some_and(|reason| !matches!(reason, Reason::AdmissionChanged | Reason::NotOwned));
             return was_refused && !is_applied(wanted);
         }
         let has_todays_keys =

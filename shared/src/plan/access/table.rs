@@ -1,8 +1,9 @@
 //! When does a group lose access? [`ACCESS`] decides it (class.md C50, rule 1 and the rules for refused requests).
 //!
-//! The class names subjects, with today's guarded keys of the namespace. While it is invalid, missing or being left, the revision that
-//! the namespace has names them, with today's keys too. A pass asks the table about each recorded object before it writes. It asks again
-//! about a role binding whose update has failed, and after each request that follows from that.
+//! The class names subjects, with today's guarded keys of the namespace. While it is invalid, missing or being left,
+//! the revision that the namespace has names them, with today's keys too. A pass asks the table about each recorded
+//! object before it writes. It asks again about a role binding whose update has failed, and after each request that
+//! follows from that.
 
 use crate::api::OnDelete;
 use crate::class::rank::Rank;
@@ -35,29 +36,29 @@ pub(crate) enum Access {
     Follow,
 }
 
-type Rule = (fn(&Case<'_>) -> bool, Access);
+type AccessRule = (fn(&AccessCase<'_>) -> bool, Access);
 
 /// The first rule that applies decides.
-const ACCESS: &[Rule] = &[
+const ACCESS: &[AccessRule] = &[
     // Before the writes: a subject that is no longer named loses its access at once.
     (is_on_hold, Hold),
     (keys_no_longer_give_it, Withdraw),
     (may_not_wait_for_its_turn, Hurry),
     (mistyped_grant_after_key_change, Hurry),
     // A tenant can make a new object fail, and so make a removal wait. That keeps no grant (class.md C36).
-    (|case| matches!(case, Case::Delayed(it) if it.rank() == Rank::Grant), Hurry),
+    (|case| matches!(case, AccessCase::Delayed(record) if record.rank() == Rank::Grant), Hurry),
     // After a failed update: a subject that is still named loses nothing.
-    (|case| case.failed(|it| it.role == Role::OtherThatWorks), Replace),
-    (|case| case.failed(|it| it.unnamed > 0 && !it.patch_has_failed), Reduce),
-    (|case| case.failed(|it| it.unnamed > 0 && it.named == 0), Delete),
-    (|case| case.failed(|it| it.unnamed > 0 || (it.named > 0 && it.role != Role::Same)), Report),
+    (|case| case.failed(|update| update.role == Role::OtherThatWorks), Replace),
+    (|case| case.failed(|update| update.unnamed > 0 && !update.patch_has_failed), Reduce),
+    (|case| case.failed(|update| update.unnamed > 0 && update.named == 0), Delete),
+    (|case| case.failed(|update| update.unnamed > 0 || (update.named > 0 && update.role != Role::Same)), Report),
     (|_| true, Follow),
 ];
 
 /// The input of a rule.
 #[derive(Clone, Copy)]
-pub(crate) enum Case<'a> {
-    Recorded(Grant<'a>),
+pub(crate) enum AccessCase<'a> {
+    Recorded(RecordedGrant<'a>),
     /// An object that was about to be deleted, when a failure made the removal large.
     Delayed(&'a ObjectRecord),
     Failed(FailedUpdate),
@@ -65,7 +66,7 @@ pub(crate) enum Case<'a> {
 
 /// A recorded object, before the writes of a pass.
 #[derive(Clone, Copy)]
-pub(crate) struct Grant<'a> {
+pub(crate) struct RecordedGrant<'a> {
     record: &'a ObjectRecord,
     situation: &'a Situation,
     intent: &'a Intent,
@@ -87,13 +88,13 @@ pub(crate) struct FailedUpdate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     Same,
-    /// Its `ClusterRole` exists, and the API server would create the new role binding. A full quota and a missing `Role` do not count,
-    /// because a tenant could keep the old role with them.
+    /// Its `ClusterRole` exists, and the API server would create the new role binding. A full quota and a missing
+    /// `Role` do not count, because a tenant could keep the old role with them.
     OtherThatWorks,
     OtherThatFails,
 }
 
-impl Case<'_> {
+impl AccessCase<'_> {
     pub(crate) fn decide(&self) -> Access {
         ACCESS.iter().find(|(applies, _)| applies(self)).map_or(Follow, |(_, access)| *access)
     }
@@ -103,23 +104,24 @@ impl Case<'_> {
     }
 }
 
-/// The namespace is suspended, waits for a licence, or has no revision that names subjects. Or the object is an exception, or stays
-/// under `Orphan`.
-fn is_on_hold(case: &Case<'_>) -> bool {
-    let Case::Recorded(Grant { record, situation, intent, .. }) = case else { return false };
+/// The namespace is suspended, waits for a licence, or has no revision that names subjects. Or the object is an
+/// exception, or stays under `Orphan`.
+fn is_on_hold(case: &AccessCase<'_>) -> bool {
+    let AccessCase::Recorded(RecordedGrant { record, situation, intent, .. }) = case else { return false };
     situation.access(intent).is_none() || record.lifecycle.is_exception || record.leaves_as_it_is(situation, intent)
 }
 
-fn keys_no_longer_give_it(case: &Case<'_>) -> bool {
-    let Case::Recorded(Grant { record, situation, intent, .. }) = case else { return false };
+fn keys_no_longer_give_it(case: &AccessCase<'_>) -> bool {
+    let AccessCase::Recorded(RecordedGrant { record, situation, intent, .. }) = case else { return false };
     situation.access(intent).is_some_and(|access| access.no_longer_gives(record, &situation.items))
 }
 
-/// A grant waits only together with the large removal that it is a part of. It does not after a guarded key has changed, because no
-/// revision says any more which keys it was built from.
-fn may_not_wait_for_its_turn(case: &Case<'_>) -> bool {
-    let Case::Recorded(Grant { record, situation, intent, removal_waits }) = case else { return false };
-    let (object, waits) = (&record.identity, record.lifecycle.removal.class().is_some());
+/// A grant waits only together with the large removal that it is a part of. It does not after a guarded key has
+/// changed, because no revision says any more which keys it was built from.
+fn may_not_wait_for_its_turn(case: &AccessCase<'_>) -> bool {
+    let AccessCase::Recorded(RecordedGrant { record, situation, intent, removal_waits }) = case else { return false };
+    let object = &record.identity;
+    let waits = record.lifecycle.removal.class().is_some();
     let has_left = || match intent.rendering() {
         Some(class) => class.partial.is_none() && !class.has(object) && !class.may_still_have(object),
         None => waits,
@@ -130,11 +132,13 @@ fn may_not_wait_for_its_turn(case: &Case<'_>) -> bool {
         && !record.is_orphaned(situation, intent.on_delete())
 }
 
-/// An item with a typo in its kind keeps its grant only while the keys stay. In a switch, the new class cannot tell which keys these are.
-fn mistyped_grant_after_key_change(case: &Case<'_>) -> bool {
-    let Case::Recorded(Grant { record, situation, intent, .. }) = case else { return false };
+/// An item with a typo in its kind keeps its grant only while the keys stay. In a switch, the new class cannot tell
+/// which keys these are.
+fn mistyped_grant_after_key_change(case: &AccessCase<'_>) -> bool {
+    let AccessCase::Recorded(RecordedGrant { record, situation, intent, .. }) = case else { return false };
     let is_mistyped = |class: &Rendering| {
-        !class.has(&record.identity) && class.unknown_items().any(|it| it.name.as_ref() == Some(&record.identity.name))
+        !class.has(&record.identity)
+            && class.unknown_items().any(|item| item.name.as_ref() == Some(&record.identity.name))
     };
     record.rank() == Rank::Grant
         && situation.has_changed_keys
@@ -162,11 +166,12 @@ impl Rendering {
 impl ObjectRecord {
     /// Stores the withdrawal, because this pass overwrites the old values of the keys.
     pub(crate) fn note_access(&mut self, situation: &Situation, intent: &Intent, removal_waits: bool) {
-        let access = Case::Recorded(Grant { record: self, situation, intent, removal_waits }).decide();
+        let access = AccessCase::Recorded(RecordedGrant { record: self, situation, intent, removal_waits }).decide();
         if access != Hold {
             self.is_withdrawn = access != Follow;
-            // A bad value is not recorded. If it was there before the revision that reads it, no later pass may take it for a change.
-            let fallback = situation.items.fallback(&self.identity).filter(|_| self.rank() == Rank::Grant);
+            // A bad value is not recorded. If it was there before the revision that reads it, no later pass may take it
+            // for a change.
+            let fallback = if self.rank() == Rank::Grant { situation.items.fallback(&self.identity) } else { None };
             let had = situation.observed.status().and_then(|status| status.revision);
             let is_new_revision = matches!(intent, Intent::Converge(goal) if goal.facts.revision != had);
             if is_new_revision && matches!(fallback, Some(Fallback::SubjectsOnly { .. } | Fallback::Frozen)) {
@@ -182,11 +187,11 @@ impl ObjectRecord {
 
     /// Withdraws a grant whose removal would otherwise begin to wait because of a failure.
     pub(crate) fn note_delay(&mut self) {
-        self.is_withdrawn |= Case::Delayed(self).decide() == Hurry;
+        self.is_withdrawn |= AccessCase::Delayed(self).decide() == Hurry;
     }
 
-    /// Whether the namespace is leaving its class, and keeps this object. A user who takes a namespace out of a class often removes its
-    /// keys too, and `Orphan` promises that this changes nothing.
+    /// Whether the namespace is leaving its class, and keeps this object. A user who takes a namespace out of a class
+    /// often removes its keys too, and `Orphan` promises that this changes nothing.
     pub(crate) fn leaves_as_it_is(&self, situation: &Situation, intent: &Intent) -> bool {
         matches!(intent, Intent::Depart(_, departure) if self.is_orphaned(situation, departure.on_delete))
     }
@@ -202,15 +207,17 @@ mod tests {
 
     #[test]
     fn c50_a_failed_update_takes_nothing_from_named_subjects_and_hides_no_other() {
-        // For named and unnamed subjects: with the same role, with one that fails, and with either after the patch has failed.
+        // For named and unnamed subjects: with the same role, with one that fails, and with either after the patch has
+        // failed.
         for (named, unnamed, expected) in [
             (0, 0, [Follow, Follow, Follow, Follow]),
             (1, 0, [Follow, Report, Follow, Report]),
             (0, 1, [Reduce, Reduce, Delete, Delete]),
             (1, 1, [Reduce, Reduce, Report, Report]),
         ] {
-            let decide =
-                |role, patch_has_failed| Case::Failed(FailedUpdate { role, named, unnamed, patch_has_failed }).decide();
+            let decide = |role, patch_has_failed| {
+                AccessCase::Failed(FailedUpdate { role, named, unnamed, patch_has_failed }).decide()
+            };
             let found = [false, true].map(|failed| [Role::Same, Role::OtherThatFails].map(|role| decide(role, failed)));
             assert_eq!(found.concat(), expected, "{named} named, {unnamed} not");
             assert_eq!(decide(Role::OtherThatWorks, false), Replace);

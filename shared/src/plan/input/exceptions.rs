@@ -16,7 +16,8 @@ use crate::plan::{ClassState, Rendering, Situation};
 pub struct Exceptions {
     pub(crate) entries: BTreeSet<String>,
     pub(crate) is_claimed: bool,
-    /// Its name. An exception does not reach into another namespace, whose own binding decides who may unlock an object there.
+    /// Its name. An exception does not reach into another namespace, whose own binding decides who may unlock an object
+    /// there.
     home: String,
 }
 
@@ -54,7 +55,7 @@ pub(crate) fn names_object(entry: &str, object: &ObjectIdentity) -> bool {
 /// The recorded exceptions whose objects others may have changed.
 pub(crate) fn released(status: Option<&BindingStatus>) -> impl Iterator<Item = &str> + Clone {
     let recorded = status.into_iter().flat_map(|status| &status.exceptions);
-    recorded.filter(|it| matches!(it.state, Active | Ending)).map(|it| it.object.as_str())
+    recorded.filter(|exception| matches!(exception.state, Active | Ending)).map(|exception| exception.object.as_str())
 }
 
 impl Situation {
@@ -69,20 +70,24 @@ impl Situation {
             let Rendering { desired, waiting, left_out, account, excepted, .. } = Arc::make_mut(rendering);
             let mut stays = |kind: GroupKind, name: &str| {
                 let is_excepted = exceptions.covers(&kind, name);
-                excepted.extend(is_excepted.then(|| (kind, name.to_owned())));
+                if is_excepted {
+                    excepted.push((kind, name.to_owned()));
+                }
                 !is_excepted
             };
-            desired.retain(|it| it.is_elsewhere() || stays(it.identity.group_kind(), &it.identity.name));
-            account.take_if(|it| !stays(it.identity.group_kind(), &it.identity.name));
-            let elsewhere =
-                binding.iter().flat_map(|it| &it.status).flat_map(|it| &it.inventory).filter(|it| it.is_elsewhere());
+            desired
+                .retain(|object| object.is_elsewhere() || stays(object.identity.group_kind(), &object.identity.name));
+            account.take_if(|object| !stays(object.identity.group_kind(), &object.identity.name));
+            let inventory = binding.iter().flat_map(|binding| &binding.status).flat_map(|status| &status.inventory);
+            let elsewhere = inventory.filter(|entry| entry.is_elsewhere());
             for items in [waiting, left_out] {
                 items.retain(|item| {
-                    elsewhere.clone().any(|it| item.is_named(&it.identity()))
+                    elsewhere.clone().any(|entry| item.is_named(&entry.identity()))
                         || item.name.as_ref().is_none_or(|name| stays(item.kind.clone(), name))
                 });
             }
-            if let Some(account) = account.as_mut().filter(|it| released.any(|entry| names_object(entry, &it.identity)))
+            if let Some(account) =
+                account.as_mut().filter(|object| released.any(|entry| names_object(entry, &object.identity)))
             {
                 account.settings.adoption = Adoption::Adopt;
             }

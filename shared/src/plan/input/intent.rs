@@ -34,7 +34,8 @@ pub enum Intent {
     Renew(NamespaceFacts),
     /// Leave the class now: delete or release all objects, then delete the binding.
     Leave(NamespaceFacts, Departure),
-    /// Wait to [leave](Self::Leave), because `optOutDelay` has not passed or it is not the turn of the namespace. Objects are repaired.
+    /// Wait to [leave](Self::Leave), because `optOutDelay` has not passed or it is not the turn of the namespace.
+    /// Objects are repaired.
     Depart(NamespaceFacts, Departure),
     /// The class cannot be applied. Keep the objects, repair them to what was applied last, and report the reason.
     Hold(NamespaceFacts, Reason, String),
@@ -88,16 +89,16 @@ impl Intent {
         match self {
             Self::Converge(goal) => goal.departing,
             Self::Leave(_, departure) => departure.on_delete,
-            // The outside objects of a deleted namespace go whatever its class says, or a new namespace with that name would
-            // inherit them.
+            // The outside objects of a deleted namespace go whatever its class says, or a new namespace with that name
+            // would inherit them.
             _ => OnDelete::Delete,
         }
     }
 }
 
 impl Situation {
-    /// The [`intent`], unless another class is about to take the namespace over, or its old and new objects together do not fit into
-    /// an inventory.
+    /// The [`intent`], unless another class is about to take the namespace over, or its old and new objects together do
+    /// not fit into an inventory.
     pub(crate) fn intent(&self) -> Intent {
         let intent = match intent(&self.observed) {
             Intent::Leave(namespace, departure) if self.awaited_successor().is_some() => {
@@ -133,10 +134,12 @@ pub fn intent(observed: &Observed) -> Intent {
     }
     // Repair an inventory only if the namespace and the binding are ours.
     let is_managed = observed.scope == Verdict::InScope || observed.namespace == NamespaceState::Gone;
-    match rebuild(observed).filter(|_| is_managed && !is_free) {
-        Some(Rebuild::Write(inventory, why)) => return Intent::Rebuild(inventory, why),
-        Some(Rebuild::Wait(why)) => return Intent::Damaged(why),
-        None => {}
+    if is_managed && !is_free {
+        match rebuild(observed) {
+            Some(Rebuild::Write(inventory, why)) => return Intent::Rebuild(inventory, why),
+            Some(Rebuild::Wait(why)) => return Intent::Damaged(why),
+            None => {}
+        }
     }
     let namespace = match &observed.namespace {
         NamespaceState::Gone if binding.is_none() => return Intent::Nothing,
@@ -167,7 +170,9 @@ pub fn intent(observed: &Observed) -> Intent {
     }
     // Suspension comes after the deletion of outside objects (above), because it would otherwise block the
     // deletion of a namespace.
-    if let Some(suspended) = observed.suspended.as_ref().filter(|_| binding.is_some() || observed.requested.is_some()) {
+    if let Some(suspended) = &observed.suspended
+        && (binding.is_some() || observed.requested.is_some())
+    {
         return Intent::Hold(namespace, Reason::Suspended, suspended.message(&observed.name));
     }
     match (&observed.requested, &observed.unlicensed) {
@@ -197,7 +202,10 @@ pub fn intent(observed: &Observed) -> Intent {
         }
         (_, Some((class, state))) => {
             let (reason, mut message) = why_not(class, state, observed.unlicensed.as_deref());
-            if let Some(bound) = observed.bound_class().filter(|_| asks_for_another && !nothing_is_there) {
+            if let Some(bound) = observed.bound_class()
+                && asks_for_another
+                && !nothing_is_there
+            {
                 message = format!("{message}; the objects of NamespaceClass {bound} stay meanwhile");
             }
             Intent::Hold(namespace, reason, message)

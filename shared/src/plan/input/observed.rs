@@ -61,8 +61,9 @@ pub struct Observed {
     pub coverage: Coverage,
     /// Whether removals are currently not slowed down (class.md C47).
     pub unpaced: bool,
-    /// The objects [as they were last applied](crate::plan::as_last_applied). While no class can be applied, they are still
-    /// repaired, if their manifest has the hash in the inventory. This has nothing to do with the label `nsclass.io/protected`.
+    /// The objects [as they were last applied](crate::plan::as_last_applied). While no class can be applied, they are
+    /// still repaired, if their manifest has the hash in the inventory. This has nothing to do with the label
+    /// `nsclass.io/protected`.
     pub protected: Vec<Desired>,
     /// Objects that were found by our labels, if the inventory can be incomplete (class.md C45).
     pub search: Option<Search>,
@@ -226,8 +227,8 @@ pub struct Rendering {
     pub unnamed_grants: BTreeSet<(GroupKind, String)>,
     /// The kinds of items that the API server is not known to serve.
     pub unserved: BTreeSet<GroupKind>,
-    /// The grants in `desired` that lack a subject or a rule, because an element of a list is not valid. Also the keys of
-    /// `namespaceMetadata` that cannot be rendered.
+    /// The grants in `desired` that lack a subject or a rule, because an element of a list is not valid. Also the keys
+    /// of `namespaceMetadata` that cannot be rendered.
     pub left_out: Vec<Waiting>,
     /// Kind and name of the objects that were taken out of this rendering, because they are exceptions.
     pub excepted: Vec<(GroupKind, String)>,
@@ -310,7 +311,8 @@ pub struct Waiting {
 impl Waiting {
     /// A key of the namespace that cannot be rendered.
     pub(crate) fn of_key(key: &FieldId, finding: &Finding) -> Self {
-        let (kind, name) = (ObjectIdentity::of_namespace("").group_kind(), Some(host::path(key)));
+        let kind = ObjectIdentity::of_namespace("").group_kind();
+        let name = Some(host::path(key));
         Self { kind, name, reason: finding.reason, message: finding.to_string(), withdrawn: false, last: None }
     }
 

@@ -75,12 +75,13 @@ pub(crate) fn rebuild(observed: &Observed) -> Option<Rebuild> {
         }
     }
     let before = inventory.len();
-    // What the binding of an earlier namespace records is deleted, but a backup may have restored these objects for the new one.
-    // Only grants are added then, so that the new namespace inherits no access (class.md C42).
+    // What the binding of an earlier namespace records is deleted, but a backup may have restored these objects for the
+    // new one. Only grants are added then, so that the new namespace inherits no access (class.md C42).
     let is_grant = |object: &ObjectRef| Rank::of(&object.identity.group, &object.identity.kind) == Rank::Grant;
     for (object, live) in found.iter().filter(|(object, _)| !observed.is_recreated() || is_grant(object)) {
         let is_ours = live.ownership(&object.identity, &observed.name, uid) == Ownership::Ours;
-        // With the UID of another namespace, it came from a backup. It is recorded only if the class has it (class.md C52).
+        // With the UID of another namespace, it came from a backup. It is recorded only if the class has it
+        // (class.md C52).
         let is_restored = !uid.is_empty()
             && live.annotations.get(OWNER_UID_ANNOTATION).is_some_and(|marked| marked != uid)
             && Host::of(&object.identity).is_none();

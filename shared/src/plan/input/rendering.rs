@@ -36,7 +36,9 @@ pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rend
     let mut all = Rendering { values, revoked, unnamed_grants, left_out: left_out.collect(), ..Rendering::default() };
     for object in objects {
         let denied = object.denial(policy);
-        let (kind, name, place) = (object.gvk.group_kind(), object.name.clone(), object.scope);
+        let kind = object.gvk.group_kind();
+        let name = object.name.clone();
+        let place = object.scope;
         let gvk = object.gvk.clone();
         // Its hash shows whether an object that cannot be reached is still right.
         let unreachable = (place == Scope::Unreachable).then(|| in_namespace(object.clone(), owner.namespace));
@@ -70,7 +72,11 @@ pub fn rendering(rendered: Rendered, policy: &Policy, owner: &Owner<'_>) -> Rend
         let denial = item.last.as_ref().and_then(|last| last.denial(policy));
         let reason = denial.as_ref().or(item.findings.first()).map_or(Reason::RenderFailed, |finding| finding.reason);
         // The condition and `explain` add the remedy of the reason.
-        item.findings.iter_mut().filter(|it| it.remedy == reason.remedy()).for_each(|it| it.remedy.clear());
+        for finding in &mut item.findings {
+            if finding.remedy == reason.remedy() {
+                finding.remedy.clear();
+            }
+        }
         let waiting = waits(item.gvk.group_kind(), item.name, reason, sentences(&item.findings));
         let last = item.last.and_then(|last| marked(last, owner));
         all.waiting.push(Waiting { withdrawn: item.withdrawn, last, ..waiting });
@@ -111,7 +117,8 @@ pub(crate) fn marked(object: RenderedObject, owner: &Owner<'_>) -> Option<Desire
     }
     if Host::of(&identity) == Some(Host::ServiceAccount) {
         // An earlier release would delete an account with marks.
-        let (version, hash) = (object.gvk.version, short_hash(&manifest));
+        let version = object.gvk.version;
+        let hash = short_hash(&manifest);
         return Some(Desired { identity, version, manifest: Arc::new(manifest), hash, settings, exact: false });
     }
     marks::mark(&mut manifest, &identity, owner, settings.drift);

@@ -19,8 +19,8 @@ use crate::plan::{Desired, Exceptions, Intent, NamespaceState, ObjectRef, Observ
 pub struct Situation {
     /// The namespace, its binding and its class.
     pub observed: Observed,
-    /// Recorded objects whose class says `Orphan` by now, or that a class copies. They are not deleted, unless they are withdrawn grants
-    /// (class.md C51).
+    /// Recorded objects whose class says `Orphan` by now, or that a class copies. They are not deleted, unless they are
+    /// withdrawn grants (class.md C51).
     pub spared: BTreeSet<ObjectIdentity>,
     /// The same for fields.
     pub spared_fields: BTreeSet<FieldId>,
@@ -58,16 +58,19 @@ pub struct Situation {
     pub(crate) waiting_switch: Option<WaitingSwitch>,
     /// Whether the namespace has the label that enforces a Pod Security level.
     pub(crate) has_pod_security: bool,
-    /// Whether it asks for another class, and keeps its revision until that can be applied. Access then only shrinks (class.md C50).
+    /// Whether it asks for another class, and keeps its revision until that can be applied. Access then only shrinks
+    /// (class.md C50).
     pub(crate) is_leaving_class: bool,
     /// The home of a claimed namespace.
     pub(crate) home: Option<String>,
-    /// The grants that depend on a key which its former home has deleted or changed, each with that key (class.md C112).
+    /// The grants that depend on a key which its former home has deleted or changed, each with that key
+    /// (class.md C112).
     pub(crate) of_former_home: BTreeMap<ObjectIdentity, String>,
     pub(crate) undone: Option<Undone>,
 }
 
-/// The revision that an undo takes from the namespace, and what it gives there. That does not wait for the pace (class.md C47).
+/// The revision that an undo takes from the namespace, and what it gives there. That does not wait for the pace
+/// (class.md C47).
 #[derive(Clone, Debug)]
 pub(crate) struct Undone {
     pub(crate) revision: Revision,
@@ -84,11 +87,13 @@ pub(crate) struct ItemFacts {
     pub(crate) failed_access: Vec<ObjectRef>,
     /// The keys of the inputs that each object is made from, for messages.
     pub(crate) inputs: BTreeMap<ObjectIdentity, String>,
-    /// The fields of each object that have an integer or a boolean as text, each with the function that would convert it.
+    /// The fields of each object that have an integer or a boolean as text, each with the function that would convert
+    /// it.
     pub(crate) lacking_casts: BTreeMap<ObjectIdentity, Vec<(String, Cast)>>,
 }
 
-/// A switch to a class whose inputs are not valid yet. The namespace keeps its revision meanwhile (class.md C50, rule 4).
+/// A switch to a class whose inputs are not valid yet. The namespace keeps its revision meanwhile (class.md C50, rule
+/// 4).
 #[derive(Clone, Debug)]
 pub(crate) struct WaitingSwitch {
     pub(crate) message: String,
@@ -160,8 +165,8 @@ impl Observed {
         self.binding.as_ref().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty())
     }
 
-    /// Whether the pass may change the objects and fields of a namespace that stays. It may not while the namespace is suspended or
-    /// waits for a licence, except to let it leave its class.
+    /// Whether the pass may change the objects and fields of a namespace that stays. It may not while the namespace is
+    /// suspended or waits for a licence, except to let it leave its class.
     pub(crate) fn allows_writes(&self, intent: &Intent) -> bool {
         let is_stopped = self.suspended.is_some() || self.unlicensed.is_some();
         intent.namespace().is_some() && (!is_stopped || matches!(intent, Intent::Leave(..)))

@@ -8,8 +8,8 @@ use crate::plan::{LiveObject, Refusal};
 use crate::reason::Reason;
 use crate::text::first_few;
 
-/// The paths of the values that a manifest sets and that the stored object lacks. Fields that it has besides, defaults for
-/// empty values, and other spellings of a quantity do not count.
+/// The paths of the values that a manifest sets and that the stored object lacks. Fields that it has besides, defaults
+/// for empty values, and other spellings of a quantity do not count.
 pub fn altered(manifest: &Value, stored: &Value) -> Vec<String> {
     let mut paths = Vec::new();
     compare(&content(manifest), stored, "", &mut paths);
@@ -29,7 +29,10 @@ pub fn opened(manifest: &Value, stored: &Value, live: &LiveObject) -> Vec<String
 
 /// The failure, if admission has changed these paths.
 pub fn admission_changed(paths: Vec<String>) -> Option<Refusal> {
-    let message = (!paths.is_empty()).then(|| format!("admission changes {}", first_few(paths, ", ")))?;
+    if paths.is_empty() {
+        return None;
+    }
+    let message = format!("admission changes {}", first_few(paths, ", "));
     Some(Refusal { reason: Reason::AdmissionChanged, message })
 }
 
@@ -50,10 +53,13 @@ fn compare(wanted: &Value, stored: &Value, path: &str, paths: &mut Vec<String>) 
         _ => {
             let thousandths = |value| nanos(value).map(|nanos| nanos.saturating_add(999_999).div_euclid(1_000_000));
             wanted == stored
-                || (path.starts_with(".spec") && thousandths(wanted).is_some_and(|it| Some(it) == thousandths(stored)))
+                || (path.starts_with(".spec")
+                    && thousandths(wanted).is_some_and(|amount| Some(amount) == thousandths(stored)))
         }
     };
-    paths.extend((!is_kept).then(|| path.to_owned()));
+    if !is_kept {
+        paths.push(path.to_owned());
+    }
 }
 
 /// Whether the API server stores nothing for it.

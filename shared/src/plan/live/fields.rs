@@ -18,7 +18,7 @@ pub use taken::taken;
 pub use tree::Tree;
 
 use serde_json::Value;
-use step::Step;
+use step::PathStep;
 
 use crate::text::few;
 
@@ -36,7 +36,7 @@ fn collect(tree: &Value, path: &mut String, found: &mut Vec<String>) {
     }
     for (key, child) in children {
         let length = path.len();
-        path.push_str(&Step::parse(key).readable());
+        path.push_str(&PathStep::parse(key).readable());
         collect(child, path, found);
         path.truncate(length);
     }

@@ -83,7 +83,8 @@ pub fn with_fields(host: Host, entries: &[FieldEntry]) -> Value {
 
 /// The field managers of a field.
 pub(crate) fn owners<'a>(live: &'a LiveObject, id: &FieldId) -> Vec<&'a str> {
-    let (field, key) = (format!("f:{}", id.field), format!("f:{}", id.key));
+    let field = format!("f:{}", id.field);
+    let key = format!("f:{}", id.key);
     let holds = |fields: Value| !fields[&field].is_null() || !fields["f:metadata"][&field][&key].is_null();
     live.others.iter().filter(|held| holds(held.fields.read())).map(|held| held.manager.as_str()).collect()
 }

@@ -26,8 +26,8 @@ pub struct Owner<'a> {
     pub uid: &'a str,
 }
 
-/// Adds the marks to a manifest and overwrites existing values. With `drift: Repair`, an admission policy denies changes
-/// by others.
+/// Adds the marks to a manifest and overwrites existing values. With `drift: Repair`, an admission policy denies
+/// changes by others.
 ///
 /// A manifest without metadata is not changed, but rendering never produces one.
 pub fn mark(manifest: &mut Value, identity: &ObjectIdentity, owner: &Owner<'_>, drift: Drift) {
@@ -74,8 +74,8 @@ pub enum Ownership {
     Foreign,
 }
 
-/// What the annotations of a live object say about its owner. Anybody can set them on an object without the label `nsclass.io/managed`,
-/// so decisions use [`LiveObject::ownership`](crate::plan::LiveObject::ownership).
+/// What the annotations of a live object say about its owner. Anybody can set them on an object without the label
+/// `nsclass.io/managed`, so decisions use [`LiveObject::ownership`](crate::plan::LiveObject::ownership).
 pub fn ownership(
     labels: &BTreeMap<String, String>,
     annotations: &BTreeMap<String, String>,

@@ -79,7 +79,8 @@ impl LiveObject {
     /// are unique, so the UID is that of a previous namespace with the same name, for example after a restore (class.md
     /// C44).
     ///
-    /// The admission policy guards the marks only on objects with the label `nsclass.io/managed`. Without it, they can be forged.
+    /// The admission policy guards the marks only on objects with the label `nsclass.io/managed`. Without it, they can
+    /// be forged.
     pub fn ownership(&self, identity: &ObjectIdentity, namespace: &str, namespace_uid: &str) -> Ownership {
         self.ownership_given(None, identity, namespace, namespace_uid)
     }
@@ -102,9 +103,11 @@ impl LiveObject {
         }
     }
 
-    /// The namespace that it would belong to if its marks are right: the one that it is in, unless they say that it is outside.
+    /// The namespace that it would belong to if its marks are right: the one that it is in, unless they say that it is
+    /// outside.
     pub fn belongs_to<'o>(&'o self, identity: &'o ObjectIdentity) -> Option<&'o str> {
-        let inside = identity.namespace.as_ref().filter(|_| !self.annotations.contains_key(ELSEWHERE_ANNOTATION));
+        let is_elsewhere = self.annotations.contains_key(ELSEWHERE_ANNOTATION);
+        let inside = if is_elsewhere { None } else { identity.namespace.as_ref() };
         inside.or(self.labels.get(OBJECT_NAMESPACE_LABEL)).map(String::as_str)
     }
 

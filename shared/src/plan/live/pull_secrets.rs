@@ -1,5 +1,5 @@
-//! Keeps the entries of others in `imagePullSecrets` of a `ServiceAccount` that a class defines (class.md C54). An apply
-//! replaces this list as a whole, and some platforms add an entry to every account.
+//! Keeps the entries of others in `imagePullSecrets` of a `ServiceAccount` that a class defines (class.md C54). An
+//! apply replaces this list as a whole, and some platforms add an entry to every account.
 
 use serde_json::{Value, json};
 
@@ -20,12 +20,14 @@ pub fn with_pull_secrets(manifest: &Value, live: Option<(&LiveObject, &Value)>) 
         let entries = object[LIST].as_array().into_iter().flatten();
         entries.filter_map(|entry| Some(entry["name"].as_str()?.to_owned())).collect()
     };
-    let (wanted, mut sent) = (names(manifest), manifest.clone());
+    let wanted = names(manifest);
+    let mut sent = manifest.clone();
     if !wanted.is_empty() {
         sent["metadata"]["annotations"][PULL_SECRETS_ANNOTATION] = json!(wanted.join(","));
     }
     let Some((live, whole)) = live else { return sent };
-    let (mut all, owns_list) = (names(whole), live.own.read().get(format!("f:{LIST}")).is_some());
+    let mut all = names(whole);
+    let owns_list = live.own.read().get(format!("f:{LIST}")).is_some();
     let ours: Vec<String> = match whole["metadata"]["annotations"][PULL_SECRETS_ANNOTATION].as_str() {
         Some(ours) => ours.split(',').map(str::to_owned).collect(),
         // An earlier release applied the list, and no one has changed it since.

@@ -19,17 +19,21 @@ pub struct Paces {
 }
 
 impl Paces {
-    /// The paces of a new leader: each namespace keeps the time that its binding has announced. `bindings` calls its argument
-    /// with each binding.
+    /// The paces of a new leader: each namespace keeps the time that its binding has announced. `bindings` calls its
+    /// argument with each binding.
     pub fn resumed(bindings: impl FnOnce(&mut dyn FnMut(&NamespaceClassBinding)), instance: &str, percent: u8) -> Self {
-        let (mut all, mut bound) = (Self::default(), HashMap::<String, usize>::new());
+        let mut all = Self::default();
+        let mut bound = HashMap::<String, usize>::new();
         let mut waiting = HashMap::<String, BTreeMap<String, Timestamp>>::new();
         bindings(&mut |binding| {
-            let (namespace, class) = (&binding.spec.namespace_name, binding.losing_class());
+            let namespace = &binding.spec.namespace_name;
+            let class = binding.losing_class();
             for class in binding.waiting_classes().chain([&*binding.spec.class_name]).collect::<BTreeSet<_>>() {
                 *bound.entry(class.to_owned()).or_default() += 1;
             }
-            if let Some(turn) = announced_turn(binding).filter(|_| binding.spec.instance == instance) {
+            if let Some(turn) = announced_turn(binding)
+                && binding.spec.instance == instance
+            {
                 waiting.entry(class.to_owned()).or_default().insert(namespace.clone(), turn);
                 all.classes.insert(namespace.clone(), class.to_owned());
             }
@@ -41,8 +45,8 @@ impl Paces {
         all
     }
 
-    /// Answers [`crate::plan::Step::AskPace`]: nothing if the namespace may lose the objects of the class now, or when to ask again.
-    /// `having` counts the namespaces with objects of the class.
+    /// Answers [`crate::plan::Step::AskPace`]: nothing if the namespace may lose the objects of the class now, or when
+    /// to ask again. `having` counts the namespaces with objects of the class.
     pub fn ask(
         &mut self,
         namespace: &str,
@@ -62,7 +66,8 @@ impl Paces {
         self.paces.entry(class.to_owned()).or_default().ask(namespace, having, percent, now)
     }
 
-    /// Must be called after each reconcile. Returns the class whose status changes, because the namespace no longer waits.
+    /// Must be called after each reconcile. Returns the class whose status changes, because the namespace no longer
+    /// waits.
     pub fn reconciled(&mut self, namespace: &str, pass: &Progress) -> Option<String> {
         // A pass that broke off has not found out whether the namespace still waits.
         if pass.waits_for_turn() || (!pass.has_ended() && self.turn_of(namespace).is_some()) {
@@ -80,7 +85,9 @@ impl Paces {
     /// Ends a turn. If nothing was deleted in it, another namespace may go instead.
     pub fn turn_ended(&mut self, namespace: &str, has_deleted: bool) {
         let pace = self.classes.get(namespace).and_then(|class| self.paces.get_mut(class));
-        if let Some(pace) = pace.filter(|_| !has_deleted) {
+        if let Some(pace) = pace
+            && !has_deleted
+        {
             pace.give_back(namespace);
         }
     }

@@ -16,7 +16,9 @@ impl Records {
     /// The class whose pace applies, if the removal needs a turn. Only its result counts, and not its cause.
     pub(crate) fn paced_class(&self, observed: &Observed, intent: &Intent) -> Option<String> {
         let deleted = || self.lifecycles().filter(|lifecycle| lifecycle.fate() == Fate::DeleteInTurn);
-        deleted().next().filter(|_| !observed.unpaced)?;
+        if observed.unpaced || deleted().next().is_none() {
+            return None;
+        }
         // What already waits keeps waiting, even if something else was created in the meantime.
         let waits = deleted().any(|lifecycle| lifecycle.removal.class().is_some());
         // What was waiting can be wanted again, and then its class has no say.
@@ -26,8 +28,8 @@ impl Records {
         (waits || self.loses_most() || self.loses_last_guardrail(intent)).then(|| class.unwrap_or(requested).to_owned())
     }
 
-    /// Whether the namespace loses more than half of what its class gave it. A new object makes up for an old one of the same
-    /// kind, and a new field for an old one.
+    /// Whether the namespace loses more than half of what its class gave it. A new object makes up for an old one of
+    /// the same kind, and a new field for an old one.
     fn loses_most(&self) -> bool {
         let new = count(self.objects.iter().filter(|object| object.state == State::New));
         let lost_of =
@@ -43,7 +45,8 @@ impl Records {
 
     /// Whether it loses its Pod Security level, or its last guardrail of a kind.
     fn loses_last_guardrail(&self, intent: &Intent) -> bool {
-        let (had, desired) = (count(self.managed_objects()), intent.rendering().map_or(&[][..], |it| &it.desired));
+        let had = count(self.managed_objects());
+        let desired = intent.rendering().map_or(&[][..], |class| &class.desired);
         let is_last = |(kind, deleted): (GroupKind, usize)| {
             Rank::of(&kind.group, &kind.kind) == Rank::Restriction
                 && had.get(&kind).is_none_or(|had| *had <= deleted)
@@ -52,8 +55,9 @@ impl Records {
         count(self.paced_objects()).into_iter().any(is_last) || self.paced_fields().any(|field| field.id.is_guardrail())
     }
 
-    /// Whether `stored` says of everything that the pass deletes in its turn that its removal has begun. What is left of an
-    /// interrupted removal can look larger than the whole did, and the namespace would wait although it has lost something.
+    /// Whether `stored` says of everything that the pass deletes in its turn that its removal has begun. What is left
+    /// of an interrupted removal can look larger than the whole did, and the namespace would wait although it has lost
+    /// something.
     pub(crate) fn removal_has_begun_in(&self, stored: Option<&BindingStatus>) -> bool {
         let Some(BindingStatus { inventory, fields, .. }) = stored else { return false };
         let objects =

@@ -60,7 +60,8 @@ proptest! {
         // Time, namespace, and whether the change is undone before its turn.
         let mut asks: BTreeMap<(Timestamp, usize), bool> =
             arrivals.iter().enumerate().map(|(n, (second, dice))| ((at(*second), n), *dice == 0)).collect();
-        let (mut emptied, mut steps) = (Vec::new(), 0);
+        let mut emptied = Vec::new();
+        let mut steps = 0;
         while let Some(((now, n), gives_up)) = asks.pop_first() {
             steps += 1;
             prop_assert!(steps <= 10 * arrivals.len(), "a namespace waits for ever");

@@ -1,16 +1,21 @@
-//! Writes the binding: ahead of the changes that need a record, and at the end.
+//! Writes the binding: the `NamespaceClassBinding` that records which objects and fields of a namespace are managed.
+//!
+//! A pass writes the binding ahead of its changes, so that a crash leaves no unrecorded object, and again at the end,
+//! to report the result.
 
 use super::{Pass, Stop};
 use crate::plan::access::remaining;
 use crate::plan::status::binding::{self as status, End};
 use crate::plan::{Cluster, Intent, NamespaceState, Outcome, Step};
 
-/// Stores the records, unless the next pass could go on from the stored ones.
+/// Stores the records before the pass acts on them, unless the stored records are enough to recover from a crash.
 pub(super) async fn write_ahead(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
-    let (stored, intent) = (pass.progress.binding.as_deref(), pass.intent());
+    let stored = pass.progress.binding.as_deref();
+    let intent = pass.intent();
     if stored.is_some_and(|stored| pass.records.are_stored_in(stored.status.as_ref())) {
         return Ok(());
     }
+
     let binding = match (intent, stored) {
         (Intent::Converge(goal), _) => status::applying(&pass.situation.observed, stored, goal, intent, &pass.records),
         (Intent::Leave(..) | Intent::Hold(..) | Intent::Depart(..), Some(stored)) => {
@@ -19,7 +24,7 @@ pub(super) async fn write_ahead(pass: &mut Pass<'_, impl Cluster>) -> Result<(),
         _ => return Ok(()),
     };
     if pass.records.objects.iter().any(|object| object.is_withdrawn) {
-        // Every later pass believes this record, so it takes the grant away as the deletion does.
+        // Later passes delete a grant that is recorded as withdrawn. So this write needs the same check as a deletion.
         pass.confirm().await?;
     }
     store(pass, Step::WriteBinding(binding.into())).await
@@ -27,21 +32,29 @@ pub(super) async fn write_ahead(pass: &mut Pass<'_, impl Cluster>) -> Result<(),
 
 /// Stores the result of the pass, or deletes a binding that has nothing left to record.
 pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
-    let (observed, progress) = (&pass.situation.observed, &*pass.progress);
-    let is_over = matches!(progress.intent, Intent::Collect | Intent::Leave(..))
-        && pass.records.is_empty()
-        && progress.report.failures.iter().all(|failure| failure.object.is_some());
-    if is_over {
+    let progress = &*pass.progress;
+    let is_gone_or_leaving = matches!(progress.intent, Intent::Collect | Intent::Leave(..));
+    let has_namespace_failure = progress.report.failures.iter().any(|failure| failure.object.is_none());
+    if is_gone_or_leaving && pass.records.is_empty() && !has_namespace_failure {
         return delete(pass).await;
     }
-    let remaining_access = &remaining::decide(&pass.outcome());
-    let (slips, is_switching) = (&pass.situation.slips, pass.has_label_of_other_class());
-    let end = End { progress, records: &pass.records, remaining_access, slips, is_switching };
-    let step = match (status::settled(observed, end), progress.binding.as_deref()) {
-        (None, _) => return Ok(()),
-        (Some(result), Some(stored)) if result == *stored || status::only_repeats(stored, &result) => return Ok(()),
-        (Some(result), Some(stored)) if status::only_confirms(stored, &result) => Step::RecordSuccess(result.into()),
-        (Some(result), _) => Step::WriteBinding(result.into()),
+
+    let remaining_access = &remaining::decide(&pass.result());
+    let end = End {
+        progress,
+        records: &pass.records,
+        remaining_access,
+        slips: &pass.situation.slips,
+        is_switching: pass.has_label_of_other_class(),
+    };
+    let Some(result) = status::settled(&pass.situation.observed, end) else { return Ok(()) };
+
+    let step = match progress.binding.as_deref() {
+        // The result says nothing new.
+        Some(stored) if result == *stored || status::only_repeats(stored, &result) => return Ok(()),
+        // The result only says that the recorded objects were applied. Such a write may be deferred.
+        Some(stored) if status::only_confirms(stored, &result) => Step::RecordSuccess(result.into()),
+        _ => Step::WriteBinding(result.into()),
     };
     store(pass, step).await?;
     pass.progress.note_result_stored();
@@ -51,13 +64,13 @@ pub(super) async fn write_result(pass: &mut Pass<'_, impl Cluster>) -> Result<()
 async fn delete(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let Some(stored) = pass.progress.binding.clone() else { return Ok(()) };
     if matches!(pass.intent(), Intent::Collect) && pass.situation.observed.namespace != NamespaceState::Gone {
-        // Only a cache says that the namespace is another one than that of the binding.
+        // A namespace with this name exists. Only the cache says that the binding belongs to an earlier namespace.
         pass.confirm().await?;
     }
     store(pass, Step::DeleteBinding(stored)).await
 }
 
-/// Sends a write of the binding. The pass ends if that fails.
+/// Writes or deletes the binding, and remembers its new state. The pass ends if the request fails.
 pub(super) async fn store(pass: &mut Pass<'_, impl Cluster>, step: Step) -> Result<(), Stop> {
     let deletes = matches!(step, Step::DeleteBinding(_));
     pass.progress.binding = match pass.send(step).await? {

@@ -1,16 +1,19 @@
-//! Where a pass sends its requests.
+//! The [`Cluster`] trait, through which a pass (one reconcile of a namespace) sends all its requests.
+//!
+//! A pass begins from a cached state, its *situation*. Before the pass takes anything away, it *confirms* the
+//! situation: it checks with the API server that the cache was up to date.
 
 use super::{Pass, Stop};
 use crate::api::NamespaceClassBinding;
 use crate::plan::{Desired, Outcome, Refusal, Situation, Step};
 
-/// What a pass needs from outside: the API server and the pace of removals, or a model of them.
+/// What a pass needs from outside: the API server and the rate limit for large removals, or a model of both.
 pub trait Cluster {
     /// Executes a step.
     fn send(&mut self, step: &Step) -> impl Future<Output = Outcome>;
 
-    /// Checks with the API server what the pass began with: the namespace, its binding and its classes. `binding` is the last one
-    /// that the pass has written or observed. A reconcile calls this at most once.
+    /// Checks with the API server what the pass began with: the namespace, its binding and its classes. `binding` is
+    /// the latest version that the pass has written or observed. A reconcile calls this method at most once.
     fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> impl Future<Output = Confirmation>;
 
     /// Whether a `ClusterRole` is known not to exist. The answer can come from a cache.
@@ -18,7 +21,8 @@ pub trait Cluster {
         async { false }
     }
 
-    /// Asks the API server whether this role binding could work in the place of the one that has its name. Changes nothing.
+    /// Asks the API server whether this role binding could replace the live role binding of the same name. Changes
+    /// nothing.
     fn try_role_binding(&mut self, _binding: &Desired) -> impl Future<Output = Trial> {
         async { Trial::Passed }
     }
@@ -33,16 +37,17 @@ pub trait Cluster {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Trial {
-    /// Only its name is taken.
+    /// The role binding could be created once its name is free.
     Passed,
-    /// Its role does not exist.
+    /// The role that the role binding refers to does not exist.
     NoRole,
-    /// It would be refused, or there was no answer.
+    /// The API server would refuse the role binding, or did not answer.
     Refused(Refusal),
 }
 
 impl From<Outcome> for Trial {
-    /// From the outcome of a creation in a dry run. The API server finds that a name is taken only after all other checks.
+    /// Reads the outcome of a dry-run creation. `PreconditionFailed` passes, because the API server finds that a name
+    /// is taken only after all other checks.
     fn from(outcome: Outcome) -> Self {
         match outcome {
             Outcome::Done | Outcome::Applied { .. } | Outcome::PreconditionFailed => Self::Passed,
@@ -55,16 +60,16 @@ impl From<Outcome> for Trial {
 /// Whether a pass may take something away.
 #[derive(Debug)]
 pub enum Confirmation {
-    /// Yes, because it began with the true situation.
+    /// Yes, because the cached situation was up to date.
     Confirmed,
-    /// No, because this is the true situation.
+    /// No, because the situation has changed. The value is the live situation.
     Changed(Box<Situation>),
     /// No, because the API server could not be asked.
     Unknown,
 }
 
 impl<C: Cluster> Pass<'_, C> {
-    /// Sends a request. The pass ends if the answer shows that it is out of date.
+    /// Sends a request. The pass ends if the answer shows that the situation is out of date.
     pub(super) async fn send(&mut self, step: Step) -> Result<Outcome, Stop> {
         match self.send_even_if_outdated(step).await? {
             Outcome::Stale => Err(Stop::Outdated),
@@ -72,13 +77,14 @@ impl<C: Cluster> Pass<'_, C> {
         }
     }
 
-    /// Sends a request. If that takes something away, the situation is confirmed first.
+    /// Sends a request, and leaves [`Outcome::Stale`] to the caller. The situation is confirmed first if the request
+    /// takes something away, or if the pass may overwrite an object that was exempt from the class until now.
     pub(super) async fn send_even_if_outdated(&mut self, step: Step) -> Result<Outcome, Stop> {
         if step.takes_away() || self.records.ends_exception(self.intent()) {
             self.confirm().await?;
         }
         Ok(match self.cluster.send(&step).await {
-            // The cluster has tried again as often as it wants to.
+            // `Cluster::send` does not retry the request any further, so the request counts as refused.
             Outcome::Busy { refusal, .. } => Outcome::Refused(refusal),
             outcome => outcome,
         })
@@ -86,9 +92,10 @@ impl<C: Cluster> Pass<'_, C> {
 
     /// Ends the pass unless the API server confirms the situation.
     pub(super) async fn confirm(&mut self) -> Result<(), Stop> {
-        if std::mem::replace(&mut self.is_confirmed, true) {
+        if self.is_confirmed {
             return Ok(());
         }
+        self.is_confirmed = true;
         match self.cluster.confirm(self.progress.binding.as_deref()).await {
             Confirmation::Confirmed => Ok(()),
             Confirmation::Changed(live) => Err(Stop::PlanAgain(live)),

@@ -1,4 +1,8 @@
-//! Sets and removes fields on their hosts: the namespace and its `ServiceAccount` `default`. Each host gets one patch.
+//! Sets and removes single *fields*, such as labels, on objects that the operator does not own.
+//!
+//! These objects are the *hosts*: the namespace and its `ServiceAccount` `default`. Each host gets one patch. Only the
+//! removal of the Pod Security level can need a second patch, because it waits until the old grants (roles and role
+//! bindings) are deleted.
 
 use serde_json::Value;
 
@@ -18,15 +22,16 @@ pub(super) async fn write(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) 
     for (host, problem) in std::mem::take(&mut hosts.problems) {
         fail(pass, host, problem);
     }
+
     let access_remains = pass.records.objects.iter().any(ObjectRecord::is_grant_to_delete);
-    pass.meet(Obstacles { access_remains, ..pass.obstacles.clone() });
+    pass.set_obstacles(Obstacles { access_remains, ..pass.obstacles.clone() });
     for host in Host::ALL {
         write_host(pass, hosts, host).await?;
     }
     Ok(())
 }
 
-/// Removes the Pod Security level if it has waited for grants, and these are gone now.
+/// Removes the Pod Security level if it was kept for grants that are gone now.
 pub(super) async fn remove_pod_security(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts) -> Result<(), Stop> {
     if leaving(&pass.records.fields, Host::Namespace).next().is_some() {
         write_host(pass, hosts, Host::Namespace).await?;
@@ -34,13 +39,16 @@ pub(super) async fn remove_pod_security(pass: &mut Pass<'_, impl Cluster>, hosts
     Ok(())
 }
 
-/// Writes the fields of one host, if it was read. After a failure, it is not written again in this pass.
+/// Writes the fields of one host, if the host was read. The host is taken out of `hosts` and put back only on success,
+/// so that a failed write is not repeated in this pass.
 async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: Host) -> Result<(), Stop> {
     let Some(mut live) = hosts.live.remove(&host) else { return Ok(()) };
     if leaving(&pass.records.fields, host).next().is_some() {
-        // Also without a patch: the field is released when the binding is written.
+        // Check that the cache is up to date even if no patch follows: the next write of the binding releases the
+        // field.
         pass.confirm().await?;
     }
+
     let patch = patch(&pass.records.fields, host, &live.whole);
     let outcome = if patch.is_null() {
         Outcome::Done
@@ -49,6 +57,7 @@ async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: 
         let object = host::object(host, &pass.situation.observed.name);
         pass.send_even_if_outdated(Step::patch(object, &live.uid, patch)).await?
     };
+
     let stored = match outcome {
         Outcome::Read(Some(stored)) => Ok(Some(stored.whole)),
         Outcome::Done | Outcome::Applied { .. } => Ok(None),
@@ -66,7 +75,7 @@ async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: 
     Ok(())
 }
 
-/// The merge patch for a host that is `live` now, or null if there is nothing to change.
+/// The merge patch for a host whose current content is `live`, or null if there is nothing to change.
 fn patch(fields: &[FieldRecord], host: Host, live: &Value) -> Value {
     let mut patch = Value::Null;
     let staying = fields.iter().filter(|field| field.id.kind == host && !field.lifecycle.fate().leaves());
@@ -80,32 +89,43 @@ fn patch(fields: &[FieldRecord], host: Host, live: &Value) -> Value {
         }
     }
     if host == Host::Namespace {
+        // Annotations on the namespace list the keys that the class has locked.
         locks::set(&mut patch, live, &staying.map(FieldRecord::write).collect::<Vec<_>>());
     }
     patch
 }
 
-/// Updates the records after a write. `stored` is the host afterwards, if that is known: admission can have changed our fields.
+/// Updates the records after a write. `stored` is the host as the API server returned it. A field that admission has
+/// changed there stays pending, and is reported.
 fn record_written<C>(pass: &mut Pass<'_, C>, host: Host, stored: Option<&Value>) {
-    let (fields, mut altered) = (&mut pass.records.fields, Vec::new());
-    pass.progress.has_deleted |= leaving(fields, host).any(|field| field.lifecycle.fate() != Fate::Release);
+    let fields = &mut pass.records.fields;
+    if leaving(fields, host).any(|field| field.lifecycle.fate() != Fate::Release) {
+        pass.progress.has_deleted = true;
+    }
     fields.retain(|field| field.id.kind != host || !field.lifecycle.fate().leaves());
+
+    let mut altered = Vec::new();
     for field in fields.iter_mut().filter(|field| field.id.kind == host && field.must_be_set) {
         field.must_be_set = false;
         field.is_pending = stored.is_some_and(|stored| host::value(stored, &field.id).as_ref() != Some(&field.value));
-        altered.extend(field.is_pending.then(|| host::path(&field.id)));
+        if field.is_pending {
+            altered.push(host::path(&field.id));
+        }
     }
     if let Some(refusal) = admission_changed(altered) {
         fail(pass, host, refusal);
     }
 }
 
+/// The fields of a host that this pass removes or releases. A released field keeps its value, and is no longer managed.
 fn leaving(fields: &[FieldRecord], host: Host) -> impl Iterator<Item = &FieldRecord> {
     fields.iter().filter(move |field| field.id.kind == host && field.lifecycle.fate().leaves())
 }
 
 fn fail<C>(pass: &mut Pass<'_, C>, host: Host, Refusal { reason, message }: Refusal) {
-    // Each key of the namespace can be a guardrail.
-    pass.guardrails.are_lacking |= host == Host::Namespace;
+    if host == Host::Namespace {
+        // Any label or annotation of the namespace can be a guardrail.
+        pass.guardrails.are_lacking = true;
+    }
     pass.fail(None, reason, format!("{}: {message}", host::readable(host)));
 }

@@ -1,8 +1,10 @@
-//! Our finalizer on the namespace, and its label `nsclass.io/protected`.
+//! Adds and removes our finalizer and the label `nsclass.io/protected` on the namespace.
 //!
-//! The finalizer is only there while the namespace has objects outside it (class.md C42). The label says that its guardrails
-//! exist, and a policy admits pods only then. Without it, running workloads cannot be restarted, so no edit, upgrade or lost binding
-//! removes it (class.md C67).
+//! The namespace has the finalizer only while it owns objects outside itself (class.md C42).
+//!
+//! The label says that the guardrails of the namespace (network policies, quotas and limit ranges) exist. An admission
+//! policy admits pods only where the label is set. Running workloads cannot restart without the label, so an edit of
+//! the class, an upgrade or a lost binding never removes it (class.md C67).
 
 use super::look::label_is_in_doubt;
 use super::{Pass, Stop, guardrails};
@@ -10,11 +12,12 @@ use crate::api::{FieldId, Host};
 use crate::config::NamespaceFinalizer;
 use crate::names::{FIELD_MANAGER, PROTECTED_LABEL};
 use crate::plan::live::host;
-use crate::plan::record::compare::Found;
+use crate::plan::record::compare::ReadResults;
 use crate::plan::record::object::ObjectRecord;
 use crate::plan::{Cluster, Intent, NamespaceState, Outcome, Step};
 use crate::reason::Reason;
 
+/// Adds the finalizer if the namespace needs it. `held` says that the namespace has the finalizer already.
 pub(super) async fn add_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let Intent::Converge(goal) = pass.intent() else { return Ok(()) };
     if needs_finalizer(pass) && !goal.namespace.held {
@@ -23,6 +26,7 @@ pub(super) async fn add_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(
     Ok(())
 }
 
+/// Removes the finalizer if the namespace no longer needs it.
 pub(super) async fn remove_finalizer(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let namespace = match pass.intent() {
         Intent::Converge(goal) => &goal.namespace,
@@ -40,33 +44,35 @@ fn needs_finalizer<C>(pass: &Pass<'_, C>) -> bool {
         && pass.records.objects.iter().any(ObjectRecord::is_outside)
 }
 
-/// Removes the label before anything else if it came from a backup, or if the namespace switches to a class that cannot be applied.
-pub(super) async fn remove_unearned_label(pass: &mut Pass<'_, impl Cluster>, found: &Found) -> Result<(), Stop> {
+/// Removes the label before any other write, if the label came from a backup, or if the namespace switches to a class
+/// that cannot be applied.
+pub(super) async fn remove_unearned_label(pass: &mut Pass<'_, impl Cluster>, found: &ReadResults) -> Result<(), Stop> {
     let observed = &pass.situation.observed;
-    let is_from_others = || {
-        let Some(Ok(Some(live))) = found.get(&Host::Namespace.identity(&observed.name)) else { return false };
-        let owners = host::owners(live, &FieldId::new(Host::Namespace, "labels", PROTECTED_LABEL));
-        !owners.is_empty() && !owners.contains(&FIELD_MANAGER)
-    };
+    let new_class_lacks_guardrail = pass.situation.waiting_switch.as_ref().is_some_and(|switch| switch.lacks_guardrail);
     let is_unearned = match pass.intent() {
+        // The namespace was deleted and created again.
         Intent::Renew(_) => true,
         Intent::Hold(_, Reason::ClassInvalid | Reason::InventoryTooLarge, _) if observed.is_switching() => true,
-        Intent::Hold(_, Reason::RenderFailed, _)
-            if pass.situation.waiting_switch.iter().any(|it| it.lacks_guardrail) =>
-        {
-            true
-        }
-        intent => label_is_in_doubt(observed, intent) && is_from_others(),
+        Intent::Hold(_, Reason::RenderFailed, _) if new_class_lacks_guardrail => true,
+        intent => label_is_in_doubt(observed, intent) && label_was_set_by_others(&observed.name, found),
     };
     if is_unearned { set_label(pass, false).await } else { Ok(()) }
 }
 
-/// The namespace has the label from when all its guardrails work, until it leaves its class.
+/// Whether only other field managers, such as a backup tool, own the label.
+fn label_was_set_by_others(namespace: &str, found: &ReadResults) -> bool {
+    let Some(Ok(Some(live))) = found.get(&Host::Namespace.identity(namespace)) else { return false };
+    let owners = host::owners(live, &FieldId::new(Host::Namespace, "labels", PROTECTED_LABEL));
+    !owners.is_empty() && !owners.contains(&FIELD_MANAGER)
+}
+
+/// Sets or removes the label. A namespace gets the label when all its guardrails work, and keeps it until it leaves its
+/// class.
 pub(super) async fn update_label(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     let is_earned = match pass.intent() {
         Intent::Converge(_) if !pass.situation.observed.mark_protected => false,
         Intent::Converge(_) if pass.has_label => !pass.has_label_of_other_class(),
-        Intent::Converge(_) => guardrails::work(pass).await?,
+        Intent::Converge(_) => guardrails::verify(pass).await?,
         Intent::Leave(..) => false,
         _ => return Ok(()),
     };
@@ -75,14 +81,20 @@ pub(super) async fn update_label(pass: &mut Pass<'_, impl Cluster>) -> Result<()
 
 async fn set_label(pass: &mut Pass<'_, impl Cluster>, protected: bool) -> Result<(), Stop> {
     let NamespaceState::Present(namespace) = &pass.situation.observed.namespace else { return Ok(()) };
+    if pass.has_label == protected {
+        return Ok(());
+    }
+
     let step = Step::MarkProtected { uid: namespace.uid.clone(), protected };
-    if pass.has_label != protected && change(pass, "label nsclass.io/protected", step).await? {
+    let was_changed = change(pass, "label nsclass.io/protected", step).await?;
+    if was_changed {
         pass.has_label = protected;
     }
     Ok(())
 }
 
-/// Returns whether the change was made. The pass goes on without it: the binding alone is enough to delete the objects later.
+/// Sends a change of the namespace, and returns whether it was made. A refusal is reported, and the pass goes on: even
+/// without the finalizer, the binding is enough to delete the objects later.
 async fn change(pass: &mut Pass<'_, impl Cluster>, what: &str, step: Step) -> Result<bool, Stop> {
     let Outcome::Refused(refusal) = pass.send(step).await? else { return Ok(true) };
     pass.fail(None, refusal.reason, format!("namespace {what}: {}", refusal.message));

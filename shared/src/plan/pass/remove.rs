@@ -1,5 +1,11 @@
-//! Deletes and releases the objects whose fate says so. An object leaves the inventory only when it is gone, released, or proved
-//! not to be ours (class.md C40, C41).
+//! Deletes or releases the objects that leave a namespace's class. `record/rules.rs` has decided which objects these
+//! are.
+//!
+//! To *release* an object is to remove our *marks* (labels and annotations) and leave it in place. An *exception* is an
+//! object that the class must not manage in this namespace; it is released, and never deleted. A *grant* is a role or a
+//! role binding.
+//!
+//! An object leaves the inventory only when it is gone, released, or proved not to be ours (class.md C40, C41).
 
 use serde_json::Value;
 
@@ -15,81 +21,134 @@ use crate::reason::Reason;
 /// How often an object may change between our read and our write. After that, the next pass tries again.
 const MAX_CONFLICTS: u8 = 3;
 
-/// Releases the exceptions. Then it removes grants first, and guardrails last.
+/// What the removal of one object has done and seen, also if it fails.
+#[derive(Default)]
+struct RemovalFindings {
+    /// The API server has accepted a deletion.
+    was_deleted: bool,
+    /// For a role binding: its role and subjects at the last read.
+    holders: Option<Holders>,
+}
+
+/// Releases the exceptions, and then removes the other objects: grants first, and guardrails last.
 pub(super) async fn all(pass: &mut Pass<'_, impl Cluster>) -> Result<(), Stop> {
     for exception in leaving(pass, |object| object.lifecycle.is_exception) {
         remove(pass, &exception).await?;
     }
-    let of_rank = |rank| move |object: &ObjectRecord| object.rank() == rank && !object.lifecycle.is_exception;
+
     let mut access_remains = false;
-    for grant in leaving(pass, of_rank(Rank::Grant)) {
-        access_remains |= remove(pass, &grant).await?;
+    for grant in leaving_of_rank(pass, Rank::Grant) {
+        let still_grants = remove(pass, &grant).await?;
+        access_remains |= still_grants;
     }
-    pass.meet(Obstacles { access_remains, ..pass.obstacles.clone() });
+    // The guardrails stay while a grant that could not be deleted is in effect.
+    pass.set_obstacles(Obstacles { access_remains, ..pass.obstacles.clone() });
+
     for rank in [Rank::Plain, Rank::Restriction] {
-        for object in leaving(pass, of_rank(rank)) {
+        for object in leaving_of_rank(pass, rank) {
             remove(pass, &object).await?;
         }
     }
+
     for exception in unrecorded_exceptions(pass) {
         remove(pass, &exception).await?;
     }
     Ok(())
 }
 
+fn leaving_of_rank<C>(pass: &Pass<'_, C>, rank: Rank) -> Vec<ObjectRecord> {
+    leaving(pass, |object| object.rank() == rank && !object.lifecycle.is_exception)
+}
+
+/// The selected records whose objects this pass deletes or releases.
 fn leaving<C>(pass: &Pass<'_, C>, select: impl Fn(&ObjectRecord) -> bool) -> Vec<ObjectRecord> {
     pass.records.objects.iter().filter(|object| object.lifecycle.fate().leaves() && select(object)).cloned().collect()
 }
 
-/// Exceptions that a backup has brought back with our marks. They must be unlocked too.
+/// Exceptions that a backup has brought back with our marks. They are released too, so that others can edit them.
 fn unrecorded_exceptions<C>(pass: &Pass<'_, C>) -> Vec<ObjectRecord> {
-    let Pass { situation, .. } = pass;
-    let restored = situation.unrecorded.iter().filter(|object| situation.exceptions.covers_object(&object.identity));
-    let mut restored: Vec<ObjectRecord> = restored.map(|it| ObjectRecord::new(it, &situation.observed.name)).collect();
-    for object in &mut restored {
-        object.lifecycle.is_exception = true;
+    let situation = pass.situation;
+    if !situation.observed.allows_writes(pass.intent()) {
+        return Vec::new();
     }
-    if situation.observed.allows_writes(pass.intent()) { restored } else { Vec::new() }
+
+    let mut restored = Vec::new();
+    for object in &situation.unrecorded {
+        if situation.exceptions.covers_object(&object.identity) {
+            let mut record = ObjectRecord::new(object, &situation.observed.name);
+            record.lifecycle.is_exception = true;
+            restored.push(record);
+        }
+    }
+    restored
 }
 
-/// Removes an object and its record. Returns whether it is a grant whose deletion was refused.
+/// Removes an object and its record. Returns whether the object is a grant that stays in effect because its deletion
+/// failed.
 async fn remove(pass: &mut Pass<'_, impl Cluster>, record: &ObjectRecord) -> Result<bool, Stop> {
-    let (identity, mut is_deleted, mut holders) = (&record.identity, false, None);
-    if let Err(refusal) = remove_live(pass, record, &mut is_deleted, &mut holders).await? {
-        // One that only waits for finalizers is empty by now.
+    let identity = &record.identity;
+    let mut findings = RemovalFindings::default();
+    let result = remove_live(pass, record, &mut findings).await?;
+
+    if let Err(refusal) = result {
+        // A grant that only waits for finalizers has been emptied, and gives no access.
         let still_grants = record.is_grant_to_delete() && refusal.reason != Reason::DeleteBlocked;
-        pass.holders.extend(holders.map(|holders| (identity.clone(), holders)));
+        if let Some(holders) = findings.holders {
+            pass.holders.insert(identity.clone(), holders);
+        }
         pass.fail(Some(identity), refusal.reason, refusal.message);
         return Ok(still_grants);
     }
-    pass.progress.report.deleted.extend(is_deleted.then(|| identity.clone()));
+
+    if findings.was_deleted {
+        pass.progress.report.deleted.push(identity.clone());
+    }
     pass.records.objects.retain(|object| object.identity != *identity);
     Ok(false)
 }
 
-/// Reads the object, checks that it is ours, and deletes or releases it by its UID. Only a read proves that a deletion is finished.
+/// Reads the object, checks that it is ours, and deletes or releases it by its UID. After an accepted deletion the loop
+/// reads again, because only a read proves that the object is gone.
+///
+/// The inner result is `Ok` if the record is no longer needed.
 async fn remove_live(
     pass: &mut Pass<'_, impl Cluster>,
     record: &ObjectRecord,
-    is_deleted: &mut bool,
-    holders: &mut Option<Holders>,
+    findings: &mut RemovalFindings,
 ) -> Result<Result<(), Refusal>, Stop> {
     let releases = record.lifecycle.is_exception || record.lifecycle.fate() == Fate::Release;
-    let (mut just_deleted, mut is_emptied, mut conflicts) = (None, false, 0);
+    // Set if the previous round of the loop has deleted the object.
+    let mut just_deleted_uid: Option<String> = None;
+    let mut is_emptied = false;
+    let mut conflicts = 0;
+
     while conflicts <= MAX_CONFLICTS {
+        // Check that our object is still there.
         let live = match pass.send(Step::Read(record.reference())).await? {
             Outcome::Read(Some(live)) => live,
             Outcome::Read(None) => return Ok(Ok(())),
             other => return Ok(Err(failed(other))),
         };
-        let is_being_deleted = match just_deleted.take() {
-            Some(uid) if uid != live.uid => return Ok(Ok(())),
-            Some(_) => true,
-            None if !is_ours(pass, record, &live) => return Ok(Ok(())),
-            None => live.deleting_since.is_some(),
-        };
-        *holders = is_role_binding(&record.identity).then(|| Holders::new(&live.whole, subjects(&live.whole)));
-        let (object, uid) = (record.reference(), live.uid.clone());
+        if let Some(uid) = &just_deleted_uid {
+            if *uid != live.uid {
+                // Our object is gone, and another object has its name.
+                return Ok(Ok(()));
+            }
+        } else if let Some(why) = why_not_ours(pass, record, &live) {
+            if !record.lifecycle.is_exception {
+                pass.progress.report.notes.push(format!("{} was not deleted: {why}", record.identity));
+            }
+            return Ok(Ok(()));
+        }
+        let is_being_deleted = just_deleted_uid.is_some() || live.deleting_since.is_some();
+        just_deleted_uid = None;
+        if is_role_binding(&record.identity) {
+            findings.holders = Some(Holders::new(&live.whole, subjects(&live.whole)));
+        }
+
+        // Release, empty or delete the object.
+        let object = record.reference();
+        let uid = live.uid.clone();
         let step = if releases {
             Step::Disown { object, uid }
         } else if !is_emptied && would_still_grant(record, &live) {
@@ -101,18 +160,20 @@ async fn remove_live(
             Step::Delete { object, uid }
         };
         let outcome = pass.send(step.clone()).await?;
+
+        // `Outcome::Read(None)` says that the object is gone.
         if matches!((&step, &outcome), (Step::Delete { .. }, Outcome::DeleteAccepted | Outcome::Read(None))) {
-            (*is_deleted, pass.progress.has_deleted) = (true, true);
-        }
-        let is_orphaned_grant = record.rank() == Rank::Grant && !record.lifecycle.is_exception;
-        if is_orphaned_grant && matches!((&step, &outcome), (Step::Disown { .. }, Outcome::Done)) {
-            let gives = holders.as_ref().and_then(Holders::phrase).map(|given| format!(" gives {given}"));
-            pass.progress.left_behind.push(format!("{}{}", record.identity.readable(), gives.unwrap_or_default()));
+            findings.was_deleted = true;
+            pass.progress.has_deleted = true;
         }
         match (step, outcome) {
-            (_, Outcome::Read(None)) | (Step::Disown { .. }, Outcome::Done) => return Ok(Ok(())),
+            (_, Outcome::Read(None)) => return Ok(Ok(())),
+            (Step::Disown { .. }, Outcome::Done) => {
+                note_if_orphaned_grant(pass, record, findings.holders.as_ref());
+                return Ok(Ok(()));
+            }
             (Step::Revoke { .. }, Outcome::Done) => {}
-            (Step::Delete { uid, .. }, Outcome::DeleteAccepted) => just_deleted = Some(uid),
+            (Step::Delete { uid, .. }, Outcome::DeleteAccepted) => just_deleted_uid = Some(uid),
             (_, Outcome::PreconditionFailed) => conflicts += 1,
             (_, other) => return Ok(Err(failed(other))),
         }
@@ -120,38 +181,56 @@ async fn remove_live(
     Ok(Err(Refusal { reason: Reason::DeleteFailed, message: "it kept changing while it was being deleted".into() }))
 }
 
-/// Whether the live object is the recorded one. If not, a note says why it was left alone.
-fn is_ours<C>(pass: &mut Pass<'_, C>, record: &ObjectRecord, live: &LiveObject) -> bool {
+/// Reports a released grant, because it still gives access and is no longer managed.
+fn note_if_orphaned_grant<C>(pass: &mut Pass<'_, C>, record: &ObjectRecord, holders: Option<&Holders>) {
+    if record.rank() == Rank::Grant && !record.lifecycle.is_exception {
+        let gives = holders.and_then(Holders::phrase).map(|given| format!(" gives {given}"));
+        pass.progress.left_behind.push(format!("{}{}", record.identity.readable(), gives.unwrap_or_default()));
+    }
+}
+
+/// Why the live object is not the recorded object, and must be left alone. `None` if the object is ours.
+fn why_not_ours<C>(pass: &Pass<'_, C>, record: &ObjectRecord, live: &LiveObject) -> Option<String> {
     // The objects belong to the namespace for which the inventory was written.
     let status = pass.progress.binding.as_ref().and_then(|binding| binding.status.as_ref());
-    let (identity, owner) = (&record.identity, status.map_or("", |status| &status.observed_namespace_uid));
-    let has_marks =
-        live.ownership_given(record.state.uid(), identity, &pass.situation.observed.name, owner) == Ownership::Ours;
-    let why = match record.state.uid() {
-        // A restored exception has another UID, and must be unlocked too.
-        _ if record.lifecycle.is_exception => return has_marks,
-        _ if !has_marks => {
-            "its nsclass.io labels and annotations no longer identify it as an object of this namespace's class".into()
-        }
+    let owner_uid = status.map_or("", |status| &status.observed_namespace_uid);
+    let ownership =
+        live.ownership_given(record.state.uid(), &record.identity, &pass.situation.observed.name, owner_uid);
+    if ownership != Ownership::Ours {
+        let why = "its nsclass.io labels and annotations no longer identify it as an object of this namespace's class";
+        return Some(why.to_owned());
+    }
+
+    if record.lifecycle.is_exception {
+        // A restored exception has another UID, and must be released too.
+        return None;
+    }
+    match record.state.uid() {
         Some(uid) if uid != live.uid => {
-            format!("it was replaced by another object (UID {} instead of {uid})", live.uid)
+            Some(format!("it was replaced by another object (UID {} instead of {uid})", live.uid))
         }
-        _ => return true,
-    };
-    pass.progress.report.notes.push(format!("{identity} was not deleted: {why}"));
-    false
+        _ => None,
+    }
 }
 
 /// Whether a finalizer would keep a grant in effect after its deletion. Such a grant is emptied first.
 fn would_still_grant(record: &ObjectRecord, live: &LiveObject) -> bool {
-    let has_content = || match &live.own.read() {
-        // Our fields are too large to analyse.
+    if record.rank() != Rank::Grant || live.finalizers.is_empty() {
+        return false;
+    }
+    if live.deleting_since.is_none() {
+        return true;
+    }
+
+    // The deletion has begun. Our entry in `managedFields` shows whether the grant still has subjects or rules.
+    match &live.own.read() {
+        // We have no entry, or the entry is too large to analyse.
         Value::Null => live.fields.is_some(),
         own => ["f:subjects", "f:rules"].iter().any(|root| own.get(root).is_some()),
-    };
-    record.rank() == Rank::Grant && !live.finalizers.is_empty() && (live.deleting_since.is_none() || has_content())
+    }
 }
 
+/// The failure for an object that still exists after its deletion.
 fn blocked(live: &LiveObject) -> Refusal {
     let message = if live.finalizers.is_empty() {
         "its deletion has not finished yet".to_owned()
@@ -161,6 +240,7 @@ fn blocked(live: &LiveObject) -> Refusal {
     Refusal { reason: Reason::DeleteBlocked, message }
 }
 
+/// The failure for a request that was refused.
 fn failed(outcome: Outcome) -> Refusal {
     let refusal = outcome.into_refusal();
     let has_own_remedy = matches!(refusal.reason, Reason::Forbidden | Reason::KindUnreachable);

@@ -1,4 +1,7 @@
-//! The requests of a pass, and their outcomes.
+//! The requests that a pass (one reconcile of a namespace) can send, and their outcomes.
+//!
+//! The *binding* is the `NamespaceClassBinding` of the namespace. *Marks* are the labels and annotations that identify
+//! an object as managed by the operator.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,9 +20,10 @@ use crate::{
 pub enum Step {
     /// Create the binding, or replace it if it has a resourceVersion.
     WriteBinding(Arc<NamespaceClassBinding>),
-    /// Replace the binding, at once or later. It only confirms what the pass did: if it is lost, the next pass finds out.
+    /// Replace the binding, at once or later. The write only records that objects were applied. If the write is lost,
+    /// the next pass checks the objects and records the result again.
     RecordSuccess(Arc<NamespaceClassBinding>),
-    /// Ask whether the namespace can be emptied now.
+    /// Ask whether the namespace may lose its objects now. The *pace* is the rate limit for large removals in a class.
     AskPace {
         /// The class of the objects.
         class: String,
@@ -36,11 +40,13 @@ pub enum Step {
         /// The UID of the namespace.
         uid: String,
     },
-    /// Set or remove the label `nsclass.io/protected` of the namespace with this UID.
+    /// Set or remove the label `nsclass.io/protected` of the namespace with this UID. The label says that the namespace
+    /// has its guardrails (network policies, quotas and limit ranges). The admission policy `nsclass-protect-first`
+    /// denies new pods without the label.
     MarkProtected {
         /// The UID of the namespace.
         uid: String,
-        /// Whether to set it.
+        /// True to set the label, false to remove it.
         protected: bool,
     },
     /// Read the metadata of an object, or [all of it](crate::plan::is_read_whole).
@@ -67,8 +73,8 @@ pub enum Step {
         /// Whether to take over fields of other managers.
         force: bool,
     },
-    /// Make the object with this UID equal to the manifest, and remove everything else. A manifest without `kind` is a merge
-    /// patch, which replaces only the fields that it names.
+    /// Make the object with this UID equal to the manifest, and remove everything else. A manifest without `kind` is a
+    /// merge patch, which replaces only the fields that it names.
     Replace {
         /// The object.
         object: ObjectRef,
@@ -107,7 +113,8 @@ impl Step {
         Self::Replace { object, uid: uid.to_owned(), manifest: patch.into() }
     }
 
-    /// The object of the request, unless that is the binding, or our finalizer or label on the namespace.
+    /// The object of the request. `None` for requests about the binding, the pace, or our finalizer or label on the
+    /// namespace.
     pub fn object(&self) -> Option<&ObjectRef> {
         match self {
             Self::Read(object)
@@ -121,16 +128,14 @@ impl Step {
         }
     }
 
-    /// Whether it deletes or releases an object, removes subjects, or stops pods from being admitted.
+    /// Whether the request deletes an object, stops managing an object, removes access, or removes the label
+    /// `nsclass.io/protected`, which new pods need. A pass checks its cached state before it sends such a request.
     pub(crate) fn takes_away(&self) -> bool {
-        self.as_patch().is_some_and(|(_, patch)| patch.get("subjects").is_some())
-            || matches!(
-                self,
-                Self::Delete { .. }
-                    | Self::Disown { .. }
-                    | Self::Revoke { .. }
-                    | Self::MarkProtected { protected: false, .. }
-            )
+        match self {
+            Self::Delete { .. } | Self::Disown { .. } | Self::Revoke { .. } => true,
+            Self::MarkProtected { protected, .. } => !*protected,
+            _ => self.as_patch().is_some_and(|(_, patch)| patch.get("subjects").is_some()),
+        }
     }
 
     /// The object and the body, if this is a merge patch. The body has its preconditions.
@@ -197,7 +202,7 @@ pub enum Outcome {
     Wait(Timestamp),
     /// The written binding, as returned by the server.
     BindingWritten(Arc<NamespaceClassBinding>),
-    /// The binding will be written later. Until then, passes observe this one.
+    /// The binding will be written later. Until then, passes observe this version.
     BindingDeferred(Arc<NamespaceClassBinding>),
     /// The metadata of the object, or nothing if it does not exist.
     Read(Option<Box<LiveObject>>),
@@ -231,7 +236,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Why the step has failed, if this is not an outcome that the pass expects.
+    /// Turns an outcome that the pass did not expect into a failure.
     pub(crate) fn into_refusal(self) -> Refusal {
         match self {
             Self::Refused(refusal) => refusal,

@@ -1,4 +1,8 @@
-//! Asks whether it is the turn of the namespace for a large removal, and records that this removal has begun (class.md C47).
+//! Makes a large removal wait for its turn (class.md C47).
+//!
+//! The *pace* of a class limits how fast its namespaces are emptied, so that there is time to undo a mistake. Before a
+//! large removal, a pass asks the pace for a *turn*. The binding then records that the removal has begun, so that a
+//! later pass can finish it without a second turn.
 
 use super::{Pass, Stop, binding};
 use crate::api::{conditions, get_condition};
@@ -12,15 +16,15 @@ use crate::reason::Reason;
 /// The right of a pass to a large removal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Turn {
-    /// It has none: it removes little or nothing, or it waits.
+    /// The pass has no turn: it removes little or nothing, or it waits.
     None,
-    /// The pace has given it the turn.
+    /// The pace has given this pass a turn.
     Granted,
-    /// An earlier pass had the turn, and this one finishes its removal.
+    /// An earlier pass had the turn, and this pass finishes the removal.
     Continued,
 }
 
-/// If the namespace must wait, that becomes an obstacle, and the caller plans again.
+/// Asks for a turn if the planned removal is large. If the namespace must wait, the caller has to plan again.
 pub(super) async fn ask(pass: &mut Pass<'_, impl Cluster>) -> Result<Turn, Stop> {
     let observed = &pass.situation.observed;
     if pass.records.removal_has_begun_in(observed.status()) {
@@ -30,23 +34,33 @@ pub(super) async fn ask(pass: &mut Pass<'_, impl Cluster>) -> Result<Turn, Stop>
     ask_pace(pass, class).await
 }
 
-/// The records as planned, if the pass removes something without a turn. That can be because new objects make up for the old ones.
-pub(super) fn exchange<C>(pass: &Pass<'_, C>, turn: Turn) -> Option<Records> {
+/// A copy of the planned records, if the pass deletes objects without a turn. The removal may count as small only
+/// because new objects replace the old objects, so [`ask_if_replacements_failed`] checks the copy later.
+pub(super) fn plan_without_turn<C>(pass: &Pass<'_, C>, turn: Turn) -> Option<Records> {
     let removes = pass.records.objects.iter().any(|object| object.lifecycle.fate() == Fate::DeleteInTurn);
-    (removes && turn == Turn::None).then(|| pass.records.clone())
+    if removes && turn == Turn::None { Some(pass.records.clone()) } else { None }
 }
 
-/// A new object that has failed makes up for nothing, so the removal can need a turn after all, unless it has begun.
-pub(super) async fn ask_if_exchange_failed(
+/// Measures the removal again, without the new objects that could not be created, and asks for a turn if it is large
+/// now. Returns `None` if the pace was not asked.
+pub(super) async fn ask_if_replacements_failed(
     pass: &mut Pass<'_, impl Cluster>,
-    exchange: Option<Records>,
+    unpaced_plan: Option<Records>,
 ) -> Result<Option<Turn>, Stop> {
-    let Some(mut planned) = exchange.filter(|_| !pass.progress.has_deleted) else { return Ok(None) };
+    let Some(mut planned) = unpaced_plan else { return Ok(None) };
+    if pass.progress.has_deleted {
+        // The removal has begun, so the pass finishes it.
+        return Ok(None);
+    }
+
+    // The pass has just applied the plain objects. A record that is still `New` shows that the creation has failed.
     planned.objects.retain(|object| {
-        object.rank() != Rank::Plain || pass.records.object(&object.identity).is_none_or(|now| now.state != State::New)
+        let is_still_new = pass.records.object(&object.identity).is_some_and(|record| record.state == State::New);
+        object.rank() != Rank::Plain || !is_still_new
     });
     planned.decide(pass.situation, pass.intent(), &pass.obstacles);
     let Some(class) = planned.paced_class(&pass.situation.observed, pass.intent()) else { return Ok(None) };
+
     let turn = ask_pace(pass, class).await?;
     if pass.obstacles.must_wait {
         pass.records.wait_after_all(pass.situation, &pass.progress.intent, &pass.obstacles);
@@ -55,34 +69,43 @@ pub(super) async fn ask_if_exchange_failed(
     Ok(Some(turn))
 }
 
+/// Asks the pace of `class` for a turn. If the namespace must wait, notes until when.
 async fn ask_pace(pass: &mut Pass<'_, impl Cluster>, class: String) -> Result<Turn, Stop> {
     let Outcome::Wait(time) = pass.send(Step::AskPace { class }).await? else { return Ok(Turn::Granted) };
-    (pass.progress.turn, pass.obstacles.must_wait) = (Some(time), true);
+
+    pass.progress.turn = Some(time);
+    pass.obstacles.must_wait = true;
     if let Intent::Leave(namespace, departure) = pass.intent().clone() {
-        // Until then, the objects are repaired as during `optOutDelay`.
+        // Until the turn comes, the objects are repaired as during `optOutDelay`.
         pass.progress.intent = Intent::Depart(namespace, departure);
     }
     Ok(Turn::None)
 }
 
-/// Stores that the removal has begun, unless the binding says so already. After a crash, the rest then needs no second turn.
+/// Stores that the removal has begun, unless the binding says so already. After a crash, the next pass can then remove
+/// the remaining objects without a second turn.
 pub(super) async fn store_as_begun(pass: &mut Pass<'_, impl Cluster>, turn: Turn) -> Result<(), Stop> {
-    let is_needed = turn == Turn::Granted && pass.records.removes_several();
-    let Some(stored) = pass.progress.binding.as_ref().filter(|_| is_needed) else { return Ok(()) };
-    let ready = stored.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
-    // It is not written again and again for a removal that the API server keeps refusing.
-    let refusals = [Reason::DeleteFailed, Reason::Forbidden, Reason::KindUnreachable].map(Reason::as_str);
-    if pass.records.removal_has_begun_in(stored.status.as_ref())
-        || ready.is_some_and(|it| refusals.contains(&&*it.reason))
-    {
+    if turn != Turn::Granted || !pass.records.removes_several() {
         return Ok(());
     }
+    let Some(stored) = pass.progress.binding.as_ref() else { return Ok(()) };
+    if pass.records.removal_has_begun_in(stored.status.as_ref()) {
+        return Ok(());
+    }
+
+    // Do not write the binding again and again for a removal that the API server keeps refusing.
+    let ready = stored.status.as_ref().and_then(|status| get_condition(&status.conditions, conditions::READY));
+    let refusals = [Reason::DeleteFailed, Reason::Forbidden, Reason::KindUnreachable].map(Reason::as_str);
+    if ready.is_some_and(|condition| refusals.contains(&condition.reason.as_str())) {
+        return Ok(());
+    }
+
     let begun = with_records(stored, pass.intent(), &pass.records);
     binding::store(pass, Step::WriteBinding(begun.into())).await
 }
 
-/// Undoes the record that a removal has begun, if this pass made it and then deleted nothing. Otherwise all namespaces could go at
-/// once when the API server accepts deletions again.
+/// Marks the removal as not begun, if this pass began it and then deleted nothing. Otherwise all namespaces could be
+/// emptied at once when the API server accepts deletions again.
 pub(super) fn give_back_if_unused<C>(pass: &mut Pass<'_, C>, turn: Turn) {
     if !pass.progress.has_deleted && turn != Turn::Continued {
         pass.records.set_removal_begun(false);

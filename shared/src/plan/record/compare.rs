@@ -1,4 +1,5 @@
-//! Compares the fields that a class defines with their records and with their hosts: the namespace and its `ServiceAccount` `default`.
+//! Compares the fields that a class defines with their records and with their hosts: the namespace and its
+//! `ServiceAccount` `default`.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use crate::plan::{Intent, LiveObject, Observed, Refusal};
 use crate::reason::Reason;
 
 /// Each object that was read: as it is, absent, or why that is unknown.
-pub(crate) type Found = BTreeMap<ObjectIdentity, Result<Option<LiveObject>, Refusal>>;
+pub(crate) type ReadResults = BTreeMap<ObjectIdentity, Result<Option<LiveObject>, Refusal>>;
 
 /// The hosts of fields in one pass.
 #[derive(Debug, Default)]
@@ -33,7 +34,10 @@ struct WantedField {
 
 /// Whether a host must be read. The watch of namespaces has their labels, so labels that are right need no request.
 pub(crate) fn must_read(host: Host, observed: &Observed, intent: &Intent) -> bool {
-    let Some(namespace) = intent.namespace().filter(|_| observed.allows_writes(intent)) else { return false };
+    if !observed.allows_writes(intent) {
+        return false;
+    }
+    let Some(namespace) = intent.namespace() else { return false };
     let wanted = wanted(host, observed, intent);
     let entries = observed.status().map_or(&[][..], |status| &status.fields);
     let recorded: Vec<&FieldEntry> = entries.iter().filter(|entry| entry.id.kind == host).collect();
@@ -51,7 +55,12 @@ pub(crate) fn must_read(host: Host, observed: &Observed, intent: &Intent) -> boo
 }
 
 /// Records the fields of the class, and marks those that must be set and those that are stale.
-pub(super) fn with_hosts(records: &mut Vec<FieldRecord>, observed: &Observed, intent: &Intent, found: &Found) -> Hosts {
+pub(super) fn with_hosts(
+    records: &mut Vec<FieldRecord>,
+    observed: &Observed,
+    intent: &Intent,
+    found: &ReadResults,
+) -> Hosts {
     let mut hosts = Hosts::default();
     for host in Host::ALL.into_iter().filter(|host| !found.is_empty() && must_read(*host, observed, intent)) {
         let wanted = wanted(host, observed, intent);
@@ -72,7 +81,9 @@ pub(super) fn with_hosts(records: &mut Vec<FieldRecord>, observed: &Observed, in
             Some(Ok(None)) | None => {
                 records.retain(|record| record.id.kind != host);
                 let absent = Refusal { reason: Reason::Applying, message: "Kubernetes has not created it yet".into() };
-                hosts.problems.extend((!wanted.is_empty()).then_some((host, absent)));
+                if !wanted.is_empty() {
+                    hosts.problems.push((host, absent));
+                }
             }
         }
     }
@@ -98,9 +109,11 @@ fn compare(
     live: &LiveObject,
     namespace: &str,
 ) -> Option<Refusal> {
-    let (id, mut record) = (&wanted.entry.id, FieldRecord::read(&wanted.entry, namespace));
+    let id = &wanted.entry.id;
+    let mut record = FieldRecord::read(&wanted.entry, namespace);
     let before = records.iter().position(|record| record.id == *id).map(|at| records.swap_remove(at));
-    let (value, mut problem) = (host::value(&live.whole, id), None);
+    let value = host::value(&live.whole, id);
+    let mut problem = None;
     match before {
         _ if value.as_ref() == Some(&record.value) => {
             record.was_found = !wanted.adopts && before.is_none_or(|before| before.was_found);
@@ -147,7 +160,9 @@ fn wanted(host: Host, observed: &Observed, intent: &Intent) -> Vec<WantedField> 
         (Host::ServiceAccount, Some(account)) => {
             let mut settings = account.settings;
             // An earlier release adopted the whole account, so its fields are ours.
-            if observed.status().is_some_and(|it| it.inventory.iter().any(|e| e.is_default_account() && e.has_uid())) {
+            if observed.status().is_some_and(|status| {
+                status.inventory.iter().any(|entry| entry.is_default_account() && entry.has_uid())
+            }) {
                 settings.adoption = Adoption::Adopt;
             }
             (host::fields(host, &account.manifest), rendering.included.get(&account.identity), settings)
@@ -156,8 +171,9 @@ fn wanted(host: Host, observed: &Observed, intent: &Intent) -> Vec<WantedField> 
     };
     let field = |(id, value)| {
         let (from, settings) =
-            rendering.included_keys.get(&id).map_or((from, settings), |(from, it)| (Some(from), *it));
-        let (from, on_delete) = (from.cloned().unwrap_or_default(), settings.on_delete);
+            rendering.included_keys.get(&id).map_or((from, settings), |(from, included)| (Some(from), *included));
+        let from = from.cloned().unwrap_or_default();
+        let on_delete = settings.on_delete;
         let entry = FieldEntry { on_delete, from, ..FieldEntry::new(id, value) };
         WantedField { entry, adopts: settings.adoption == Adoption::Adopt, drift: settings.drift }
     };

@@ -1,5 +1,5 @@
-//! The records of exceptions. The binding records an exception before its object is released, because only that record allows a
-//! later pass to take the object back (class.md C77).
+//! The records of exceptions. The binding records an exception before its object is released, because only that record
+//! allows a later pass to take the object back (class.md C77).
 
 use super::Records;
 use super::lifecycle::{Lifecycle, Removal};
@@ -15,7 +15,8 @@ const MAX_UNUSED: usize = 50;
 const LONGEST_UNUSED: usize = 320;
 
 impl Records {
-    /// Marks the records that are exceptions, and records the exceptions themselves. While writes are stopped, those stay as they are.
+    /// Marks the records that are exceptions, and records the exceptions themselves. While writes are stopped, those
+    /// stay as they are.
     pub(super) fn note_exceptions(&mut self, situation: &Situation, intent: &Intent) {
         let allows_writes = situation.observed.allows_writes(intent);
         let mark = |object: &ObjectIdentity, lifecycle: &mut Lifecycle| {
@@ -34,14 +35,19 @@ impl Records {
     }
 
     fn current_exceptions(&self, situation: &Situation, intent: &Intent) -> Vec<Exception> {
-        let (Exceptions { entries, is_claimed, .. }, status) = (&situation.exceptions, situation.observed.status());
+        let Exceptions { entries, is_claimed, .. } = &situation.exceptions;
+        let status = situation.observed.status();
         let account = status.is_some_and(BindingStatus::has_account_fields).then(|| Host::ServiceAccount.identity(""));
         let in_class = intent.rendering().map_or(&[][..], |rendering| &rendering.excepted);
         let is_active = |entry: &str| {
             // Without the whole class, what was released and what is released now counts.
             let was_ours = || {
-                let mut recorded =
-                    self.objects.iter().filter(|it| !it.extras.is_elsewhere).map(|it| &it.identity).chain(&account);
+                let mut recorded = self
+                    .objects
+                    .iter()
+                    .filter(|record| !record.extras.is_elsewhere)
+                    .map(|record| &record.identity)
+                    .chain(&account);
                 released(status).any(|released| released == entry) || recorded.any(|object| names_object(entry, object))
             };
             let is_in_class = in_class.iter().any(|(kind, name)| names(entry, kind, name));

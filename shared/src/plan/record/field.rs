@@ -1,6 +1,8 @@
-//! The record of one field on an object that is not ours. This file reads and writes its stored form, the [`FieldEntry`].
+//! The record of one field on an object that is not ours. This file reads and writes its stored form, the
+//! [`FieldEntry`].
 //!
-//! The record says which fields are ours, and not `managedFields`: tenants can become co-owners there, and a restore changes the owner.
+//! The record says which fields are ours, and not `managedFields`: tenants can become co-owners there, and a restore
+//! changes the owner.
 
 use super::lifecycle::Lifecycle;
 use crate::api::{FieldEntry, FieldId, Host};
@@ -40,7 +42,8 @@ impl FieldRecord {
 
     pub(crate) fn write(&self) -> FieldEntry {
         let (on_delete, from, going, class) = self.lifecycle.write();
-        let (id, value) = (self.id.clone(), self.value.clone());
+        let id = self.id.clone();
+        let value = self.value.clone();
         FieldEntry { id, value, pending: self.is_pending, found: self.was_found, on_delete, from, going, class }
     }
 

@@ -24,7 +24,8 @@ impl Lifecycle {
     /// From the stored fields, which the entries of objects and of fields share.
     pub(crate) fn read(on_delete: Option<OnDelete>, from: &str, going: bool, class: &str) -> Self {
         let named = |class: &str| (!class.is_empty()).then(|| class.to_owned());
-        let (retention, removal) = (Retention::new(on_delete, named(from)), Removal::new(going, named(class)));
+        let retention = Retention::new(on_delete, named(from));
+        let removal = Removal::new(going, named(class));
         Self { retention, removal, ..Self::default() }
     }
 
@@ -48,7 +49,8 @@ pub(crate) enum Retention {
     Open,
     /// No class has a say any more. Usually this is the annotation of its item.
     Fixed(OnDelete),
-    /// This class decides, and `rule` is what it said last. It is asked again before a deletion, and can still say `Orphan`.
+    /// This class decides, and `rule` is what it said last. It is asked again before a deletion, and can still say
+    /// `Orphan`.
     OfClass { class: String, rule: Option<OnDelete> },
 }
 
@@ -76,7 +78,7 @@ impl Retention {
 
     /// Records `rule`. If it is the first one, `class` is asked again from now on.
     pub(crate) fn record(&mut self, rule: OnDelete, class: Option<&str>) {
-        let class = class.filter(|_| self.rule().is_none()).or(self.class());
+        let class = if self.rule().is_none() { class.or(self.class()) } else { self.class() };
         *self = Self::new(Some(rule), class.map(str::to_owned));
     }
 }

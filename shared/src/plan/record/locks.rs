@@ -1,7 +1,8 @@
-//! The two annotations of a namespace that list the keys of its class, for the admission policy that locks them (class.md C57).
+//! The two annotations of a namespace that list the keys of its class, for the admission policy that locks them
+//! (class.md C57).
 //!
-//! Only trusted users can write them, and they are in every backup of the namespace. So they also tell which keys are ours
-//! when the binding does not: after a restore, an upgrade or its loss.
+//! Only trusted users can write them, and they are in every backup of the namespace. So they also tell which keys are
+//! ours when the binding does not: after a restore, an upgrade or its loss.
 
 use serde_json::{Value, json};
 
@@ -36,7 +37,8 @@ pub(crate) fn set(patch: &mut Value, live: &Value, entries: &[FieldEntry]) {
     for (key, value) in
         [(LOCKED_KEYS_ANNOTATION, keys.join(",")), (NAMESPACE_METADATA_ANNOTATION, short_hash(&json!(locked)))]
     {
-        host::set(patch, live, &annotation(key), Some(value.as_str()).filter(|_| !keys.is_empty()));
+        let value = if keys.is_empty() { None } else { Some(value.as_str()) };
+        host::set(patch, live, &annotation(key), value);
     }
 }
 
@@ -47,8 +49,9 @@ pub(crate) fn recover(live: &Value, recorded: &[FieldRecord], wanted: &[&FieldEn
     let is_current =
         host::value(live, &annotation(NAMESPACE_METADATA_ANNOTATION)) == Some(hash(wanted.iter().copied()));
     let mut recovered: Vec<FieldEntry> = Vec::new();
-    for key in
-        locked.split(',').filter(|key| !recorded.iter().any(|it| it.id.kind == Host::Namespace && it.id.key == *key))
+    for key in locked
+        .split(',')
+        .filter(|key| !recorded.iter().any(|field| field.id.kind == Host::Namespace && field.id.key == *key))
     {
         // The list does not say whether a key is a label or an annotation. It has a key twice that is both.
         let mut ids = host::MAPS.map(|map| FieldId::new(Host::Namespace, map, key));
@@ -56,7 +59,10 @@ pub(crate) fn recover(live: &Value, recorded: &[FieldRecord], wanted: &[&FieldEn
         ids.sort_by_key(|id| of_class(id).is_none());
         let entry = ids.into_iter().filter(|id| !recovered.iter().any(|entry| entry.id == *id)).find_map(|id| {
             let value = host::value(live, &id)?;
-            let value = of_class(&id).filter(|_| is_current).map_or(value, |entry| entry.value.clone());
+            let value = match of_class(&id) {
+                Some(entry) if is_current => entry.value.clone(),
+                _ => value,
+            };
             Some(FieldEntry::new(id, value))
         });
         recovered.extend(entry);

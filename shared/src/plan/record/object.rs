@@ -172,7 +172,8 @@ mod tests {
 
     #[test]
     fn each_stored_form_has_its_state_and_is_written_back_unchanged() {
-        let (uid, hashes) = (|| "u".to_owned(), || Hashes { manifest: "m".into(), fields: "f".into() });
+        let uid = || "u".to_owned();
+        let hashes = || Hashes { manifest: "m".into(), fields: "f".into() };
         let states = [
             (json!({}), State::Reserved),
             (json!({ "renewed": true }), State::MayBeRestored),

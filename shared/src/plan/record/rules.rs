@@ -1,10 +1,11 @@
-//! Decides what happens to each recorded object and field: it is kept, released or deleted. A new rule about that goes into [`RULES`].
+//! Decides what happens to each recorded object and field: it is kept, released or deleted. A new rule about that goes
+//! into [`RULES`].
 //!
-//! The rules read only the record and the situation. A rule that needs the live object goes into `remove_live` in `pass/remove.rs`,
-//! which checks just before a deletion that the object still has our marks and the recorded UID.
+//! The rules read only the record and the situation. A rule that needs the live object goes into `remove_live` in
+//! `pass/remove.rs`, which checks just before a deletion that the object still has our marks and the recorded UID.
 //!
-//! One deletion is not decided here, because the class still has the object: `pass/apply/object.rs` replaces an object in which
-//! an immutable field must change. For a role binding, `access/table.rs` decides that.
+//! One deletion is not decided here, because the class still has the object: `pass/apply/object.rs` replaces an object
+//! in which an immutable field must change. For a role binding, `access/table.rs` decides that.
 
 use wildmatch::WildMatch;
 
@@ -87,10 +88,10 @@ impl Records {
     /// What stays although the class does not have it, in phrases for the binding.
     pub(crate) fn kept(&self, namespace: &str) -> Vec<String> {
         let phrase = |(awaited, words)| {
-            let objects = self.objects.iter().filter(|it| it.lifecycle.decision.awaited == Some(awaited));
-            let fields = self.fields.iter().filter(|it| it.lifecycle.decision.awaited == Some(awaited));
+            let objects = self.objects.iter().filter(|object| object.lifecycle.decision.awaited == Some(awaited));
+            let fields = self.fields.iter().filter(|field| field.lifecycle.decision.awaited == Some(awaited));
             let names: Vec<String> =
-                objects.map(|it| it.identity.readable()).chain(fields.map(FieldRecord::readable)).collect();
+                objects.map(|object| object.identity.readable()).chain(fields.map(FieldRecord::readable)).collect();
             (!names.is_empty()).then(|| format!("{words}: {}", first_few(names, ", ")))
         };
         let command = format!("nsclass allow-removals --namespace {namespace} --for 10m");
@@ -186,7 +187,8 @@ fn is_not_replaced_yet(case: &Case<'_>) -> bool {
     case.obstacles.not_replaced.contains(case.record.object()) && may_wait_for_successor(case)
 }
 
-/// A new namespace with that name must not inherit access. Only the annotation of its item keeps such a grant, and no class does.
+/// A new namespace with that name must not inherit access. Only the annotation of its item keeps such a grant, and no
+/// class does.
 fn is_grant_of_deleted_namespace(case: &Case<'_>) -> bool {
     namespace_is_deleted(case)
         && case.record.rank() == Rank::Grant
@@ -231,10 +233,12 @@ pub(crate) enum Recorded<'a> {
 }
 
 impl<'a> Recorded<'a> {
-    /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the class.
+    /// Whether it is deleted or stays when it leaves a class with this `onDelete`. What is recorded overrides the
+    /// class.
     ///
-    /// `access/table.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation; else `Orphan` for what is
-    /// [spared](crate::plan::Situation::spared); else the annotation of the item, or what the class said when the object left it.
+    /// `access/table.rs` and `update.rs` record it: `Delete` for a withdrawn grant, unless its item has an annotation;
+    /// else `Orphan` for what is [spared](crate::plan::Situation::spared); else the annotation of the item, or what the
+    /// class said when the object left it.
     pub(crate) fn on_delete(self, of_class: OnDelete) -> OnDelete {
         match self.lifecycle().retention.rule() {
             _ if self.is_default_account() => OnDelete::Orphan,

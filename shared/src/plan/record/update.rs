@@ -1,7 +1,7 @@
 //! Brings the records up to date before a pass sends its first write.
 
 use super::Records;
-use super::compare::{self, Found, Hosts};
+use super::compare::{self, Hosts, ReadResults};
 use super::fate::{Awaited, Fate};
 use super::lifecycle::{Lifecycle, Removal, Retention};
 use super::object::{ObjectRecord, State};
@@ -14,7 +14,12 @@ use crate::reason::Reason;
 
 impl Records {
     /// The records with what the class adds, and each with its fate. Also returns the hosts of fields that were read.
-    pub(crate) fn plan(situation: &Situation, intent: &Intent, found: &Found, obstacles: &Obstacles) -> (Self, Hosts) {
+    pub(crate) fn plan(
+        situation: &Situation,
+        intent: &Intent,
+        found: &ReadResults,
+        obstacles: &Obstacles,
+    ) -> (Self, Hosts) {
         let observed = &situation.observed;
         let mut records = Self::read(observed, intent);
         records.forget_deleted_namespace(intent);
@@ -35,7 +40,8 @@ impl Records {
         records.note_values(situation, intent);
         records.note_lost_elements(situation, intent);
         if intent.namespace().is_some() {
-            // If the pass stops after a deletion, and the object is wanted again, the next pass must not believe that it exists.
+            // If the pass stops after a deletion, and the object is wanted again, the next pass must not believe that
+            // it exists.
             records
                 .objects
                 .iter_mut()
@@ -60,13 +66,13 @@ impl Records {
     /// The values with which the next pass compares the keys.
     fn note_values(&mut self, situation: &Situation, intent: &Intent) {
         let Some(access) = situation.access(intent) else { return };
-        // If the namespace returns to its class, only the old values show which of the grants that it kept are withdrawn.
+        // If the namespace returns to its class, only the old values show which of the grants that it kept are
+        // withdrawn.
         let keeps_all = matches!(intent, Intent::Depart(_, departure) if departure.on_delete == OnDelete::Orphan);
         if keeps_all
-            || self
-                .objects
-                .iter()
-                .any(|it| it.leaves_as_it_is(situation, intent) && access.no_longer_gives(it, &situation.items))
+            || self.objects.iter().any(|record| {
+                record.leaves_as_it_is(situation, intent) && access.no_longer_gives(record, &situation.items)
+            })
         {
             return;
         }
@@ -90,8 +96,9 @@ impl Records {
         }
     }
 
-    /// Records the objects of ours that were found: those that an interrupted pass has created, and those of a lost binding.
-    fn note_found(&mut self, found: &Found, situation: &Situation) {
+    /// Records the objects of ours that were found: those that an interrupted pass has created, and those of a lost
+    /// binding.
+    fn note_found(&mut self, found: &ReadResults, situation: &Situation) {
         let home = &situation.observed.name;
         let state_of = |object: &ObjectIdentity| match found.get(object) {
             Some(Ok(Some(live))) if live.ownership(object, home, "") == Ownership::Ours => {
@@ -128,7 +135,8 @@ impl Records {
         }
     }
 
-    /// Records what the classes and the keys of the namespace say now, because a later pass may not be able to find it out.
+    /// Records what the classes and the keys of the namespace say now, because a later pass may not be able to find it
+    /// out.
     fn remember_what_classes_say(&mut self, situation: &Situation, intent: &Intent) {
         let is_released =
             |object: &ObjectRecord| object.lifecycle.is_exception && situation.observed.allows_writes(intent);
@@ -145,9 +153,10 @@ impl Records {
 
     /// Whether something that the namespace's class does not have waits for its turn.
     fn removal_waits(&self, observed: &Observed, goal: &Convergence) -> bool {
-        let stale = self.objects.iter().filter(|it| !goal.rendering.has(&it.identity)).map(|it| &it.lifecycle);
+        let stale =
+            self.objects.iter().filter(|record| !goal.rendering.has(&record.identity)).map(|record| &record.lifecycle);
         let mut all = stale.chain(self.fields.iter().map(|field| &field.lifecycle));
-        observed.bound_class() == Some(&goal.class) && all.any(|it| it.removal.class().is_some())
+        observed.bound_class() == Some(&goal.class) && all.any(|lifecycle| lifecycle.removal.class().is_some())
     }
 
     /// Adds the new objects of the class. The recorded objects that it does not have are stale.
@@ -193,7 +202,8 @@ impl Records {
         }
     }
 
-    /// Records the `onDelete` and the pace of what is stale. In the next pass, the binding no longer names the class that it is from.
+    /// Records the `onDelete` and the pace of what is stale. In the next pass, the binding no longer names the class
+    /// that it is from.
     fn remember_class_of_stale(&mut self, observed: &Observed, goal: &Convergence) {
         if goal.rendering.partial.is_some() {
             return;
@@ -208,10 +218,16 @@ impl Records {
             }
         };
         // An object that is kept for a failed item still follows `Orphan` of the old class.
-        let inherits_orphan = |it: &Lifecycle| goal.departing == OnDelete::Orphan && it.retention.rule().is_none();
-        let has_left = |it: &Lifecycle| it.fate() != Fate::Keep || it.decision.awaited == Some(Awaited::KnownKinds);
-        let is_decided = |it: &Lifecycle| it.is_stale && (has_left(it) || inherits_orphan(it));
-        for object in self.objects.iter_mut().filter(|it| is_decided(&it.lifecycle) && !it.lifecycle.is_exception) {
+        let inherits_orphan =
+            |lifecycle: &Lifecycle| goal.departing == OnDelete::Orphan && lifecycle.retention.rule().is_none();
+        let has_left = |lifecycle: &Lifecycle| {
+            lifecycle.fate() != Fate::Keep || lifecycle.decision.awaited == Some(Awaited::KnownKinds)
+        };
+        let is_decided =
+            |lifecycle: &Lifecycle| lifecycle.is_stale && (has_left(lifecycle) || inherits_orphan(lifecycle));
+        for object in
+            self.objects.iter_mut().filter(|record| is_decided(&record.lifecycle) && !record.lifecycle.is_exception)
+        {
             let rule = Recorded::Object(object).on_delete(goal.departing);
             remember(&mut object.lifecycle, rule);
         }

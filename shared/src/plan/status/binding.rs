@@ -100,8 +100,8 @@ pub(crate) fn settled(observed: &Observed, end: End<'_>) -> Option<NamespaceClas
     Some(binding)
 }
 
-/// The binding of a namespace that left the scope. It has no instance, so that another instance can take it over. A pending
-/// removal starts again from the beginning after that.
+/// The binding of a namespace that left the scope. It has no instance, so that another instance can take it over. A
+/// pending removal starts again from the beginning after that.
 fn given_up(observed: &Observed, stored: &NamespaceClassBinding) -> NamespaceClassBinding {
     let mut binding = stored.clone();
     binding.spec.instance.clear();
@@ -158,7 +158,8 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
     let mut failures: Vec<Failure> =
         report.failures.iter().cloned().chain(seen(observed, intent, records, &report.failures)).collect();
     // No failure hides that the namespace is about to lose its objects.
-    let verdict = quiet_verdict(end.progress, class).filter(|it| failures.is_empty() || it.0 == Reason::OptingOut);
+    let verdict =
+        quiet_verdict(end.progress, class).filter(|(reason, _)| failures.is_empty() || *reason == Reason::OptingOut);
     let mut ready = if let Some((reason, cause)) = verdict {
         failures.insert(0, Failure { object: None, reason, message: cause });
         let message = with_remedy(&report::causes(&failures), reason.remedy());
@@ -178,7 +179,8 @@ fn note_ready(status: &mut BindingStatus, class: &str, observed: &Observed, end:
     }
 }
 
-/// The revision to blame. It equals the current one only if the failure began after the namespace got that (class.md C72).
+/// The revision to blame. It equals the current one only if the failure began after the namespace got that
+/// (class.md C72).
 fn failing_since(status: &BindingStatus, previous: Option<Revision>, ready: &Assessment) -> Option<Revision> {
     let is_on_hold = Reason::ON_HOLD.iter().any(|reason| ready.reason == reason.as_str());
     match (ready.status, status.failing_since) {
@@ -190,8 +192,8 @@ fn failing_since(status: &BindingStatus, previous: Option<Revision>, ready: &Ass
     }
 }
 
-/// Whether the final binding only says that the objects of the stored one are applied. If such a write is lost, the next
-/// pass finds the same objects, and at most applies them once more.
+/// Whether the final binding only says that the objects of the stored one are applied. If such a write is lost, the
+/// next pass finds the same objects, and at most applies them once more.
 pub(crate) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceClassBinding) -> bool {
     let (Some(before), Some(after)) = (&stored.status, &settled.status) else { return false };
     stored.spec == settled.spec
@@ -202,18 +204,22 @@ pub(crate) fn only_confirms(stored: &NamespaceClassBinding, settled: &NamespaceC
         && before.values == after.values
         && before.exceptions == after.exceptions
         && before.switching == after.switching
-        && before.fields.iter().map(|it| FieldEntry { pending: false, ..it.clone() }).eq(after.fields.iter().cloned())
+        && before
+            .fields
+            .iter()
+            .map(|field| FieldEntry { pending: false, ..field.clone() })
+            .eq(after.fields.iter().cloned())
         && before.inventory.iter().map(|entry| &entry.class).eq(after.inventory.iter().map(|entry| &entry.class))
         && get_condition(&after.conditions, READY).is_some_and(|ready| ready.status == "True")
 }
 
-/// Whether the final binding only has the stored refusal again, with other numbers in it. These can be the ID of each request, a time or a
-/// port.
+/// Whether the final binding only has the stored refusal again, with other numbers in it. These can be the ID of each
+/// request, a time or a port.
 pub(crate) fn only_repeats(stored: &NamespaceClassBinding, settled: &NamespaceClassBinding) -> bool {
     let without_numbers = |binding: &NamespaceClassBinding| {
         let mut binding = binding.clone();
         let conditions = binding.status.as_mut()?.conditions.iter_mut();
-        for said in conditions.filter(|it| [READY, ACCESS_REMAINS].contains(&it.type_.as_str())) {
+        for said in conditions.filter(|condition| [READY, ACCESS_REMAINS].contains(&condition.type_.as_str())) {
             let words = said.message.split(' ').filter(|word| !word.contains(|letter: char| letter.is_ascii_digit()));
             said.message = words.collect();
         }
@@ -223,7 +229,7 @@ pub(crate) fn only_repeats(stored: &NamespaceClassBinding, settled: &NamespaceCl
     ready.is_some_and(|ready| {
         [Reason::AdmissionDenied, Reason::ApplyFailed, Reason::DeleteFailed]
             .iter()
-            .any(|it| ready.reason == it.as_str())
+            .any(|reason| ready.reason == reason.as_str())
     }) && without_numbers(stored) == without_numbers(settled)
 }
 
@@ -273,8 +279,8 @@ fn note_intent(status: &mut BindingStatus, observed: &Observed, progress: &Progr
         Intent::Hold(namespace, ..) => {
             status.observed_namespace_uid.clone_from(&namespace.uid);
             // The objects of a deleted class stay for now, but the class waits until its deletion is recorded.
-            let departure =
-                departure(observed, observed.status()).filter(|_| observed.suspended.is_none() && !status.is_empty());
+            let may_depart = observed.suspended.is_none() && !status.is_empty();
+            let departure = if may_depart { departure(observed, observed.status()) } else { None };
             status.on_delete = departure.as_ref().map_or(status.on_delete, |departure| departure.on_delete);
             status.objects_go = departure.map(|departure| departure.gone);
         }
@@ -287,8 +293,8 @@ fn note_intent(status: &mut BindingStatus, observed: &Observed, progress: &Progr
             status.on_delete = departure.on_delete;
         }
         Intent::Rebuild(..) => {
-            if let (NamespaceState::Present(facts), true) =
-                (&observed.namespace, status.observed_namespace_uid.is_empty())
+            if let NamespaceState::Present(facts) = &observed.namespace
+                && status.observed_namespace_uid.is_empty()
             {
                 status.observed_namespace_uid.clone_from(&facts.uid);
             }
@@ -311,7 +317,8 @@ fn quiet_verdict(Progress { intent, turn, successor, .. }: &Progress, class: &st
             } else {
                 format!("the namespace lost its label nsclass.io/name at {}", gone.since.0)
             };
-            let (at, objects) = (turn.unwrap_or(gone.at.0), format!("the objects of NamespaceClass {class}"));
+            let at = turn.unwrap_or(gone.at.0);
+            let objects = format!("the objects of NamespaceClass {class}");
             let what = match (successor, on_delete) {
                 (Some(Successor { class, is_usable: true }), _) => {
                     format!("the namespace gets NamespaceClass {class}, which selects it, at {at:.0}")

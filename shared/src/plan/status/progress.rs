@@ -11,7 +11,8 @@ use crate::plan::record::Records;
 use crate::plan::{Decision, Fate, Intent, Report, Requeue, Situation, Successor};
 use crate::reason::Reason;
 
-/// What a pass has done. It is complete also if the pass ended early, because the pace must know whether a removal has begun.
+/// What a pass has done. It is complete also if the pass ended early, because the pace must know whether a removal has
+/// begun.
 #[derive(Clone, Debug)]
 pub struct Progress {
     pub(crate) intent: Intent,
@@ -37,20 +38,19 @@ pub struct Progress {
 impl Progress {
     /// Before the first request.
     pub(crate) fn new(situation: &Situation) -> Self {
-        let (failures, notes, refused, created, deleted, repairs, cleared) = Default::default();
         Self {
             intent: situation.intent(),
             binding: situation.observed.binding.clone(),
             report: Report {
-                failures,
-                notes,
-                refused,
+                failures: Vec::new(),
+                notes: Vec::new(),
+                refused: BTreeMap::new(),
                 lost: false,
                 requeue: Requeue::Rest,
-                created,
-                deleted,
-                repairs,
-                cleared,
+                created: Vec::new(),
+                deleted: Vec::new(),
+                repairs: Vec::new(),
+                cleared: Vec::new(),
             },
             turn: None,
             has_deleted: false,
@@ -89,11 +89,11 @@ impl Progress {
         (!grants.is_empty()).then(|| format!("no longer managed, and still in effect: {grants}"))
     }
 
-    /// A sentence that says what the first grants wait for, if a failure makes them wait. It names only guardrails of the namespace.
+    /// A sentence that says what the first grants wait for, if a failure makes them wait. It names only guardrails of
+    /// the namespace.
     pub fn wait_for_first_grants(&self) -> Option<&str> {
-        self.awaited
-            .as_deref()
-            .filter(|_| self.report.failures.iter().any(|failure| failure.reason != Reason::Applying))
+        let has_failed = self.report.failures.iter().any(|failure| failure.reason != Reason::Applying);
+        if has_failed { self.awaited.as_deref() } else { None }
     }
 
     /// The fates of the recorded objects that the class does not have, or that leave it.
@@ -104,12 +104,14 @@ impl Progress {
     /// What has failed and changed, and when to reconcile again.
     pub fn report(&self) -> Report {
         let mut report = self.report.clone();
-        let is_retried = report.failures.iter().any(|it| it.reason.is_retried() || it.reason == Reason::Applying);
+        let is_retried =
+            report.failures.iter().any(|failure| failure.reason.is_retried() || failure.reason == Reason::Applying);
         report.requeue = match &self.intent {
             _ if report.requeue != Requeue::Rest => report.requeue,
             Intent::Depart(_, departure) => {
                 let at = self.turn.unwrap_or(departure.gone.at.0);
-                // A retry comes within a minute, and must not delay the removal. After its time, only a successor holds that back.
+                // A retry comes within a minute, and must not delay the removal. After its time, only a successor holds
+                // that back.
                 let left = at.duration_since(self.now).as_secs();
                 if left <= 0 || (is_retried && left > 60) { Requeue::Backoff } else { Requeue::At(at) }
             }
@@ -128,7 +130,9 @@ impl Progress {
     }
 
     pub(crate) fn note_fates(&mut self, records: &Records) {
-        for object in records.objects.iter().filter(|it| it.lifecycle.is_stale || it.lifecycle.fate() != Fate::Keep) {
+        for object in
+            records.objects.iter().filter(|record| record.lifecycle.is_stale || record.lifecycle.fate() != Fate::Keep)
+        {
             self.decisions.insert(object.identity.clone(), object.lifecycle.decision);
         }
     }

@@ -97,8 +97,9 @@ pub struct Report {
     pub cleared: Vec<ObjectIdentity>,
 }
 
-/// The condition `Ready`. The first failure determines the reason. The message names the first few, what is `kept`, and the remedy of each reason.
-/// The status is `Unknown` if the only problem is an unreachable API server, or that Kubernetes needs more time.
+/// The condition `Ready`. The first failure determines the reason. The message names the first few, what is `kept`, and
+/// the remedy of each reason. The status is `Unknown` if the only problem is an unreachable API server, or that
+/// Kubernetes needs more time.
 pub(crate) fn ready(failures: &[Failure], kept: &[String], objects: usize, class: &str) -> Assessment {
     let is_known = |failure: &&Failure| !matches!(failure.reason, Reason::KindUnreachable | Reason::Applying);
     let Some(first) = failures.iter().find(is_known).or(failures.first()) else {
@@ -116,10 +117,15 @@ pub(crate) fn ready(failures: &[Failure], kept: &[String], objects: usize, class
     // A remedy for one object must not look like one for a volume claim that fails beside it.
     let holds_data =
         |failure: &&Failure| failure.object.as_ref().is_some_and(|object| object.group_kind().holds_or_owns_data());
-    let remedy = failures.iter().filter(holds_data).find(|it| it.reason == first.reason).unwrap_or(first).remedy();
+    let remedy =
+        failures.iter().filter(holds_data).find(|failure| failure.reason == first.reason).unwrap_or(first).remedy();
     let mut message = with_remedy(&parts.join("; "), remedy);
     let mut remedies = BTreeSet::from([remedy]);
-    for other in failures.iter().filter(|it| is_known(it) && remedies.insert(it.remedy())) {
+    for other in failures.iter().filter(is_known) {
+        let is_new_remedy = remedies.insert(other.remedy());
+        if !is_new_remedy {
+            continue;
+        }
         let what = other.object.as_ref().map_or_else(|| other.reason.to_string(), ObjectIdentity::readable);
         message = format!("{message} For {what}: {}.", other.remedy());
     }
@@ -137,6 +143,15 @@ pub fn failure_message(failures: &[Failure]) -> Option<String> {
 /// The first few failures. One of each reason comes first, because many of one reason must not hide another.
 pub(super) fn causes(failures: &[Failure]) -> String {
     let mut reasons = BTreeSet::new();
-    let (firsts, others): (Vec<_>, Vec<_>) = failures.iter().partition(|it| reasons.insert(it.reason.as_str()));
+    let mut firsts = Vec::new();
+    let mut others = Vec::new();
+    for failure in failures {
+        let is_new_reason = reasons.insert(failure.reason.as_str());
+        if is_new_reason {
+            firsts.push(failure);
+        } else {
+            others.push(failure);
+        }
+    }
     few(firsts.into_iter().chain(others).map(Failure::phrase), reasons.len().max(3), "; ")
 }

@@ -15,10 +15,16 @@ use crate::reason::Reason;
 use crate::text::first_few;
 
 impl Situation {
-    /// The reason and the message of an event in the namespace, if a pass has changed why it is not ready, or has ended a failure.
+    /// The reason and the message of an event in the namespace, if a pass has changed why it is not ready, or has ended
+    /// a failure.
     pub fn notice_for_tenants(&self, pass: &Progress) -> Option<(Reason, String)> {
-        let (before, status) = (self.observed.status(), pass.binding()?.status.as_ref()?);
-        let (had, has) = (before.and_then(reason), reason(status).filter(|_| pass.has_ended())?);
+        if !pass.has_ended() {
+            return None;
+        }
+        let before = self.observed.status();
+        let status = pass.binding()?.status.as_ref()?;
+        let had = before.and_then(reason);
+        let has = reason(status)?;
         let was_failing = had.is_some_and(is_failure) || before.is_some_and(|before| before.failing_since.is_some());
         if has == Reason::BindingRecorded && was_failing {
             return Some((has, "The namespace has everything that its class defines.".to_owned()));
@@ -28,8 +34,10 @@ impl Situation {
         }
         let name = &self.observed.name;
         let objects = pass.report.failures.iter().filter_map(|failure| failure.object.as_ref());
-        let objects =
-            objects.map(|it| if it.namespace.as_ref() == Some(name) { it.readable() } else { it.kind.clone() });
+        let objects = objects.map(|object| {
+            let is_inside = object.namespace.as_ref() == Some(name);
+            if is_inside { object.readable() } else { object.kind.clone() }
+        });
         let things: BTreeSet<String> = objects.chain(self.failed_items.clone()).collect();
         let affected =
             if things.is_empty() { String::new() } else { format!(" Affected: {}.", first_few(things, "; ")) };
@@ -41,26 +49,35 @@ impl Situation {
     pub(crate) fn note_failed_items(&mut self, class: &CompiledClass<'_>, variables: &Variables<'_>) {
         let words = |failed: &Waiting| {
             let of_kind = || class.items().iter().filter(|item| item.gvk().group_kind() == failed.kind);
-            let name = failed.name.as_ref().filter(|_| of_kind().all(|item| item.target().is_none()));
-            let items =
-                of_kind().filter(|item| item.constant(&["metadata", "name"]).is_none_or(|it| Some(it) == failed.name));
+            let is_local = of_kind().all(|item| item.target().is_none());
+            let name = if is_local { failed.name.as_ref() } else { None };
+            let items = of_kind().filter(|item| {
+                item.constant(&["metadata", "name"]).is_none_or(|constant| Some(constant) == failed.name)
+            });
             let keys: BTreeSet<String> = items.flat_map(|item| item.lacking_keys(variables)).collect();
             let lacks = (!keys.is_empty()).then(|| format!("(the namespace lacks {})", first_few(keys, ", ")));
             [Some(failed.kind.kind.clone()), name.cloned(), lacks].into_iter().flatten().collect::<Vec<_>>().join(" ")
         };
-        self.failed_items =
-            self.rendering().iter().flat_map(|it| it.waiting.iter().chain(&it.left_out)).map(words).collect();
+        self.failed_items = self
+            .rendering()
+            .iter()
+            .flat_map(|rendering| rendering.waiting.iter().chain(&rendering.left_out))
+            .map(words)
+            .collect();
         self.failed_items.extend(self.bad_values.iter().map(|bad| format!("the key {GUARDED_PREFIX}{}", bad.name)));
     }
 
-    /// The apply of a locked object from an included class, with the name of that class for the message of the lock. The name is
-    /// not part of the manifest or its hash, so it never causes a write.
+    /// The apply of a locked object from an included class, with the name of that class for the message of the lock.
+    /// The name is not part of the manifest or its hash, so it never causes a write.
     pub fn with_item_class(&self, step: &Step) -> Option<Step> {
         let Step::Apply { object, manifest, precondition, force } = step else { return None };
         let class = self.rendering()?.included.get(&object.identity)?;
         let is_locked = Rank::of(&object.identity.group, &object.identity.kind) != Rank::Plain
             && !manifest["metadata"]["annotations"][DRIFT_ANNOTATION].is_null();
-        let mut manifest = is_locked.then(|| manifest.clone())?;
+        if !is_locked {
+            return None;
+        }
+        let mut manifest = manifest.clone();
         Arc::make_mut(&mut manifest)["metadata"]["annotations"][ITEM_CLASS_ANNOTATION] = class.as_str().into();
         Some(Step::Apply { object: object.clone(), manifest, precondition: precondition.clone(), force: *force })
     }

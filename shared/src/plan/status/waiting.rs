@@ -1,4 +1,5 @@
-//! What a binding says about a removal that waits for its turn: the condition `RemovalsWaiting`, and `status.waitsUntil`.
+//! What a binding says about a removal that waits for its turn: the condition `RemovalsWaiting`, and
+//! `status.waitsUntil`.
 
 use jiff::Timestamp;
 
@@ -10,7 +11,8 @@ use crate::plan::record::lifecycle::Lifecycle;
 use crate::reason::Remark;
 use crate::text::{first_few, with_remedy};
 
-/// Comes before the time in the message. Releases without `status.waitsUntil` read the time from there, also after a rollback.
+/// Comes before the time in the message. Releases without `status.waitsUntil` read the time from there, also after a
+/// rollback.
 const UNTIL: &str = "; the removal waits until ";
 
 /// Says what waits, and until when. Without a `turn`, nothing does.
@@ -29,7 +31,8 @@ pub(super) fn note(binding: &mut NamespaceClassBinding, records: &Records, turn:
         "nothing to do if this is intended; run nsclass allow-removals {class} --for 1h to speed it up; \
          the removal stops if the class of the namespace gives these again"
     );
-    let (reason, message) = (Remark::RemovalsPaced.as_str(), with_remedy(&cause, &remedy));
+    let reason = Remark::RemovalsPaced.as_str();
+    let message = with_remedy(&cause, &remedy);
     set(status, conditions::REMOVALS_WAITING, Some(true), reason, message, now);
     status.set_waits_until(Some(turn));
 }
@@ -66,7 +69,8 @@ mod tests {
 
     #[test]
     fn c47_the_turn_is_read_from_its_field_and_only_for_earlier_releases_from_the_message() {
-        let (eleven, noon) = ("2027-01-01T11:00:00Z", "2027-01-01T12:00:00Z");
+        let eleven = "2027-01-01T11:00:00Z";
+        let noon = "2027-01-01T12:00:00Z";
         let message =
             format!("NamespaceClass std gave the namespace Role a; the removal waits until {noon}. Remedy: wait.");
         assert_eq!(turn(&json!(eleven), "any other words").as_deref(), Some(eleven));

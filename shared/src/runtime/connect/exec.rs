@@ -1,5 +1,5 @@
-//! Runs the credential plugin of a kubeconfig once, and again when its credential expires or is refused. kube runs it three times for each
-//! client, and each run can ask the user to log in.
+//! Runs the credential plugin of a kubeconfig once, and again when its credential expires or is refused. kube runs it
+//! three times for each client, and each run can ask the user to log in.
 
 use std::{
     collections::BTreeMap,
@@ -37,8 +37,10 @@ struct Answer {
 
 /// The current credential, which all clients of the process share. This blocks while the plugin runs.
 pub(super) fn credential(plugin: &ExecConfig) -> Result<Credential> {
-    let (mut known, key) = (lock(&KNOWN), key(plugin));
-    let is_valid = |it: &&Credential| it.expiration_timestamp.is_none_or(|end| Timestamp::now() + MARGIN < end);
+    let mut known = lock(&KNOWN);
+    let key = key(plugin);
+    let is_valid =
+        |credential: &&Credential| credential.expiration_timestamp.is_none_or(|end| Timestamp::now() + MARGIN < end);
     if let Some(credential) = known.get(&key).filter(is_valid) {
         return Ok(credential.clone());
     }
@@ -47,11 +49,12 @@ pub(super) fn credential(plugin: &ExecConfig) -> Result<Credential> {
     Ok(credential)
 }
 
-/// Runs the plugin again because the API server has refused this token, unless another request has done so. As in kubectl,
-/// the refused request is not repeated.
+/// Runs the plugin again because the API server has refused this token, unless another request has done so. As in
+/// kubectl, the refused request is not repeated.
 pub(super) fn renew(plugin: &ExecConfig, refused: &str) {
-    let (mut known, key) = (lock(&KNOWN), key(plugin));
-    if known.get(&key).is_some_and(|it| it.token.as_deref() == Some(refused)) {
+    let mut known = lock(&KNOWN);
+    let key = key(plugin);
+    if known.get(&key).is_some_and(|credential| credential.token.as_deref() == Some(refused)) {
         known.remove(&key);
         // The next request reports a failure.
         known.extend(run(plugin).ok().map(|credential| (key, credential)));

@@ -45,7 +45,7 @@ impl ClusterChoice {
         let mut found = if let Some(context) = context {
             of_context(file, context).await?
         } else {
-            let config = Config::incluster().ok().filter(|_| self.kubeconfig.is_none());
+            let config = if self.kubeconfig.is_none() { Config::incluster().ok() } else { None };
             let config = config
                 .context("cannot find a cluster: set KUBECONFIG to a file with a current context, or run in a pod")?;
             FoundCluster { config, context: String::new(), user: "the ServiceAccount of this pod".to_owned() }
@@ -79,16 +79,14 @@ impl ClusterChoice {
 }
 
 async fn of_context(file: Kubeconfig, context: String) -> Result<FoundCluster> {
-    let entry =
-        file.contexts.iter().find(|it| it.name == context).and_then(|it| it.context.clone()).with_context(|| {
-            let known = few(file.contexts.iter().map(|it| &it.name), 10, ", ");
-            format!(
-                "the kubeconfig has no context {context:?}; it has {}",
-                if known.is_empty() { "none" } else { &known }
-            )
-        })?;
-    let cluster = file.clusters.iter().find(|it| it.name == entry.cluster).and_then(|it| it.cluster.as_ref());
-    let has_proxy = cluster.and_then(|it| it.proxy_url.as_ref()).is_some_and(|url| !url.is_empty());
+    let named_context = file.contexts.iter().find(|named| named.name == context);
+    let entry = named_context.and_then(|named| named.context.clone()).with_context(|| {
+        let known = few(file.contexts.iter().map(|named| &named.name), 10, ", ");
+        format!("the kubeconfig has no context {context:?}; it has {}", if known.is_empty() { "none" } else { &known })
+    })?;
+    let cluster =
+        file.clusters.iter().find(|named| named.name == entry.cluster).and_then(|named| named.cluster.as_ref());
+    let has_proxy = cluster.and_then(|cluster| cluster.proxy_url.as_ref()).is_some_and(|url| !url.is_empty());
     let options = KubeConfigOptions { context: Some(context.clone()), ..KubeConfigOptions::default() };
     let mut config =
         Config::from_custom_kubeconfig(file, &options).await.map_err(|why| anyhow!("context {context}: {why}"))?;

@@ -1,4 +1,5 @@
-//! Decides from the environment whether to use a proxy, as kubectl does. kube compares `NO_PROXY` with the wrong address.
+//! Decides from the environment whether to use a proxy, as kubectl does. kube compares `NO_PROXY` with the wrong
+//! address.
 
 use std::net::IpAddr;
 
@@ -8,10 +9,12 @@ use hyper_util::client::proxy::matcher::Matcher;
 
 /// The proxy for an API server. Loopback never has one.
 pub(super) fn for_server(server: &Uri, env: impl Fn(&str) -> Option<String>) -> Result<Option<Uri>> {
-    let variable = |name: &str| [env(name), env(&name.to_lowercase())].into_iter().flatten().find(|it| !it.is_empty());
+    let variable =
+        |name: &str| [env(name), env(&name.to_lowercase())].into_iter().flatten().find(|value| !value.is_empty());
     let (name, port) = if server.scheme_str() == Some("http") { ("HTTP_PROXY", 80) } else { ("HTTPS_PROXY", 443) };
     let Some(proxy) = variable(name) else { return Ok(None) };
-    let (exempt, port) = (variable("NO_PROXY").unwrap_or_default(), format!(":{}", server.port_u16().unwrap_or(port)));
+    let exempt = variable("NO_PROXY").unwrap_or_default();
+    let port = format!(":{}", server.port_u16().unwrap_or(port));
     // The matcher knows neither ports nor `*.`, and takes `*` only for names.
     let exempt = exempt.split(',').map(str::trim).map(|entry| match entry {
         "*" => "*,0.0.0.0/0,::/0",
@@ -20,7 +23,11 @@ pub(super) fn for_server(server: &Uri, env: impl Fn(&str) -> Option<String>) -> 
     });
     let exempt = exempt.chain(["localhost,127.0.0.0/8,::1"]).collect::<Vec<_>>().join(",");
     let is_used = Matcher::builder().all("any").no(exempt).build().intercept(server).is_some();
-    is_used.then(|| proxy.parse().with_context(|| format!("{name} is not a valid URL"))).transpose()
+    if !is_used {
+        return Ok(None);
+    }
+    let url: Uri = proxy.parse().with_context(|| format!("{name} is not a valid URL"))?;
+    Ok(Some(url))
 }
 
 #[cfg(test)]

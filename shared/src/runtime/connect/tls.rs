@@ -55,7 +55,7 @@ fn identity(user: &AuthInfo) -> Result<Option<CertifiedKey>> {
 }
 
 fn pem(data: Option<&str>, file: Option<&str>) -> Result<Option<Vec<u8>>> {
-    match (data.filter(|it| !it.is_empty()), file.filter(|it| !it.is_empty()).map(Path::new)) {
+    match (data.filter(|data| !data.is_empty()), file.filter(|file| !file.is_empty()).map(Path::new)) {
         (Some(data), _) => Ok(Some(STANDARD.decode(data.replace(['\r', '\n'], "")).ok().context("it is not base64")?)),
         (None, Some(file)) => Ok(Some(fs::read(file).with_context(|| format!("cannot read {}", file.display()))?)),
         (None, None) => Ok(None),

@@ -77,7 +77,9 @@ where
     let port = config.cluster_url.port().map(|port| format!(":{port}")).unwrap_or_default();
     let server: Arc<str> = format!("{}{port}", config.cluster_url.host().unwrap_or_default()).into();
     let send = move |mut request: Request<Body>| {
-        let (http, plugin, server) = (http.clone(), plugin.clone(), server.clone());
+        let http = http.clone();
+        let plugin = plugin.clone();
+        let server = server.clone();
         let explained = move |error: legacy::Error| -> BoxError {
             if error.is_connect() { Box::new(NotConnected { server, error }) } else { error.into() }
         };
@@ -108,9 +110,10 @@ where
 /// Runs the credential plugin, and puts its certificate into `config`. Returns the plugin if it gives tokens.
 fn take_plugin(config: &mut Config) -> Result<Option<ExecConfig>> {
     let user = &mut config.auth_info;
-    let Some(plugin) = user.exec.take().filter(|_| user.token.is_none() && user.token_file.is_none()) else {
+    let Some(plugin) = user.exec.take() else { return Ok(None) };
+    if user.token.is_some() || user.token_file.is_some() {
         return Ok(None);
-    };
+    }
     let credential = exec::credential(&plugin)?;
     if let Some((certificate, key)) = credential.client_certificate_data.zip(credential.client_key_data) {
         user.client_certificate_data = Some(STANDARD.encode(certificate));

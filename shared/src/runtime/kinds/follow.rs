@@ -11,12 +11,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     ServedKinds,
-    known::{GroupVersion, Kind, Version},
+    known::{DiscoveredKind, DiscoveredVersion, GroupVersion},
 };
 
 /// The interval between lists if no kind was missed.
 const EVERY: Duration = Duration::from_secs(300);
-/// Pause between two lists, also when kinds are missed: reviews of a class that waits for its CRD must not become a storm.
+/// Pause between two lists, also when kinds are missed: reviews of a class that waits for its CRD must not become a
+/// storm.
 const PAUSE: Duration = Duration::from_secs(2);
 /// Longest that a list may take.
 const LONGEST: Duration = Duration::from_secs(30);
@@ -90,14 +91,14 @@ impl ServedKinds {
         let asked = Instant::now();
         let mut groups = self.client.list_api_groups_aggregated().await?.items;
         groups.extend(self.client.list_core_api_versions_aggregated().await?.items);
-        let listed: BTreeMap<GroupVersion, Version> =
+        let listed: BTreeMap<GroupVersion, DiscoveredVersion> =
             groups.into_iter().flat_map(|group| versions(group, asked)).collect();
         self.update(|known| known.add_all(&listed, asked));
         Ok(())
     }
 }
 
-fn versions(group: APIGroupDiscovery, asked: Instant) -> impl Iterator<Item = (GroupVersion, Version)> {
+fn versions(group: APIGroupDiscovery, asked: Instant) -> impl Iterator<Item = (GroupVersion, DiscoveredVersion)> {
     let name = group.metadata.and_then(|metadata| metadata.name).unwrap_or_default();
     group.versions.into_iter().map(move |listed| {
         let APIVersionDiscovery { version, resources, freshness } = listed;
@@ -107,13 +108,20 @@ fn versions(group: APIGroupDiscovery, asked: Instant) -> impl Iterator<Item = (G
         let kinds = resources.into_iter().map(|resource| {
             let kind = resource.response_kind.and_then(|gvk| gvk.kind).unwrap_or_default();
             let is_namespaced = resource.scope.as_deref() == Some("Namespaced");
-            Kind::new(&name, &version, kind, resource.resource.unwrap_or_default(), is_namespaced, &resource.verbs)
+            DiscoveredKind::new(
+                &name,
+                &version,
+                kind,
+                resource.resource.unwrap_or_default(),
+                is_namespaced,
+                &resource.verbs,
+            )
         });
         let unreachable = is_old.then(|| {
             let why = format!("the server of {name}/{version} does not answer the API server");
             Status::failure(&why, "ServiceUnavailable").with_code(503).boxed()
         });
-        let known = Version { kinds: kinds.collect(), unreachable, asked };
+        let known = DiscoveredVersion { kinds: kinds.collect(), unreachable, asked };
         ((name.clone(), version), known)
     })
 }

@@ -20,8 +20,8 @@ use crate::{
 
 /// How long "not served" is believed without asking again. A CRD's arrival ends it at once.
 const UNKNOWN_FOR: Duration = Duration::from_secs(10);
-/// How long it is believed while the group has just changed: discovery follows the last event of a CRD after a moment, without another
-/// event. Not zero, because thousands of namespaces may wait for one kind.
+/// How long it is believed while the group has just changed: discovery follows the last event of a CRD after a moment,
+/// without another event. Not zero, because thousands of namespaces may wait for one kind.
 const UNKNOWN_WHILE_SETTLING: Duration = Duration::from_millis(250);
 /// How long a change of a group may take to show in discovery.
 const SETTLING: Duration = Duration::from_secs(10);
@@ -31,8 +31,8 @@ pub(super) type GroupVersion = (String, String);
 
 /// All answers.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Known {
-    versions: BTreeMap<GroupVersion, Version>,
+pub(super) struct DiscoveryCache {
+    versions: BTreeMap<GroupVersion, DiscoveredVersion>,
     /// Whether everything was listed once: what is missing since then is not served.
     pub(super) is_complete: bool,
     /// By group: when something about its kinds was last said to have changed.
@@ -41,9 +41,9 @@ pub(super) struct Known {
 
 /// One version of a group.
 #[derive(Clone, Debug)]
-pub(super) struct Version {
+pub(super) struct DiscoveredVersion {
     /// As they were last listed; none where the API server does not serve the version.
-    pub(super) kinds: Arc<[Kind]>,
+    pub(super) kinds: Arc<[DiscoveredKind]>,
     /// What the API server says of the server that it would ask, where it cannot reach that.
     pub(super) unreachable: Option<Box<Status>>,
     /// When the question was sent.
@@ -52,13 +52,13 @@ pub(super) struct Version {
 
 /// One kind in one version.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Kind {
+pub(super) struct DiscoveredKind {
     pub(super) resource: ApiResource,
     pub(super) scope: Scope,
     is_watchable: bool,
 }
 
-impl Kind {
+impl DiscoveredKind {
     pub(super) fn new(
         group: &str,
         version: &str,
@@ -68,7 +68,8 @@ impl Kind {
         allowed: &[String],
     ) -> Self {
         let api_version = if group.is_empty() { version.to_owned() } else { format!("{group}/{version}") };
-        let (group, version) = (group.to_owned(), version.to_owned());
+        let group = group.to_owned();
+        let version = version.to_owned();
         Self {
             resource: ApiResource { group, version, api_version, kind, plural },
             scope: if is_namespaced { Scope::Namespaced } else { Scope::ClusterScoped },
@@ -77,7 +78,7 @@ impl Kind {
     }
 }
 
-impl Version {
+impl DiscoveredVersion {
     /// The answer that there is no such version.
     pub(super) fn not_served(asked: Instant) -> Self {
         Self { kinds: Arc::default(), unreachable: None, asked }
@@ -90,12 +91,12 @@ impl Version {
         }
     }
 
-    fn find(&self, kind: &str) -> Option<&Kind> {
+    fn find(&self, kind: &str) -> Option<&DiscoveredKind> {
         self.kinds.iter().find(|known| known.resource.kind == kind)
     }
 }
 
-impl Known {
+impl DiscoveryCache {
     /// Where objects of this kind live, as far as that is known.
     pub(super) fn scope(&self, gvk: &Gvk) -> Scope {
         let missing = if self.is_complete { Scope::NotServed } else { Scope::Unknown };
@@ -104,14 +105,15 @@ impl Known {
 
     /// The same, unless it is so old that the caller should request it again.
     pub(super) fn believed(&self, gvk: &Gvk, now: Instant) -> Option<Scope> {
-        let (version, changed) = (self.current(gvk)?, self.changed.get(&gvk.group));
+        let version = self.current(gvk)?;
+        let changed = self.changed.get(&gvk.group);
         let scope = version.scope(&gvk.kind);
         let is_served = scope.is_served();
         (is_served || now - version.asked < unknown_for(changed.map(|changed| now - *changed))).then_some(scope)
     }
 
     /// A kind that is served now.
-    pub(super) fn kind(&self, gvk: &Gvk) -> Option<&Kind> {
+    pub(super) fn kind(&self, gvk: &Gvk) -> Option<&DiscoveredKind> {
         self.current(gvk).filter(|version| version.unreachable.is_none())?.find(&gvk.kind)
     }
 
@@ -120,8 +122,8 @@ impl Known {
         self.version(gvk)?.unreachable.clone()
     }
 
-    /// Where objects of a kind live that can be listed and watched. While its server cannot be reached, the last list counts, so that an
-    /// outage changes nothing.
+    /// Where objects of a kind live that can be listed and watched. While its server cannot be reached, the last list
+    /// counts, so that an outage changes nothing.
     pub(super) fn scope_of_watched(&self, resource: &GroupResource) -> Scope {
         match self.preferred(resource) {
             Some(kind) if kind.is_watchable => kind.scope,
@@ -134,7 +136,7 @@ impl Known {
     }
 
     /// The kind of this name in the version that comes first by the rules of Kubernetes.
-    pub(super) fn preferred(&self, resource: &GroupResource) -> Option<&Kind> {
+    pub(super) fn preferred(&self, resource: &GroupResource) -> Option<&DiscoveredKind> {
         let found = self.of_group(&resource.group).filter_map(|(name, version)| {
             let kind = version.kinds.iter().find(|kind| kind.resource.plural == resource.resource)?;
             Some((ApiVersion::parse(name).priority(), kind))
@@ -143,14 +145,14 @@ impl Known {
     }
 
     /// Every kind in every version, the preferred versions first.
-    pub(super) fn all(&self) -> impl Iterator<Item = &Kind> {
+    pub(super) fn all(&self) -> impl Iterator<Item = &DiscoveredKind> {
         let mut versions: Vec<_> = self.versions.iter().collect();
         versions.sort_by_cached_key(|((_, name), _)| Reverse(ApiVersion::parse(name).priority()));
         versions.into_iter().flat_map(|(_, version)| version.kinds.iter())
     }
 
     /// Takes an answer, unless a later question was answered before.
-    pub(super) fn add(&mut self, key: GroupVersion, mut answer: Version) {
+    pub(super) fn add(&mut self, key: GroupVersion, mut answer: DiscoveredVersion) {
         if let Some(before) = self.versions.get(&key) {
             if before.asked > answer.asked {
                 return;
@@ -162,12 +164,12 @@ impl Known {
         self.versions.insert(key, answer);
     }
 
-    /// Takes a list of everything. What it says of a server that cannot be reached may be old, so that it counts only where nothing else is
-    /// known.
-    pub(super) fn add_all(&mut self, listed: &BTreeMap<GroupVersion, Version>, asked: Instant) {
+    /// Takes a list of everything. What it says of a server that cannot be reached may be old, so that it counts only
+    /// where nothing else is known.
+    pub(super) fn add_all(&mut self, listed: &BTreeMap<GroupVersion, DiscoveredVersion>, asked: Instant) {
         let gone: Vec<_> = self.versions.keys().filter(|key| !listed.contains_key(*key)).cloned().collect();
         for key in gone {
-            self.add(key, Version::not_served(asked));
+            self.add(key, DiscoveredVersion::not_served(asked));
         }
         for (key, version) in listed {
             let has_kinds = self.versions.get(key).is_some_and(|before| !before.kinds.is_empty());
@@ -183,17 +185,17 @@ impl Known {
         self.changed.insert(group.to_owned(), now);
     }
 
-    fn version(&self, gvk: &Gvk) -> Option<&Version> {
+    fn version(&self, gvk: &Gvk) -> Option<&DiscoveredVersion> {
         self.versions.get(&(gvk.group.clone(), gvk.version.clone()))
     }
 
     /// The version, unless its group has changed since it was asked for.
-    fn current(&self, gvk: &Gvk) -> Option<&Version> {
+    fn current(&self, gvk: &Gvk) -> Option<&DiscoveredVersion> {
         let changed = self.changed.get(&gvk.group);
         self.version(gvk).filter(|version| changed.is_none_or(|changed| version.asked > *changed))
     }
 
-    fn of_group(&self, group: &str) -> impl Iterator<Item = (&str, &Version)> {
+    fn of_group(&self, group: &str) -> impl Iterator<Item = (&str, &DiscoveredVersion)> {
         let begin = (group.to_owned(), String::new());
         let versions = self.versions.range(begin..).take_while(move |((of, _), _)| of == group);
         versions.map(|((_, name), version)| (name.as_str(), version))

@@ -17,7 +17,8 @@ const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
 
 fn pair(name: &str) -> Files {
     let mut params = CertificateParams::new([name.to_owned()]).unwrap();
-    (params.not_before, params.not_after) = (date_time_ymd(2026, 1, 1), date_time_ymd(2028, 1, 1));
+    params.not_before = date_time_ymd(2026, 1, 1);
+    params.not_after = date_time_ymd(2028, 1, 1);
     let key = KeyPair::generate().unwrap();
     let chain = params.self_signed(&key).unwrap().pem();
     Files { chain: chain.into_bytes(), key: key.serialize_pem().into_bytes() }
@@ -44,7 +45,8 @@ fn names(serving: &ServingPair) -> Vec<String> {
 
 #[test]
 fn a21_an_update_of_a_mounted_secret_is_atomic() {
-    let (dir, serving) = (TempDir::new().unwrap(), ServingPair::default());
+    let dir = TempDir::new().unwrap();
+    let serving = ServingPair::default();
     assert!(matches!(serving.look(dir.path(), NOW), Look::Refused(_)));
     assert!(serving.is_valid(NOW).unwrap_err().starts_with("there is no serving certificate yet: "));
     for (version, name) in [("..1", "one"), ("..2", "two"), ("..3", "three")] {
@@ -59,8 +61,10 @@ fn a21_an_update_of_a_mounted_secret_is_atomic() {
 
 #[test]
 fn fault16_an_invalid_certificate_is_counted_once_and_the_previous_one_stays() {
-    let (dir, serving) = (TempDir::new().unwrap(), ServingPair::default());
-    let (good, other) = (pair("good"), pair("other"));
+    let dir = TempDir::new().unwrap();
+    let serving = ServingPair::default();
+    let good = pair("good");
+    let other = pair("other");
     write(dir.path(), &good);
     serving.look(dir.path(), NOW);
     let half = Files { chain: good.chain[..300].to_vec(), key: good.key.clone() };
@@ -84,7 +88,8 @@ fn fault16_an_invalid_certificate_is_counted_once_and_the_previous_one_stays() {
 
 #[test]
 fn a25_the_registry_has_the_metrics_of_the_certificate() {
-    let (dir, serving) = (TempDir::new().unwrap(), Arc::new(ServingPair::default()));
+    let dir = TempDir::new().unwrap();
+    let serving = Arc::new(ServingPair::default());
     let registry = prometheus::Registry::new();
     registry.register(Box::new(PairMetrics::new(serving.clone()).unwrap())).unwrap();
     let text = || prometheus::TextEncoder::new().encode_to_string(&registry.gather()).unwrap();
@@ -103,7 +108,8 @@ fn a25_the_registry_has_the_metrics_of_the_certificate() {
 
 #[test]
 fn a25_an_expired_certificate_is_not_valid() {
-    let (dir, serving) = (TempDir::new().unwrap(), ServingPair::default());
+    let dir = TempDir::new().unwrap();
+    let serving = ServingPair::default();
     let late: Timestamp = "2028-01-01T00:00:01Z".parse().unwrap();
     write(dir.path(), &pair("early"));
     assert_eq!(serving.look(dir.path(), NOW), Look::Taken);
@@ -149,9 +155,11 @@ fn handshake(server: &Arc<ServerConfig>, version: &'static SupportedProtocolVers
 
 #[test]
 fn a20_tls_1_2_and_1_3_use_the_current_certificate() {
-    let (dir, serving) = (TempDir::new().unwrap(), Arc::new(ServingPair::default()));
+    let dir = TempDir::new().unwrap();
+    let serving = Arc::new(ServingPair::default());
     let server = Arc::new(serving.server_config().unwrap());
-    let (first, second) = (pair("good"), pair("good"));
+    let first = pair("good");
+    let second = pair("good");
     assert!(handshake(&server, &TLS13, &first).is_none(), "there is no pair yet");
     for version in [&TLS12, &TLS13] {
         for (right, wrong) in [(&first, &second), (&second, &first)] {

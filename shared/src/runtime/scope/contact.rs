@@ -1,7 +1,7 @@
-//! Records when the API server last responded.
+//! Records when the API server last responded to the watch of namespaces. This tells how stale the snapshot can be.
 //!
-//! The age of the last event is not enough, because a quiet cluster has none. Every successful response to this watch
-//! counts. The watch is restarted twice a minute, so there is at least one response each time.
+//! The age of the last event is not enough, because a quiet cluster has no events. Every successful response to this
+//! watch counts. The watch is restarted twice a minute, so there is at least one response each time.
 
 use std::{
     sync::{
@@ -16,39 +16,42 @@ use tokio::time::Instant;
 
 /// The time of the last response. Clones share it.
 #[derive(Clone, Debug)]
-pub(super) struct Contact(Arc<Inner>);
+pub(super) struct Contact(Arc<LastResponse>);
 
 #[derive(Debug)]
-struct Inner {
-    begin: Instant,
-    /// Milliseconds after `begin`.
+struct LastResponse {
+    started: Instant,
+    /// The time of the last response, in milliseconds after `started`.
     last: AtomicU64,
 }
 
 impl Default for Contact {
     fn default() -> Self {
-        Self(Arc::new(Inner { begin: Instant::now(), last: AtomicU64::new(0) }))
+        Self(Arc::new(LastResponse { started: Instant::now(), last: AtomicU64::new(0) }))
     }
 }
 
 impl Contact {
     /// Records a response.
     pub(super) fn touch(&self) {
-        let millis = u64::try_from(self.0.begin.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let millis = u64::try_from(self.0.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.0.last.fetch_max(millis, Ordering::Relaxed);
     }
 
     /// The time since the last response, or since the start of the process.
     pub(super) fn age(&self) -> Duration {
-        self.0.begin.elapsed().saturating_sub(Duration::from_millis(self.0.last.load(Ordering::Relaxed)))
+        let since_start = self.0.started.elapsed();
+        let last_response = Duration::from_millis(self.0.last.load(Ordering::Relaxed));
+        since_start.saturating_sub(last_response)
     }
 
     /// Wraps the client to record each successful response.
-    pub(super) fn listen(&self, client: Client) -> Client {
+    pub(super) fn wrap_client(&self, client: Client) -> Client {
         let contact = self.clone();
         let namespace = client.default_namespace().to_owned();
         let service = tower::service_fn(move |request: http::Request<Body>| {
-            let (client, contact) = (client.clone(), contact.clone());
+            let client = client.clone();
+            let contact = contact.clone();
             async move {
                 let answer = client.send(request).await?;
                 if answer.status().is_success() {

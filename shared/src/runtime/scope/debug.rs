@@ -46,11 +46,7 @@ impl<'a> Query<'a> {
             match pair.split_once('=') {
                 Some(("namespace", name)) => parsed.namespace = Some(name),
                 Some(("after", name)) => parsed.after = Some(name),
-                Some(("limit", number)) => {
-                    let limit = number.parse().ok().filter(|limit| (1..=LARGEST_PAGE).contains(limit));
-                    parsed.limit =
-                        Some(limit.ok_or(format!("limit: {number:?} is not a number from 1 to {LARGEST_PAGE}"))?);
-                }
+                Some(("limit", number)) => parsed.limit = Some(parse_limit(number)?),
                 _ => return Err(format!("unknown parameter {pair:?}; use namespace=NAME, after=NAME or limit=NUMBER")),
             }
         }
@@ -58,11 +54,19 @@ impl<'a> Query<'a> {
     }
 }
 
+fn parse_limit(number: &str) -> Result<usize, String> {
+    match number.parse::<usize>() {
+        Ok(limit) if (1..=LARGEST_PAGE).contains(&limit) => Ok(limit),
+        _ => Err(format!("limit: {number:?} is not a number from 1 to {LARGEST_PAGE}")),
+    }
+}
+
+/// The body of the response: a summary of the snapshot, and the requested namespaces.
 fn page(scope: &Scope, query: &Query<'_>) -> Value {
     let snapshot = scope.handle.load_full();
     let (namespaces, next) = match query.namespace {
         Some(name) => (vec![describe(&snapshot, name, snapshot.entry(name))], None),
-        None => all(&snapshot, query),
+        None => list_namespaces(&snapshot, query),
     };
     json!({
         "selector": snapshot.rule().to_string(),
@@ -83,13 +87,19 @@ fn page(scope: &Scope, query: &Query<'_>) -> Value {
 }
 
 /// One page of all namespaces, and the value of `after=` for the next page.
-fn all(snapshot: &Snapshot, query: &Query<'_>) -> (Vec<Value>, Option<String>) {
-    let mut names: Vec<(&str, &Entry)> =
+fn list_namespaces(snapshot: &Snapshot, query: &Query<'_>) -> (Vec<Value>, Option<String>) {
+    let mut entries: Vec<(&str, &Entry)> =
         snapshot.entries().filter(|(name, _)| query.after.is_none_or(|after| *name > after)).collect();
-    names.sort_unstable_by_key(|(name, _)| *name);
+    entries.sort_unstable_by_key(|(name, _)| *name);
+
     let limit = query.limit.unwrap_or(PAGE);
-    let next = (names.len() > limit).then(|| names[limit - 1].0.to_owned());
-    let shown = names.into_iter().take(limit).map(|(name, entry)| describe(snapshot, name, Some(entry)));
+    let next = if entries.len() > limit {
+        let (last_shown, _) = entries[limit - 1];
+        Some(last_shown.to_owned())
+    } else {
+        None
+    };
+    let shown = entries.into_iter().take(limit).map(|(name, entry)| describe(snapshot, name, Some(entry)));
     (shown.collect(), next)
 }
 

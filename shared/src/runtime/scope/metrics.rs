@@ -55,12 +55,12 @@ impl ScopeMetrics {
         })
     }
 
-    fn parts(&self) -> [&dyn Collector; 8] {
+    fn collectors(&self) -> [&dyn Collector; 8] {
         let Self { namespaces, epoch, generation, digest, seeded, age, backlog, watch_errors, .. } = self;
         [namespaces, epoch, generation, digest, seeded, age, backlog, watch_errors]
     }
 
-    fn read(&self) {
+    fn update_gauges(&self) {
         let snapshot = self.scope.handle.load_full();
         for verdict in [Verdict::InScope, Verdict::OutOfScope] {
             self.namespaces.with_label_values(&[verdict.as_str()]).set(gauge(snapshot.count(verdict)));
@@ -78,12 +78,12 @@ impl ScopeMetrics {
 
 impl Collector for ScopeMetrics {
     fn desc(&self) -> Vec<&Desc> {
-        self.parts().into_iter().flat_map(Collector::desc).collect()
+        self.collectors().into_iter().flat_map(Collector::desc).collect()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        self.read();
-        self.parts().into_iter().flat_map(Collector::collect).collect()
+        self.update_gauges();
+        self.collectors().into_iter().flat_map(Collector::collect).collect()
     }
 }
 

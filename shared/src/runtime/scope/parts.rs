@@ -1,4 +1,4 @@
-//! The scope of a process.
+//! [`Scope`] is how the rest of the process reads the managed namespaces, subscribes to changes, and sets the rule.
 
 use std::{sync::Arc, time::Duration};
 
@@ -22,8 +22,10 @@ pub type Leads = Arc<dyn Fn() -> bool + Send + Sync>;
 #[derive(Clone)]
 pub struct Scope {
     pub(super) handle: ScopeHandle,
+    /// When the API server last responded to the watch.
     pub(super) contact: Contact,
     pub(super) subscribers: Arc<Subscribers>,
+    /// Sends a changed rule to the task.
     pub(super) rules: watch::Sender<ScopeRule>,
     pub(super) seeded: Latch,
     pub(super) timeline: Timeline,
@@ -44,9 +46,11 @@ impl Scope {
             seeded: Latch::default(),
             timeline: Timeline::of::<Namespace>(),
         };
+
         let metrics = ScopeMetrics::new(scope.clone())?;
         let watch_errors = metrics.watch_errors.clone();
         registry.register(Box::new(metrics))?;
+
         let task = ScopeTask::new(scope.clone(), index, watch_errors);
         Ok((scope, task))
     }
@@ -83,7 +87,7 @@ impl Scope {
         self.contact.age()
     }
 
-    /// The timeline of namespaces. The task follows it.
+    /// Tracks the resourceVersions of namespaces, to detect a cluster that was restored from a backup.
     pub fn timeline(&self) -> &Timeline {
         &self.timeline
     }

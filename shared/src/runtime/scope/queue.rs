@@ -22,18 +22,20 @@ struct Latest {
 }
 
 impl Latest {
-    /// Adds a change. It replaces an earlier one of the same namespace, but keeps its direction if it has none.
+    /// Adds a change. If the namespace already has a waiting change, the new change takes its place in the queue. The
+    /// new change inherits the earlier urgency, and also the earlier direction if it has no direction of its own.
     fn push(&mut self, mut change: Change, now: Instant) {
         let namespace = change.namespace.clone();
         if let Some(earlier) = self.changes.get(&namespace) {
             change.direction = change.direction.or(earlier.direction);
             change.is_urgent |= earlier.is_urgent;
+        } else {
+            self.order.push_back((now, namespace.clone()));
         }
-        if self.changes.insert(namespace.clone(), change).is_none() {
-            self.order.push_back((now, namespace));
-        }
+        self.changes.insert(namespace, change);
     }
 
+    /// Removes and returns the change that has waited longest.
     fn take(&mut self) -> Option<Change> {
         let (_, namespace) = self.order.pop_front()?;
         self.changes.remove(&namespace)
@@ -42,10 +44,10 @@ impl Latest {
 
 /// The waiting changes of a subscriber. Clones share the queue.
 #[derive(Clone, Debug)]
-pub struct ChangeQueue(Arc<Inner>);
+pub struct ChangeQueue(Arc<SharedQueue>);
 
 #[derive(Debug)]
-struct Inner {
+struct SharedQueue {
     name: &'static str,
     latest: Mutex<Latest>,
     changed: Notify,
@@ -53,7 +55,7 @@ struct Inner {
 
 impl ChangeQueue {
     pub(super) fn new(name: &'static str) -> Self {
-        Self(Arc::new(Inner { name, latest: Mutex::default(), changed: Notify::new() }))
+        Self(Arc::new(SharedQueue { name, latest: Mutex::default(), changed: Notify::new() }))
     }
 
     /// The name of the subscriber.
@@ -116,7 +118,8 @@ mod tests {
 
     #[test]
     fn s22_a_slow_subscriber_gets_only_the_latest_change_of_a_namespace() {
-        let (mut latest, now) = (Latest::default(), Instant::now());
+        let mut latest = Latest::default();
+        let now = Instant::now();
         latest.push(change("pay", 0), now);
         assert_eq!(latest.take(), Some(change("pay", 0)));
         for epoch in 1..1000 {
@@ -131,7 +134,8 @@ mod tests {
 
     #[tokio::test]
     async fn s22_a_slow_subscriber_does_not_delay_others() {
-        let (slow, quick) = (ChangeQueue::new("slow"), ChangeQueue::new("quick"));
+        let slow = ChangeQueue::new("slow");
+        let quick = ChangeQueue::new("quick");
         for epoch in 0..100 {
             slow.push(change(&format!("n{epoch}"), epoch));
             quick.push(change(&format!("n{epoch}"), epoch));

@@ -18,7 +18,9 @@ const SLOW: Duration = Duration::from_secs(5);
 pub(super) struct Subscribers {
     leads: Option<Leads>,
     queues: Mutex<Vec<ChangeQueue>>,
+    /// Counts flips. A flip is a change in which a namespace enters or leaves the scope.
     flips: IntCounterVec,
+    /// Counts the flips that were ignored because this process is not the leader.
     dropped: IntCounter,
 }
 
@@ -28,6 +30,7 @@ impl Subscribers {
             Opts::new("nsclass_scope_flips_total", "Namespaces that entered or left the scope, by direction."),
             &["direction"],
         )?;
+        // Create each series with 0.
         for direction in Direction::ALL {
             flips.with_label_values(&[direction.as_str()]);
         }
@@ -58,6 +61,7 @@ impl Subscribers {
             self.flips.with_label_values(&[direction.as_str()]).inc();
             flips += 1;
         }
+
         if self.leads() == Some(false) {
             self.dropped.inc_by(flips);
             return;
@@ -66,8 +70,8 @@ impl Subscribers {
     }
 
     /// Notifies subscribers of every namespace. A new leader calls this once to process the changes that were ignored
-    /// before. No change can be lost: a snapshot is published before its changes are ignored, so this one includes
-    /// them.
+    /// before. No change can be lost: a snapshot is published before its changes are ignored, so `snapshot` includes
+    /// all ignored changes.
     pub(super) fn notify_of_all(&self, snapshot: &Snapshot) {
         let changes: Vec<Change> = snapshot
             .entries()
@@ -92,9 +96,12 @@ impl Subscribers {
 
     /// Logs a warning for each slow subscriber. To be called every few seconds.
     pub(super) fn warn_if_slow(&self) {
-        for subscriber in self.queues().iter() {
-            if let Some(waiting) = subscriber.waits_for().filter(|waiting| *waiting >= SLOW) {
-                let (subscriber, backlog) = (subscriber.name(), subscriber.backlog());
+        for queue in self.queues().iter() {
+            if let Some(waiting) = queue.waits_for()
+                && waiting >= SLOW
+            {
+                let subscriber = queue.name();
+                let backlog = queue.backlog();
                 tracing::warn!(subscriber, backlog, ?waiting, "scope changes are queued behind a slow subscriber");
             }
         }
@@ -129,7 +136,8 @@ mod tests {
         let asks = leads.clone();
         let subscribers =
             Subscribers::new(Some(Arc::new(move || asks.load(Ordering::Relaxed))), &Registry::new()).unwrap();
-        let (one, two) = (subscribers.subscribe("one"), subscribers.subscribe("two"));
+        let one = subscribers.subscribe("one");
+        let two = subscribers.subscribe("two");
         let mut index = Index::new(ScopeRule::new("own", Pick::Named(["blue".to_owned()].into())));
         let labels = std::collections::BTreeMap::new();
         for (name, revision) in [("blue", 1), ("red", 2)] {

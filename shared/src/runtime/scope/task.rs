@@ -1,4 +1,5 @@
-//! The task that owns the index.
+//! The task that keeps the scope up to date. It feeds the watch of namespaces and changes of the rule into the
+//! [`Index`], publishes a snapshot after each batch of events, and then notifies subscribers.
 
 use std::time::Duration;
 
@@ -33,8 +34,10 @@ const BATCH: usize = 1024;
 /// How often to check for slow subscribers.
 const SLOW_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
+/// The longest value of a short annotation, in bytes. Valid values fit: `true`, times, hashes and names of classes.
+const LONGEST_SHORT_VALUE: usize = 64;
 /// The short annotations that the operator reads.
-const KEPT: [&str; 4] =
+const SHORT_ANNOTATIONS: [&str; 4] =
     [SUSPEND_ANNOTATION, ALLOW_REMOVALS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, SELECTED_ANNOTATION];
 
 /// The only task that writes the scope.
@@ -53,16 +56,19 @@ impl ScopeTask {
     /// Watches namespaces until shutdown. If the watch fails, it is restarted, and the last snapshot stays in use.
     ///
     /// # Errors
-    /// When the cluster has gone back in time, or when the watch ends, which it never should.
+    /// When the cluster has gone back in time, as after a restore of etcd, or when the watch ends, which it never
+    /// should.
     pub async fn run(mut self, client: Client, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let time = self.scope.timeline.clone().follow(client.clone(), shutdown.clone());
-        let api = Api::<WatchedNamespace>::all(self.scope.contact.listen(client));
+        let restore_check = self.scope.timeline.clone().follow(client.clone(), shutdown.clone());
+        let api = Api::<WatchedNamespace>::all(self.scope.contact.wrap_client(client));
         let events = watch_cluster(api, watcher::Config::default().timeout(WATCH_SECONDS));
-        let events = events.modify(slim).ready_chunks(BATCH);
-        pin_mut!(events, time);
+        let events = events.modify(trim_metadata).ready_chunks(BATCH);
+        pin_mut!(events, restore_check);
+
         let mut rules = self.scope.rules.subscribe();
-        let mut nag = interval(SLOW_CHECK_INTERVAL);
-        nag.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut slow_check = interval(SLOW_CHECK_INTERVAL);
+        slow_check.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
         loop {
             tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),
@@ -72,31 +78,32 @@ impl ScopeTask {
                     let (entering, leaving) = self.set_rule(rule.clone());
                     tracing::info!(%rule, entering, leaving, "using a new scope");
                 }
-                ended = &mut time => return ended,
-                _ = nag.tick() => self.scope.subscribers.warn_if_slow(),
+                ended = &mut restore_check => return ended,
+                _ = slow_check.tick() => self.scope.subscribers.warn_if_slow(),
                 events = events.next() => match events {
-                    Some(events) => self.take(events),
+                    Some(events) => self.process_batch(events),
                     None => anyhow::bail!("the watch of namespaces ended"),
                 },
             }
         }
     }
 
-    /// Returns how many namespaces enter the scope, and how many leave it.
+    /// Applies a new rule. Returns how many namespaces enter the scope, and how many leave it.
     fn set_rule(&mut self, rule: ScopeRule) -> (usize, usize) {
-        let changes = if self.index.set_rule(rule) { self.publish() } else { Vec::new() };
+        let is_changed = self.index.set_rule(rule);
+        let changes = if is_changed { self.publish() } else { Vec::new() };
         let count = |direction| changes.iter().filter(|change| change.direction == Some(direction)).count();
         (count(Direction::Entered), count(Direction::Left))
     }
 
     /// Processes a batch of events: updates the index, publishes a snapshot, and then notifies subscribers.
-    fn take(&mut self, batch: Vec<watcher::Result<Event<WatchedNamespace>>>) {
+    fn process_batch(&mut self, batch: Vec<watcher::Result<Event<WatchedNamespace>>>) {
         for event in batch {
             match event {
                 Ok(event) => {
                     self.scope.contact.touch();
                     self.scope.timeline.note(&event);
-                    self.index(event);
+                    self.update_index(event);
                 }
                 Err(error) => {
                     self.watch_errors.inc();
@@ -106,13 +113,14 @@ impl ScopeTask {
                 }
             }
         }
+
         self.publish();
         if self.index.snapshot().is_seeded() {
             self.scope.seeded.set();
         }
     }
 
-    fn index(&mut self, event: Event<WatchedNamespace>) {
+    fn update_index(&mut self, event: Event<WatchedNamespace>) {
         match event {
             Event::Apply(namespace) => self.index.apply(namespace),
             Event::Delete(namespace) => self.index.delete(&namespace),
@@ -122,6 +130,7 @@ impl ScopeTask {
         }
     }
 
+    /// If the index has changed, publishes a snapshot and then notifies subscribers. Returns the changes.
     fn publish(&mut self) -> Vec<Change> {
         let Some(published) = self.index.publish(Timestamp::now()) else { return Vec::new() };
         self.scope.handle.publish(published.snapshot);
@@ -132,26 +141,34 @@ impl ScopeTask {
 
 /// Removes metadata that is not needed here, because tenants can add hundreds of kilobytes of it. If a template uses an
 /// annotation, the namespace is read again for rendering.
-fn slim(namespace: &mut WatchedNamespace) {
+fn trim_metadata(namespace: &mut WatchedNamespace) {
     let metadata = &mut namespace.metadata;
     if let Some(annotations) = &mut metadata.annotations {
-        // Valid values, `true`, times, hashes and names of classes, are shorter. To drop a long list of exceptions would end them.
-        annotations.retain(|key, value| {
-            let is_short = value.len() <= 64;
-            // Tenants cannot set these keys. They are kept to find slips, for which only a value that a label could repeat counts.
-            let is_guarded = key.starts_with(GUARDED_PREFIX);
-            if is_guarded && !is_short {
+        annotations.retain(|key, value| is_needed_annotation(key, value));
+        for (key, value) in annotations {
+            // The search for mistaken keys compares only values that fit into a label.
+            if key.starts_with(GUARDED_PREFIX) && value.len() > LONGEST_SHORT_VALUE {
                 *value = "…".into();
             }
-            is_guarded
-                || [EXCEPT_ANNOTATION, INHERITED_ANNOTATION].contains(&key.as_str())
-                || (is_short && KEPT.contains(&key.as_str()))
-        });
+        }
     }
     if let Some(finalizers) = &mut metadata.finalizers {
         finalizers.retain(|finalizer| finalizer == FINALIZER);
     }
     metadata.owner_references = None;
+}
+
+/// Whether the snapshot must keep this annotation of a namespace.
+fn is_needed_annotation(key: &str, value: &str) -> bool {
+    // Tenants cannot set guarded keys. They are kept to find mistakes, such as a misspelled key.
+    if key.starts_with(GUARDED_PREFIX) {
+        return true;
+    }
+    // These annotations are kept at any length. Dropping a long list of exceptions would end the exceptions.
+    if key == EXCEPT_ANNOTATION || key == INHERITED_ANNOTATION {
+        return true;
+    }
+    SHORT_ANNOTATIONS.contains(&key) && value.len() <= LONGEST_SHORT_VALUE
 }
 
 #[cfg(test)]
@@ -183,9 +200,9 @@ mod tests {
     async fn s20_the_snapshot_is_published_before_subscribers_are_notified() {
         let (scope, mut task) = parts();
         let changes = scope.subscribe("test");
-        task.take(vec![Ok(Event::Init), Ok(Event::InitApply(namespace("a", "1", 1)))]);
+        task.process_batch(vec![Ok(Event::Init), Ok(Event::InitApply(namespace("a", "1", 1)))]);
         assert_eq!((changes.backlog(), scope.handle().verdict("a")), (0, Verdict::Unknown));
-        task.take(vec![Ok(Event::InitDone)]);
+        task.process_batch(vec![Ok(Event::InitDone)]);
         let change = changes.next().await;
         assert!(scope.handle().load().epoch() >= change.epoch);
         assert_eq!((&*change.namespace, change.direction), ("a", Some(Direction::Appeared)));
@@ -196,23 +213,23 @@ mod tests {
     async fn fault09_an_incomplete_list_publishes_nothing_and_the_next_complete_one_has_all_changes() {
         let (scope, mut task) = parts();
         let changes = scope.subscribe("test");
-        task.take(vec![Ok(Event::Init), Ok(Event::InitApply(namespace("a", "1", 1))), broken()]);
+        task.process_batch(vec![Ok(Event::Init), Ok(Event::InitApply(namespace("a", "1", 1))), broken()]);
         assert!(!scope.handle().load().is_seeded() && !scope.seeded().is_set());
         assert_eq!(scope.handle().verdict("a"), Verdict::Unknown);
         let both = [Event::InitApply(namespace("a", "1", 1)), Event::InitApply(namespace("b", "2", 2))];
         let list = std::iter::once(Event::Init).chain(both).chain([Event::InitDone]).map(Ok).collect();
-        task.take(list);
+        task.process_batch(list);
         assert_eq!((changes.backlog(), scope.handle().load().epoch()), (2, 1));
         while changes.backlog() > 0 {
             changes.next().await;
         }
         // 410 Gone: the list begins again, and fails after the first namespace.
-        task.take(vec![broken(), Ok(Event::Init), Ok(Event::InitApply(namespace("a", "1", 1))), broken()]);
+        task.process_batch(vec![broken(), Ok(Event::Init), Ok(Event::InitApply(namespace("a", "1", 1))), broken()]);
         assert_eq!((changes.backlog(), scope.handle().load().epoch()), (0, 1));
         assert_eq!(scope.handle().verdict("b"), Verdict::InScope);
         // The next list is complete: `b` no longer exists, and `a` was deleted and recreated.
         let list = vec![Ok(Event::Init), Ok(Event::InitApply(namespace("a", "3", 5))), Ok(Event::InitDone)];
-        task.take(list);
+        task.process_batch(list);
         assert_eq!(changes.backlog(), 2, "both are told, also the one that is gone");
         assert_eq!(scope.handle().verdict("b"), Verdict::Unknown);
         assert_eq!(scope.handle().load().entry("a").map(|entry| entry.uid().to_owned()), Some("3".to_owned()));
@@ -223,7 +240,7 @@ mod tests {
     async fn s36_a_new_rule_counts_the_namespaces_that_enter_and_leave() {
         let (_scope, mut task) = parts();
         let all = ["a", "b", "c"].map(|name| Event::InitApply(namespace(name, name, 1)));
-        task.take([Event::Init].into_iter().chain(all).chain([Event::InitDone]).map(Ok).collect());
+        task.process_batch([Event::Init].into_iter().chain(all).chain([Event::InitDone]).map(Ok).collect());
         let only_c = ScopeRule::new("own", Pick::Named(["c".to_owned()].into()));
         assert_eq!([task.set_rule(only_c.clone()), task.set_rule(only_c)], [(1, 2), (0, 0)]);
     }

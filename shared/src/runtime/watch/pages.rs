@@ -36,7 +36,8 @@ struct Pages {
 
 /// A client for one watch. Its pages have at least `smallest` objects.
 pub(super) fn paging(client: Client, smallest: u32) -> Client {
-    let (namespace, smallest) = (client.default_namespace().to_owned(), smallest as usize);
+    let namespace = client.default_namespace().to_owned();
+    let smallest = smallest as usize;
     let pages = Arc::new(Pages { client, smallest, next: smallest.into() });
     Client::new(tower::service_fn(move |request| pages.clone().send(request)), namespace)
 }

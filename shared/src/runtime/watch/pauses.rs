@@ -1,5 +1,5 @@
-//! The pauses of a watch after errors. The backoff of kube ignores `Retry-After`, and takes the start of each attempt to
-//! list for a success.
+//! The pauses of a watch after errors. The backoff of kube ignores `Retry-After`, and takes the start of each attempt
+//! to list for a success.
 
 use std::time::Duration;
 
@@ -57,7 +57,8 @@ pub struct FailureLog(Option<(Option<u16>, Instant)>);
 impl FailureLog {
     /// Takes note of a failure, and returns whether to log it.
     pub fn is_news(&mut self, error: &Error) -> bool {
-        let (code, now) = (Self::status(error).map(|status| status.code), Instant::now());
+        let code = Self::status(error).map(|status| status.code);
+        let now = Instant::now();
         self.0.replace((code, now)).is_none_or(|(before, at)| before != code || now - at >= RECOVERED)
     }
 
@@ -86,7 +87,8 @@ mod tests {
 
     #[test]
     fn fault10_pauses_grow_until_a_list_is_complete_and_follow_retry_after() {
-        let (mut failures, now) = (Failures::default(), Instant::now());
+        let mut failures = Failures::default();
+        let now = Instant::now();
         let mut pause = |event: Result<Event<()>>| failures.pause_after(&event, now, 25).map(|pause| pause.as_millis());
         for expected in [800, 1600, 3200] {
             assert_eq!([pause(Ok(Event::Init)), pause(Ok(Event::InitApply(())))], [None; 2]);

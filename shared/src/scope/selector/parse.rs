@@ -23,47 +23,66 @@ impl FromStr for Selector {
 }
 
 impl Selector {
-    /// Reads a selector whose keys need not be those of labels.
+    /// Reads a selector whose keys need not be label keys. `is_key` decides which keys are valid.
     pub(crate) fn with_keys(text: &str, is_key: fn(&str) -> bool) -> Result<Self, ParseError> {
-        let mut in_parentheses = false;
-        let parts = text.split(|c| {
-            in_parentheses = c == '(' || (in_parentheses && c != ')');
-            c == ',' && !in_parentheses
-        });
-        let mut requirements =
-            parts.map(|part| Requirement::parse(part.trim(), is_key)).collect::<Result<Vec<_>, ParseError>>()?;
+        let mut requirements = Vec::new();
+        for part in split_requirements(text) {
+            requirements.push(Requirement::parse(part.trim(), is_key)?);
+        }
         requirements.sort();
         requirements.dedup();
         Ok(Self(requirements))
     }
 }
 
+/// Splits a selector at the commas that are outside parentheses.
+fn split_requirements(text: &str) -> Vec<&str> {
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut in_parentheses = false;
+    for (position, character) in text.char_indices() {
+        match character {
+            '(' => in_parentheses = true,
+            ')' => in_parentheses = false,
+            ',' if !in_parentheses => {
+                parts.push(&text[start..position]);
+                start = position + 1;
+            }
+            _ => {}
+        }
+    }
+    parts.push(&text[start..]);
+    parts
+}
+
 impl Requirement {
+    /// Parses `!key`, `key in (a,b)`, `key notin (a,b)`, `key!=value`, `key==value`, `key=value` or `key`.
     fn parse(text: &str, is_key: fn(&str) -> bool) -> Result<Self, ParseError> {
-        let owned = |key: &str| key.trim().to_owned();
+        let trimmed = |key: &str| key.trim().to_owned();
         let requirement = if let Some(key) = text.strip_prefix('!') {
-            Self::DoesNotExist(owned(key))
+            Self::DoesNotExist(trimmed(key))
         } else if let Some((head, values)) = text.strip_suffix(')').and_then(|text| text.split_once('(')) {
-            let values = values.split(',').map(owned).collect();
+            let values = values.split(',').map(trimmed).collect();
             match head.split_whitespace().collect::<Vec<_>>()[..] {
                 [key, "in"] => Self::In(key.to_owned(), values),
                 [key, "notin"] => Self::NotIn(key.to_owned(), values),
                 _ => return Err(ParseError(text.to_owned())),
             }
         } else if let Some((key, value)) = text.split_once("!=") {
-            Self::NotIn(owned(key), [owned(value)].into())
+            Self::NotIn(trimmed(key), [trimmed(value)].into())
         } else if let Some((key, value)) = text.split_once("==").or_else(|| text.split_once('=')) {
-            Self::In(owned(key), [owned(value)].into())
+            Self::In(trimmed(key), [trimmed(value)].into())
         } else {
             Self::Exists(text.to_owned())
         };
-        let are_valid = match &requirement {
+
+        let has_valid_values = match &requirement {
             Self::In(key, values) | Self::NotIn(key, values) => {
                 values.iter().all(|value| is_value_or_pattern(key, value))
             }
             Self::Exists(_) | Self::DoesNotExist(_) => true,
         };
-        if are_valid && is_key(requirement.key()) { Ok(requirement) } else { Err(ParseError(text.to_owned())) }
+        if has_valid_values && is_key(requirement.key()) { Ok(requirement) } else { Err(ParseError(text.to_owned())) }
     }
 }
 

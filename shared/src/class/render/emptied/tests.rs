@@ -19,16 +19,19 @@ const POLICY: [&str; 2] = ["networking.k8s.io/v1", "NetworkPolicy"];
 
 /// The object for a namespace with this list, or the error.
 fn render([version, kind]: [&str; 2], mut item: Value, list: &str) -> Result<Value, String> {
-    (item["apiVersion"], item["kind"], item["metadata"]["name"]) = (json!(version), json!(kind), json!("a"));
-    let (none, keys) = (BTreeMap::new(), BTreeMap::from([("var.nsclass.io/list".to_owned(), list.to_owned())]));
-    let (class, variables) =
-        (CompiledClass::compile("std", &[item]), Variables::live("pay", "uid", &none, &keys, "std"));
+    item["apiVersion"] = json!(version);
+    item["kind"] = json!(kind);
+    item["metadata"]["name"] = json!("a");
+    let none = BTreeMap::new();
+    let keys = BTreeMap::from([("var.nsclass.io/list".to_owned(), list.to_owned())]);
+    let class = CompiledClass::compile("std", &[item]);
+    let variables = Variables::live("pay", "uid", &none, &keys, "std");
     let mut rendered =
         class.render_under(&Policy::default(), &variables, None, &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
     rendered
         .objects
         .pop()
-        .map(|it| it.manifest)
+        .map(|object| object.manifest)
         .ok_or_else(|| format!("{} {:?}", sentences(class.findings()), rendered.withheld))
 }
 

@@ -89,8 +89,9 @@ proptest! {
         let items = |state: &Option<State<'static>>| {
             state.as_ref().map_or(Vec::new(), |state| state.class.as_ref().unwrap().compiled.items().to_vec())
         };
-        let (before, after) = (items(&old), items(&new));
-        let has = |items: &[CompiledItem<'_>], item: &CompiledItem<'_>| items.iter().any(|it| it.manifest() == item.manifest());
+        let before = items(&old);
+        let after = items(&new);
+        let has = |items: &[CompiledItem<'_>], item: &CompiledItem<'_>| items.iter().any(|other| other.manifest() == item.manifest());
         for gone in before.iter().filter(|item| !has(&after, item)) {
             prop_assert!(takes("delete", gone), "{gone:?}: {taken:?}");
         }

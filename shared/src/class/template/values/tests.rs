@@ -65,8 +65,8 @@ fn c28_a_value_in_a_condition_switches_an_item() {
     let labels = BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), "pay".to_owned())]);
     for (value, count) in [("*", 1), ("kube-none", 0)] {
         let spec = json!({ "values": { "a": value }, "resources": [{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata }] });
-        let (class, variables) =
-            (ReadClass::of_value("std", spec).unwrap(), Variables::live("pay", "uid", &labels, &labels, "std"));
+        let class = ReadClass::of_value("std", spec).unwrap();
+        let variables = Variables::live("pay", "uid", &labels, &labels, "std");
         let rendered =
             class.compiled.render_under(&Policy::default(), &variables, None, &scope, &GuardedKeys::default());
         assert_eq!((rendered.objects.len(), findings(&class)), (count, String::new()));
@@ -89,10 +89,10 @@ fn a01_c28_an_edit_of_a_value_needs_the_rights_for_what_uses_it() {
         State { class, suspended: false, protected: true, owners: None, removals_until: Ok(None) }
     };
     let of_role = needed(Some(&state("view", "north")), Some(&state("cluster-admin", "north")));
-    let bind = of_role.iter().find(|it| it.right.verb == Verb::Bind).unwrap();
+    let bind = of_role.iter().find(|needed| needed.right.verb == Verb::Bind).unwrap();
     assert!(matches!(&bind.right.object, Object::Kind { name: Some(name), .. } if name == "cluster-admin"));
     let of_region = needed(Some(&state("view", "north")), Some(&state("view", "south")));
-    assert_eq!(of_region.iter().map(|it| it.field).collect::<Vec<_>>(), ["namespaceMetadata"]);
+    assert_eq!(of_region.iter().map(|needed| needed.field).collect::<Vec<_>>(), ["namespaceMetadata"]);
 }
 
 #[test]
@@ -112,8 +112,8 @@ fn c28_an_included_class_keeps_its_own_values_and_name() {
             json!({ "values": { "a": name.len().to_string() }, "includes": includes, "namespaceMetadata": labels });
         std::sync::Arc::new(ReadClass::of_value(name, spec).unwrap().compiled)
     };
-    let (class, none) =
-        (compose(&read("std", &["base"]), &GuardedKeys::default(), &|name| Ok(read(name, &[]))), BTreeMap::new());
+    let class = compose(&read("std", &["base"]), &GuardedKeys::default(), &|name| Ok(read(name, &[])));
+    let none = BTreeMap::new();
     let (metadata, _) = class.render_metadata(&Variables::live("pay", "uid", &none, &none, "std"));
     assert_eq!(json!(metadata.labels), json!({ "base": "4-base", "std": "3-std" }));
 }

@@ -13,7 +13,8 @@ pub fn beside(theirs: &Value, ours: &Value) -> Option<Value> {
 
 /// We own everything below the end of our path.
 fn minus(theirs: &Value, ours: &Value) -> Option<Map<String, Value>> {
-    let (theirs, ours) = (theirs.as_object()?, ours.as_object()?);
+    let theirs = theirs.as_object()?;
+    let ours = ours.as_object()?;
     if ours.is_empty() {
         return None;
     }

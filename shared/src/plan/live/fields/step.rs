@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 
 /// One key of a `FieldsV1` map.
 #[derive(Debug, PartialEq)]
-pub(super) enum Step<'a> {
+pub(super) enum PathStep<'a> {
     /// A field of a map.
     Field(&'a str),
     /// The list item with these keys.
@@ -17,7 +17,7 @@ pub(super) enum Step<'a> {
     Unknown(&'a str),
 }
 
-impl<'a> Step<'a> {
+impl<'a> PathStep<'a> {
     /// Parses a key.
     pub(super) fn parse(key: &'a str) -> Self {
         let unknown = || Self::Unknown(key);

@@ -8,14 +8,17 @@ fn key(version: &str) -> GroupVersion {
     ("example.com".into(), version.into())
 }
 
-fn widgets(version: &str, asked: Instant) -> Version {
+fn widgets(version: &str, asked: Instant) -> DiscoveredVersion {
     let verbs = ["list".to_owned(), "watch".to_owned()];
-    let kind = Kind::new("example.com", version, "Widget".into(), "widgets".into(), true, &verbs);
-    Version { kinds: [kind].into(), ..Version::not_served(asked) }
+    let kind = DiscoveredKind::new("example.com", version, "Widget".into(), "widgets".into(), true, &verbs);
+    DiscoveredVersion { kinds: [kind].into(), ..DiscoveredVersion::not_served(asked) }
 }
 
-fn unreachable(asked: Instant) -> Version {
-    Version { unreachable: Some(Status::failure("away", "ServiceUnavailable").boxed()), ..Version::not_served(asked) }
+fn unreachable(asked: Instant) -> DiscoveredVersion {
+    DiscoveredVersion {
+        unreachable: Some(Status::failure("away", "ServiceUnavailable").boxed()),
+        ..DiscoveredVersion::not_served(asked)
+    }
 }
 
 fn resource() -> GroupResource {
@@ -31,7 +34,8 @@ fn not_served_is_cached_briefly_after_a_change_of_the_group() {
 
 #[test]
 fn a_kind_is_unknown_until_the_first_discovery() {
-    let (mut known, now) = (Known::default(), Instant::now());
+    let mut known = DiscoveryCache::default();
+    let now = Instant::now();
     assert_eq!((known.scope(&gvk("v1")), known.scope_of_watched(&resource())), (Scope::Unknown, Scope::Unknown));
     known.add_all(&BTreeMap::new(), now);
     assert_eq!((known.scope(&gvk("v1")), known.scope_of_watched(&resource())), (Scope::NotServed, Scope::NotServed));
@@ -40,9 +44,10 @@ fn a_kind_is_unknown_until_the_first_discovery() {
 
 #[test]
 fn a_changed_group_is_requested_again_and_older_responses_are_ignored() {
-    let (mut known, now) = (Known::default(), Instant::now());
+    let mut known = DiscoveryCache::default();
+    let now = Instant::now();
     let later = |millis| now + Duration::from_millis(millis);
-    known.add(key("v1"), Version::not_served(now));
+    known.add(key("v1"), DiscoveredVersion::not_served(now));
     assert_eq!(known.believed(&gvk("v1"), later(1)), Some(Scope::NotServed));
     known.group_changed("example.com", later(2));
     assert_eq!(known.believed(&gvk("v1"), later(3)), None);
@@ -56,7 +61,8 @@ fn a_changed_group_is_requested_again_and_older_responses_are_ignored() {
 
 #[test]
 fn f23_an_unreachable_api_does_not_count_as_a_missing_kind() {
-    let (mut known, now) = (Known::default(), Instant::now());
+    let mut known = DiscoveryCache::default();
+    let now = Instant::now();
     known.add_all(&[(key("v1"), unreachable(now))].into(), now);
     assert_eq!(
         (known.scope(&gvk("v1")), known.scope_of_watched(&resource())),
@@ -72,7 +78,8 @@ fn f23_an_unreachable_api_does_not_count_as_a_missing_kind() {
 
 #[test]
 fn a_name_without_a_version_means_the_most_stable_one() {
-    let (mut known, now) = (Known::default(), Instant::now());
+    let mut known = DiscoveryCache::default();
+    let now = Instant::now();
     for version in ["v1beta1", "v1", "v2alpha1"] {
         known.add(key(version), widgets(version, now));
     }
