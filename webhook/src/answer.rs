@@ -58,6 +58,7 @@ impl Answer {
         if errors.is_empty() {
             return Self::Allowed { warnings };
         }
+
         let forbidden = errors.iter().all(|error| error.reason == Reason::Forbidden);
         let (code, reason) = if forbidden { (403, "Forbidden") } else { (422, "Invalid") };
         Self::Denied(Denial {
@@ -69,9 +70,9 @@ impl Answer {
         })
     }
 
-    /// A denial that concerns no certain field.
+    /// A denial that is not about a specific field.
     pub fn forbidden(mut message: String) -> Self {
-        // It may repeat names of what was sent.
+        // The message can quote the request, so limit its length. A character has at most four bytes.
         if let Some((cut, _)) = message.char_indices().nth(LONGEST_MESSAGE / 4) {
             message.truncate(cut);
         }
@@ -90,7 +91,7 @@ impl Answer {
     /// The `AdmissionReview` for the request `uid`.
     ///
     /// # Errors
-    /// Never: all of it is text.
+    /// Never, because every field can be serialized.
     pub fn to_json(&self, uid: &str) -> serde_json::Result<Vec<u8>> {
         let (allowed, status, warnings) = match self {
             Self::Unjudged => (true, None, &[][..]),
@@ -102,16 +103,14 @@ impl Answer {
     }
 }
 
-/// As many causes as fit into the limit of the message.
+/// One cause for each error, up to [`LONGEST_MESSAGE`] bytes in total. A last cause counts the errors that do not fit.
 fn causes(errors: &[Finding]) -> Vec<Cause> {
     let mut room = LONGEST_MESSAGE;
     let mut causes = Vec::new();
     for error in errors {
-        let item = error.item.as_ref().map_or("", |item| &item.label);
-        let place = if item.is_empty() { String::new() } else { format!("({item}) ") };
-        let remedy = if error.remedy.is_empty() { String::new() } else { format!("; {}", error.remedy) };
-        let message = format!("{place}{}{remedy}", error.message);
-        let Some(left) = room.checked_sub(message.len() + error.path.len()) else {
+        let message = cause_message(error);
+        let size = message.len() + error.path.len();
+        if size > room {
             let more = errors.len() - causes.len();
             causes.push(Cause {
                 reason: "FieldValueInvalid",
@@ -119,13 +118,22 @@ fn causes(errors: &[Finding]) -> Vec<Cause> {
                 message: format!("{more} more errors; fix the ones above first"),
             });
             break;
-        };
-        room = left;
+        }
+        room -= size;
         causes.push(Cause { reason: "FieldValueInvalid", field: error.path.clone(), message });
     }
     causes
 }
 
+/// Formats an error as `(item) message; remedy`, without the parts that are empty.
+fn cause_message(error: &Finding) -> String {
+    let item = error.item.as_ref().map_or("", |item| &item.label);
+    let place = if item.is_empty() { String::new() } else { format!("({item}) ") };
+    let remedy = if error.remedy.is_empty() { String::new() } else { format!("; {}", error.remedy) };
+    format!("{place}{}{remedy}", error.message)
+}
+
+/// The JSON form of an `AdmissionReview` with a response.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Review<'a> {
@@ -161,7 +169,7 @@ struct Details<'a> {
 impl<'a> Status<'a> {
     fn of(denial: &'a Denial) -> Self {
         let Denial { code, reason, message, causes, .. } = denial;
-        let details = (!causes.is_empty()).then_some(Details { causes });
+        let details = if causes.is_empty() { None } else { Some(Details { causes }) };
         Self { code: *code, reason, message, details }
     }
 }

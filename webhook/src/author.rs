@@ -1,7 +1,10 @@
 //! Checks whether the author of a change has the permissions that the change requires (admission.md A01). Except for
 //! reading a new namespace or role, this is the webhook's only request to the API server.
 //!
-//! If a tool applies classes from Git, its permissions are checked. Restrict who can merge there.
+//! The **author** is the user who makes the change. In this module, a **review** is a `SubjectAccessReview`, which asks
+//! the API server about one permission of one user.
+//!
+//! If a tool applies classes from Git, the tool is the author. Restrict who can merge into that repository.
 
 use std::time::Duration;
 
@@ -32,7 +35,7 @@ use crate::failure::Failure;
 /// The deadline for all reviews of one request. The API server waits three seconds for the response.
 const DEADLINE: Duration = Duration::from_secs(2);
 /// The most concurrent reviews for one request. Each takes a connection.
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENT_REVIEWS: usize = 16;
 
 /// Returns the resource name of a served kind, such as `networkpolicies`, which RBAC uses.
 type ResourceOf = dyn Fn(&Gvk) -> Option<String> + Send + Sync;
@@ -56,24 +59,24 @@ impl Authors {
     /// # Errors
     /// When a review fails or takes too long, so that the result is unknown (A13).
     pub async fn check(&self, author: Option<&RawValue>, needed: Vec<Needed>) -> Result<Vec<Finding>, Failure> {
-        let author = author.ok_or_else(|| Failure::Malformed("request.userInfo: missing".to_owned()))?;
-        let author: UserInfo = serde_json::from_str(author.get())
-            .map_err(|error| Failure::Malformed(format!("request.userInfo: {error}")))?;
+        let author = parse_user(author)?;
         let asked =
             stream::iter(needed.into_iter().map(|needed| self.ask(&author, needed.right.verb.as_str(), needed)));
-        let lacking: Vec<Option<Missing>> = self.in_time(asked.buffered(AT_ONCE).try_collect()).await?;
+        let lacking: Vec<Option<Missing>> =
+            self.with_deadline(asked.buffered(MAX_CONCURRENT_REVIEWS).try_collect()).await?;
         let lacking: Vec<Missing> = lacking.into_iter().flatten().collect();
         Ok(missing(author.username.as_deref().unwrap_or_default(), &lacking))
     }
 
-    /// A warning if the controller lacks one of these permissions (admission.md A27). `None` if the answers are late, or
-    /// if this account is not the controller's, which always has the verb `manage`.
+    /// A warning about the first needed permission that the controller's service account lacks (admission.md A27).
+    /// Returns `None` if a review fails or is late, or if the account turns out not to be the controller's.
     pub(crate) async fn warn_of_controller(
         &self,
-        [namespace, name]: [&str; 2],
+        namespace: &str,
+        account_name: &str,
         needed: Vec<Needed>,
     ) -> Option<Finding> {
-        let review = account_review(namespace, name);
+        let review = account_review(namespace, account_name);
         let account = UserInfo { username: review.user.clone(), groups: review.groups.clone(), ..UserInfo::default() };
         let manage = ResourceAttributes {
             group: Some(GROUP.to_owned()),
@@ -82,28 +85,31 @@ impl Authors {
             ..ResourceAttributes::default()
         };
         let spec = SubjectAccessReviewSpec { resource_attributes: Some(manage), ..review };
+
         let lacking = async {
-            self.is_allowed(spec).await.ok().filter(|is_controller| *is_controller)?;
+            // The caller guesses the account's name. The real controller always has the verb `manage`.
+            let is_controller = self.is_allowed(spec).await.ok()?;
+            if !is_controller {
+                return None;
+            }
+
             // A kind that is not served has a warning of its own.
-            let is_served =
-                |it: &Needed| matches!(&it.right.object, Object::Kind { gvk, .. } if (self.resource_of)(gvk).is_some());
+            let is_served = |needed: &Needed| match &needed.right.object {
+                Object::Kind { gvk, .. } => (self.resource_of)(gvk).is_some(),
+                Object::Everything => false,
+            };
             let asked = stream::iter(
                 needed.into_iter().filter(is_served).map(|needed| self.ask_for_controller(&account, needed)),
             );
-            asked.buffered(AT_ONCE).try_collect::<Vec<_>>().await.ok()
+            asked.buffered(MAX_CONCURRENT_REVIEWS).try_collect::<Vec<_>>().await.ok()
         };
+
         let lacking = timeout(self.deadline / 2, lacking).await.ok()??;
-        let Missing { needed, resource } = lacking.into_iter().flatten().next()?;
-        // Clients cut a warning at 120 characters.
-        let (verb, resource) = (needed.right.verb.as_str(), resource.split('.').next().unwrap_or_default());
-        let message = format!(
-            "the controller may not {verb} {resource:.26}; run: nsclass rbac-check -f FILE | kubectl apply -f -"
-        );
-        let finding = Finding::of_class(Reason::Forbidden, &FieldPath::of(["spec"]), message, "");
-        Some(Finding { severity: Severity::Warning, ..finding })
+        let first = lacking.into_iter().flatten().next()?;
+        Some(controller_warning(&first))
     }
 
-    /// A fault for each kind that the author of a rule cannot read (folders.md F58).
+    /// A fault for each kind that the author of a watch rule cannot read (folders.md F58).
     ///
     /// # Errors
     /// As [`Self::check`].
@@ -114,38 +120,48 @@ impl Authors {
                 asked.push(self.ask_verb(index, verb, question.review(verb)));
             }
         }
-        let answers = self.in_time(stream::iter(asked).buffered(AT_ONCE).try_collect::<Vec<_>>()).await?;
+        let answers =
+            self.with_deadline(stream::iter(asked).buffered(MAX_CONCURRENT_REVIEWS).try_collect::<Vec<_>>()).await?;
         Ok(faults(&questions, &answers))
     }
 
-    /// Whether the user may act as any user with any groups, and so gains nothing by naming another author (folders.md F58).
+    /// Whether the user may act as any user with any groups, and so gains nothing by naming another author
+    /// (folders.md F58).
     pub(crate) async fn may_impersonate_all(&self, user: &UserInfo) -> Result<bool, Failure> {
         let ask = |resource: &str| {
-            let (resource, verb) = (Some(resource.to_owned()), Some("impersonate".to_owned()));
+            let resource = Some(resource.to_owned());
+            let verb = Some("impersonate".to_owned());
             self.is_allowed(review_of(user, ResourceAttributes { resource, verb, ..ResourceAttributes::default() }))
         };
-        Ok(self.in_time(futures::future::try_join(ask("users"), ask("groups"))).await? == (true, true))
+        let both = futures::future::try_join(ask("users"), ask("groups"));
+        let (any_user, any_group) = self.with_deadline(both).await?;
+        Ok(any_user && any_group)
     }
 
+    /// Checks one verb of the question at `index`.
     async fn ask_verb(
         &self,
         index: usize,
         verb: &'static str,
         spec: SubjectAccessReviewSpec,
-    ) -> Result<(usize, &'static str, bool), Failure> {
-        Ok((index, verb, self.is_allowed(spec).await?))
+    ) -> Result<VerbAnswer, Failure> {
+        let is_allowed = self.is_allowed(spec).await?;
+        Ok(VerbAnswer { question_index: index, verb, is_allowed })
     }
 
     /// Applies the deadline to all reviews of one request.
-    async fn in_time<T>(&self, reviews: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    async fn with_deadline<T>(&self, reviews: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
         timeout(self.deadline, reviews).await.map_err(|_| {
             Failure::ApiServer(format!("checking the permissions of the author took longer than {:?}", self.deadline))
         })?
     }
 
+    /// Checks one permission of the controller, which can take several RBAC verbs. Returns the permission if it is
+    /// missing.
     async fn ask_for_controller(&self, account: &UserInfo, needed: Needed) -> Result<Option<Missing>, Failure> {
         let Object::Kind { gvk, .. } = &needed.right.object else { return Ok(None) };
-        for verb in needed.right.verb.for_controller(&gvk.group, &(self.resource_of)(gvk).unwrap_or_default()) {
+        let resource = (self.resource_of)(gvk).unwrap_or_default();
+        for verb in needed.right.verb.for_controller(&gvk.group, &resource) {
             if let Some(missing) = self.ask(account, verb, needed.clone()).await? {
                 return Ok(Some(missing));
             }
@@ -153,7 +169,7 @@ impl Authors {
         Ok(None)
     }
 
-    /// Checks one permission. Returns it if the author does not have it.
+    /// Checks one permission. Returns the permission if the author does not have it.
     async fn ask(&self, author: &UserInfo, verb: &str, needed: Needed) -> Result<Option<Missing>, Failure> {
         let (group, resource, namespace, name) = match &needed.right.object {
             Object::Everything => ("*", None, None, None),
@@ -163,7 +179,8 @@ impl Authors {
         };
         // The resource of a kind that is not served yet is unknown, so the permission for the whole group is required.
         let resource = resource.unwrap_or_else(|| "*".to_owned());
-        let spelled = if group.is_empty() { resource.clone() } else { format!("{resource}.{group}") };
+        let qualified_resource = if group.is_empty() { resource.clone() } else { format!("{resource}.{group}") };
+
         let attributes = ResourceAttributes {
             group: Some(group.to_owned()),
             version: Some("*".to_owned()),
@@ -174,9 +191,13 @@ impl Authors {
             ..ResourceAttributes::default()
         };
         let spec = review_of(author, attributes);
-        Ok((!self.is_allowed(spec).await?).then_some(Missing { needed, resource: spelled }))
+        if self.is_allowed(spec).await? {
+            return Ok(None);
+        }
+        Ok(Some(Missing { needed, resource: qualified_resource }))
     }
 
+    /// Sends one review to the API server.
     async fn is_allowed(&self, spec: SubjectAccessReviewSpec) -> Result<bool, Failure> {
         let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
         let answer = self.reviews.create(&PostParams::default(), &review).await;
@@ -186,6 +207,23 @@ impl Authors {
             .ok_or_else(|| Failure::ApiServer("SubjectAccessReview: the response has no status".to_owned()))?;
         Ok(status.allowed)
     }
+}
+
+/// Parses the `userInfo` of an admission request.
+pub(crate) fn parse_user(user_info: Option<&RawValue>) -> Result<UserInfo, Failure> {
+    let user_info = user_info.ok_or_else(|| Failure::Malformed("request.userInfo: missing".to_owned()))?;
+    serde_json::from_str(user_info.get()).map_err(|error| Failure::Malformed(format!("request.userInfo: {error}")))
+}
+
+/// The warning about a permission that the controller lacks.
+fn controller_warning(permission: &Missing) -> Finding {
+    let verb = permission.needed.right.verb.as_str();
+    // Clients cut a warning at 120 characters, so leave out the group and shorten the resource.
+    let resource = permission.resource.split('.').next().unwrap_or_default();
+    let message =
+        format!("the controller may not {verb} {resource:.26}; run: nsclass rbac-check -f FILE | kubectl apply -f -");
+    let finding = Finding::of_class(Reason::Forbidden, &FieldPath::of(["spec"]), message, "");
+    Finding { severity: Severity::Warning, ..finding }
 }
 
 fn review_of(user: &UserInfo, attributes: ResourceAttributes) -> SubjectAccessReviewSpec {
@@ -200,12 +238,22 @@ fn review_of(user: &UserInfo, attributes: ResourceAttributes) -> SubjectAccessRe
     }
 }
 
+/// Whether the author may use one verb on the kind that a [`Question`] asks about.
+struct VerbAnswer {
+    question_index: usize,
+    verb: &'static str,
+    is_allowed: bool,
+}
+
 /// The faults about kinds for which some verbs are not allowed.
-fn faults(questions: &[Question], answers: &[(usize, &'static str, bool)]) -> Vec<Fault> {
-    let lacked = |index: usize| -> Vec<&str> {
-        answers.iter().filter(|(asked, _, allowed)| *asked == index && !allowed).map(|(_, verb, _)| *verb).collect()
-    };
-    questions.iter().enumerate().filter_map(|(index, question)| question.missing(&lacked(index))).collect()
+fn faults(questions: &[Question], answers: &[VerbAnswer]) -> Vec<Fault> {
+    let mut faults = Vec::new();
+    for (index, question) in questions.iter().enumerate() {
+        let denied = answers.iter().filter(|answer| answer.question_index == index && !answer.is_allowed);
+        let denied_verbs: Vec<&str> = denied.map(|answer| answer.verb).collect();
+        faults.extend(question.missing(&denied_verbs));
+    }
+    faults
 }
 
 #[cfg(test)]

@@ -1,4 +1,7 @@
 //! Validates a `NamespaceClass`, and checks whether its author has the permissions that the change requires.
+//!
+//! Each check returns **findings**, which are errors or warnings. One error denies the request. The **author** is the
+//! user who sends the request, and an **item** is an entry of `spec.resources`.
 
 mod deletion;
 mod includes;
@@ -48,6 +51,44 @@ pub const PATH: &str = "/admit/namespaceclasses";
 /// How long the API server may take to confirm that roles are missing.
 const ROLES_DEADLINE: Duration = Duration::from_millis(1500);
 
+/// A class before and after a request that creates or updates it.
+struct ClassWrite<'a> {
+    /// `None` if the class is created.
+    old: Option<State<'a>>,
+    new: State<'a>,
+    /// Whether the spec is new or changed.
+    is_edited: bool,
+    /// Whether the annotation `nsclass.io/undo` gets a new value, which lifts the rate limit of removals.
+    sets_undo: bool,
+}
+
+impl<'a> ClassWrite<'a> {
+    /// Returns `None` for an update that changes neither the spec nor the metadata that the operator reads.
+    fn of(request: &'a Request<'_>) -> Result<Option<Self>, Failure> {
+        let object = request.object.ok_or_else(|| Failure::Malformed("request.object: missing".to_owned()))?;
+        let (Operation::Update, Some(old_object)) = (request.operation, request.old_object) else {
+            let new = state::created(object, &request.name)?;
+            return Ok(Some(Self { old: None, new, is_edited: true, sets_undo: false }));
+        };
+
+        let old = written(old_object, "oldObject")?;
+        let new = written(object, "object")?;
+        let is_edited = !is_same(new.spec, old.spec);
+        if !is_edited && new.metadata == old.metadata {
+            return Ok(None);
+        }
+
+        // The annotation names a generation of the class. Every new value needs the permissions for an undo, because a
+        // value that names a later generation would take effect with another user's edit.
+        let undo = &new.metadata.annotations.undo;
+        let sets_undo = undo.is_some() && *undo != old.metadata.annotations.undo;
+
+        let old = state::of(old, &request.name);
+        let new = state::of(new, &request.name);
+        Ok(Some(Self { old: Some(old), new, is_edited, sets_undo }))
+    }
+}
+
 /// Validates classes with the same code as the controller (admission.md A04).
 pub struct Classes<K> {
     settings: Arc<ArcSwap<Settings>>,
@@ -66,12 +107,12 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     }
 
     /// Also checks each change against the other classes.
-    pub(crate) fn among(self, stored: StoredClasses) -> Self {
+    pub(crate) fn with_stored_classes(self, stored: StoredClasses) -> Self {
         Self { stored: Some(stored), ..self }
     }
 
     /// Also checks items against the schemas of their kinds.
-    pub(crate) fn checking(self, items: ItemChecks) -> Self {
+    pub(crate) fn with_item_checks(self, items: ItemChecks) -> Self {
         Self { items: Some(items), ..self }
     }
 
@@ -81,57 +122,58 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     }
 
     async fn decide(&self, request: &Request<'_>) -> Result<Answer, Failure> {
+        if !request.sub_resource.is_empty() {
+            return Ok(Answer::Unjudged);
+        }
         match request.operation {
-            _ if !request.sub_resource.is_empty() => Ok(Answer::Unjudged),
             Operation::Create | Operation::Update => self.write(request).await,
             Operation::Delete => self.delete(request).await,
             Operation::Connect => Ok(Answer::Unjudged),
         }
     }
 
+    /// Answers a request that creates or updates a class.
     async fn write(&self, request: &Request<'_>) -> Result<Answer, Failure> {
-        let object = request.object.ok_or_else(|| Failure::Malformed("request.object: missing".to_owned()))?;
-        let old = request.old_object.filter(|_| request.operation == Operation::Update);
-        let mut sets_undo = false;
-        let (old, new, is_edited) = match old.map(|old| written(old, "oldObject")).transpose()? {
-            None => (None, state::created(object, &request.name)?, true),
-            Some(old) => {
-                let new = written(object, "object")?;
-                let is_edited = !is_same(new.spec, old.spec);
-                if !is_edited && new.metadata == old.metadata {
-                    // A stored class that has become invalid must be releasable and deletable (admission.md A06).
-                    return Ok(Answer::Unjudged);
-                }
-                // Every new value counts, because one for a later generation would take effect with the edit of somebody else.
-                let undo = &new.metadata.annotations.undo;
-                sets_undo = undo.is_some() && *undo != old.metadata.annotations.undo;
-                (Some(state::of(old, &request.name)), state::of(new, &request.name), is_edited)
-            }
+        let Some(ClassWrite { old, new, is_edited, sets_undo }) = ClassWrite::of(request)? else {
+            // Nothing that the operator reads has changed. Skip validation, so that a stored class that has become
+            // invalid can still lose finalizers and be deleted (admission.md A06).
+            return Ok(Answer::Unjudged);
         };
+
+        // First, the checks that need no request to the API server.
         let mut findings = Vec::new();
         if is_edited {
             match &new.class {
                 Ok(class) => findings = self.validate(old.as_ref(), class),
-                // It is refused without checking permissions.
+                // An unreadable class is refused without checking permissions.
                 Err(unreadable) => return Ok(Answer::of_findings(vec![state::unreadable(unreadable)])),
             }
             match includes::new_self_include(&request.name, old.as_ref(), &new) {
                 Some(error) => findings.push(error),
-                None => findings.extend(self.warnings(&request.name, &new).unwrap_or_default()),
+                None => findings.extend(self.include_warnings(&request.name, &new)),
             }
         }
         findings.extend(state::bad_time(&new));
-        let needed = if sets_undo { needed_to_undo } else { needed };
-        let own = self.lacking(request, || needed(old.as_ref(), Some(&new)));
-        let of_author = try_join(own, self.lacking_to_suspend(request, old.as_ref(), &new));
-        let edited = is_edited.then_some(&new);
-        let (of_author, of_controller, roles) =
-            join3(of_author, self.lacking_in_controller(edited), self.missing_roles(edited)).await;
-        let (own, others) = of_author?;
-        findings.extend(own.into_iter().chain(others));
-        // A class that is refused needs no rights.
+
+        // Then the checks that ask the API server, all at the same time.
+        let needed_rights = if sets_undo { needed_to_undo } else { needed };
+        let edited = if is_edited { Some(&new) } else { None };
+        let author_checks = try_join(
+            self.lacking_in_author(request, || needed_rights(old.as_ref(), Some(&new))),
+            self.lacking_to_suspend(request, old.as_ref(), &new),
+        );
+        let (author_result, controller_warning, role_warnings) =
+            join3(author_checks, self.lacking_in_controller(edited), self.missing_roles(edited)).await;
+        let (change_errors, suspend_errors) = author_result?;
+        findings.extend(change_errors);
+        findings.extend(suspend_errors);
+
+        // The controller never applies a refused class, so these warnings matter only for an accepted class.
         let is_refused = findings.iter().any(Finding::is_error);
-        findings.extend(roles.into_iter().chain(of_controller).filter(|_| !is_refused));
+        if !is_refused {
+            findings.extend(role_warnings);
+            findings.extend(controller_warning);
+        }
         Ok(Answer::of_findings(findings))
     }
 
@@ -140,15 +182,16 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     /// another class can still have objects of this one.
     async fn delete(&self, request: &Request<'_>) -> Result<Answer, Failure> {
         let Some(old) = request.old_object else { return Ok(Answer::Unjudged) };
-        let Some(namespaces) = deletion::namespaces(old)? else { return Ok(Answer::Unjudged) };
+        let Some(namespaces) = deletion::namespace_count(old)? else { return Ok(Answer::Unjudged) };
         let old = state::of(written(old, "oldObject")?, &request.name);
-        let mut findings = self.lacking(request, || needed(Some(&old), None)).await?;
+        let mut findings = self.lacking_in_author(request, || needed(Some(&old), None)).await?;
         if namespaces > 0 {
             findings.push(deletion::warning(namespaces, &old));
         }
         Ok(Answer::of_findings(findings))
     }
 
+    /// Checks the spec against the operator's policy, and its items against the schemas of their kinds.
     fn validate(&self, old: Option<&State<'_>>, class: &ReadClass<'_>) -> Vec<Finding> {
         let settings = self.settings.load();
         let mut findings = class.validate(&settings.policy, &self.kinds, &settings.guarded);
@@ -160,7 +203,7 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
     }
 
     /// The permissions that the change requires and its author does not have.
-    async fn lacking(
+    async fn lacking_in_author(
         &self,
         request: &Request<'_>,
         needed: impl FnOnce() -> Vec<Needed>,
@@ -169,24 +212,34 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         authors.check(request.user_info, needed()).await
     }
 
-    /// Only warnings, because a role and its class can come in one commit.
+    /// Warnings about bound `ClusterRole`s that do not exist.
+    /// They are not errors, because a role and its class can come in one commit.
     async fn missing_roles(&self, edited: Option<&State<'_>>) -> Vec<Finding> {
-        let (Some((roles, client)), Some(State { class: Ok(class), .. })) = (&self.roles, edited) else {
-            return Vec::new();
-        };
-        let (mut warnings, deadline) = (Vec::new(), Instant::now() + ROLES_DEADLINE);
+        let Some((roles, client)) = &self.roles else { return Vec::new() };
+        let Some(State { class: Ok(class), .. }) = edited else { return Vec::new() };
+
+        let mut warnings = Vec::new();
+        let deadline = Instant::now() + ROLES_DEADLINE;
         for (role, warning) in class.compiled.cluster_roles() {
-            warnings.extend((timeout_at(deadline, roles.lack(client, &role)).await == Ok(true)).then_some(warning));
+            let is_missing = timeout_at(deadline, roles.lack(client, &role)).await.unwrap_or(false);
+            if is_missing {
+                warnings.push(warning);
+            }
         }
         warnings
     }
 
-    /// A warning if the controller cannot apply an edited class. The chart names its account like the webhook's Service.
+    /// A warning if the controller lacks a permission to apply an edited class.
     async fn lacking_in_controller(&self, edited: Option<&State<'_>>) -> Option<Finding> {
-        let (authors, settings) = (self.authors.as_ref()?, self.settings.load_full());
-        let needed = needed_by_controller(&edited?.class.as_ref().ok()?.compiled);
-        let account = format!("{}-controller", settings.config.certificates.service.strip_suffix("-webhook")?);
-        authors.warn_of_controller([&settings.config.operator_namespace, &account], needed).await
+        let authors = self.authors.as_ref()?;
+        let settings = self.settings.load_full();
+        let class = edited?.class.as_ref().ok()?;
+        let needed = needed_by_controller(&class.compiled);
+
+        // The chart names the webhook's Service `PREFIX-webhook`, and the controller's account `PREFIX-controller`.
+        let prefix = settings.config.certificates.service.strip_suffix("-webhook")?;
+        let account = format!("{prefix}-controller");
+        authors.warn_of_controller(&settings.config.operator_namespace, &account, needed).await
     }
 
     /// The permissions that the author lacks for classes that the change suspends or resumes through an include.
@@ -200,14 +253,18 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
         let affected = stored.read(|graph| {
             let classes = graph.suspended_by(&request.name, old, new);
             let needed = all_of(classes.iter().flat_map(|(_, class)| class.to_suspend.iter().cloned()));
-            (first_few(classes.iter().map(|(name, _)| name), ", "), needed)
+            let names = first_few(classes.iter().map(|(name, _)| name), ", ");
+            (names, needed)
         });
         let (classes, needed) =
             affected.ok_or_else(|| Failure::ApiServer("the list of classes is not complete yet".to_owned()))?;
         if needed.is_empty() {
             return Ok(Vec::new());
         }
-        let path = if old.is_some_and(|old| old.suspended) == new.suspended {
+
+        // Report the errors at the field that causes the suspension or ends it.
+        let was_suspended = old.is_some_and(|old| old.suspended);
+        let path = if was_suspended == new.suspended {
             "spec.includes".to_owned()
         } else {
             format!("metadata.annotations[{SUSPEND_ANNOTATION}]")
@@ -216,12 +273,14 @@ impl<K: Kinds + Send + Sync + 'static> Classes<K> {
             let message = format!("this suspends or resumes NamespaceClass {classes}: {}", finding.message);
             Finding { path: path.clone(), message, ..finding }
         };
-        Ok(authors.check(request.user_info, needed).await?.into_iter().map(explained).collect())
+        let findings = authors.check(request.user_info, needed).await?;
+        Ok(findings.into_iter().map(explained).collect())
     }
 
     /// Warnings about the includes of a class, if the other classes are known.
-    fn warnings(&self, name: &str, class: &State<'_>) -> Option<Vec<Finding>> {
-        self.stored.as_ref()?.read(|graph| graph.warnings(name, class))
+    fn include_warnings(&self, name: &str, class: &State<'_>) -> Vec<Finding> {
+        let Some(stored) = &self.stored else { return Vec::new() };
+        stored.read(|graph| graph.warnings(name, class)).unwrap_or_default()
     }
 }
 

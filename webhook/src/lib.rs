@@ -1,10 +1,13 @@
 //! The admission webhook. It validates objects from memory; only the permissions of authors need requests to the API
 //! server.
 //!
-//! - A **review** is the question of the API server about one write ([`review`]). [`server`], [`tls`] and [`http`] receive it.
-//! - The **snapshot** says whether its namespace is managed ([`scope`]).
-//! - A **validator** judges one kind ([`classes`], [`writeback`]), and checks the rights of the [`author`]. [`validators`] chooses it.
-//! - An **answer** allows or denies the write ([`answer`]). Without one, the failure policy decides ([`failure`]).
+//! - A **review** is the question of the API server about one write ([`review`]). [`server`], [`tls`] and [`http`]
+//!   receive it.
+//! - The **snapshot** says whether the namespace of the written object is managed ([`scope`]).
+//! - A **validator** judges one kind ([`classes`], [`writeback`]), and checks the rights of the [`author`].
+//!   [`validators`] chooses the validator.
+//! - An **answer** allows or denies the write ([`answer`]). Without an answer, the failure policy decides
+//!   ([`failure`]).
 //!
 //! ```text
 //! accept ─▶ handshake ─▶ header ─▶ body ─▶ place ─▶ decode ─▶ scope ─▶ validator ─▶ answer      each with a deadline

@@ -1,4 +1,8 @@
-//! Warns about the unknown class, the slips and the bad values that a write of a namespace introduces (admission.md A29).
+//! Warns about mistakes that a request introduces in the labels and annotations of a namespace (admission.md A29):
+//!
+//! - The class label names a class that does not exist.
+//! - A **slip** is a label or annotation that looks meant for the class but has no effect, such as a misspelled key.
+//! - A **bad value** is a value that the class reads but does not accept.
 //!
 //! This is not a [`Validator`](crate::validator::Validator), because it must be unable to deny a request.
 
@@ -25,11 +29,12 @@ use crate::{
 /// The path for reviews of namespaces.
 pub(crate) const PATH: &str = "/admit/namespaces";
 
-/// The most bytes of labels, and of annotations, that are read. Short keys take fifteen times as much memory.
+/// The most bytes of labels, and of annotations, that are read. Parsed, short keys take fifteen times their size.
 const MAX_KEY_BYTES: usize = 256 * 1024;
 /// The longest warning, in characters. The usual 120 are too few for two keys and a class.
 const LONGEST_WARNING: usize = 256;
-/// With the line that counts the others, they fit into the 4,096 characters that the API server passes on.
+/// The most mistakes that are shown. With a last line that counts the rest, their warnings
+/// fit into the 4,096 characters that the API server passes on.
 const MAX_WARNINGS: usize = 15;
 
 /// A namespace before and after a request.
@@ -42,8 +47,10 @@ pub(crate) struct NamespaceWrite<'a> {
 impl<'a> NamespaceWrite<'a> {
     /// `None` if the request writes no namespace, or one that cannot be read.
     pub(crate) fn of(request: &'a Request<'_>) -> Option<Self> {
+        if !request.sub_resource.is_empty() {
+            return None;
+        }
         let old = match request.operation {
-            _ if !request.sub_resource.is_empty() => return None,
             Operation::Create => None,
             Operation::Update => Some(Keys::of(request.old_object?)?),
             Operation::Delete | Operation::Connect => return None,
@@ -52,12 +59,14 @@ impl<'a> NamespaceWrite<'a> {
     }
 }
 
+/// The labels and annotations of a namespace.
 struct Keys {
     labels: BTreeMap<String, String>,
     annotations: BTreeMap<String, String>,
 }
 
 impl Keys {
+    /// `None` if the JSON is invalid, or if the labels or annotations exceed [`MAX_KEY_BYTES`].
     fn of(namespace: &RawValue) -> Option<Self> {
         #[derive(Deserialize)]
         struct Object<'a> {
@@ -71,6 +80,7 @@ impl Keys {
             #[serde(borrow)]
             annotations: Option<&'a RawValue>,
         }
+
         let Object { metadata } = serde_json::from_str(namespace.get()).ok()?;
         let parse = |keys: Option<&RawValue>| {
             let text = keys.map_or("{}", RawValue::get);
@@ -82,7 +92,7 @@ impl Keys {
 
 #[derive(PartialEq)]
 enum Mistake {
-    /// Only the problem. The remedy has the allowed values, and any pod may call the webhook.
+    /// The problem without its remedy. The remedy would reveal the allowed values to any pod that calls the webhook.
     BadValue(String),
     Slip(Slip),
 }
@@ -94,53 +104,80 @@ pub(crate) struct NamespaceWarnings {
 }
 
 impl NamespaceWarnings {
-    /// By the labels of the request, because the snapshot cannot have them yet.
+    /// Whether the namespace is in scope. Uses the labels in the request, because the snapshot cannot have them yet.
     pub(crate) fn verdict(&self, write: &NamespaceWrite<'_>) -> Verdict {
         self.settings.load().scope.judge(write.name, &write.new.labels)
     }
 
     /// One warning for each mistake that the namespace did not have before.
-    pub(crate) fn about(&self, NamespaceWrite { name, old, new }: &NamespaceWrite<'_>) -> Vec<String> {
+    pub(crate) fn about(&self, write: &NamespaceWrite<'_>) -> Vec<String> {
+        let NamespaceWrite { name, old, new } = write;
         let settings = self.settings.load();
-        let Some(class) = new.labels.get(CLASS_LABEL).filter(|_| !settings.is_reserved(name)) else {
+        let Some(class) = new.labels.get(CLASS_LABEL) else { return Vec::new() };
+        if settings.is_reserved(name) {
             return Vec::new();
-        };
+        }
+
         let sets_class = old.as_ref().is_none_or(|old| old.labels.get(CLASS_LABEL) != Some(class));
         if sets_class && !class.is_empty() && self.classes.lacks(class) {
-            // It suggests no other class, because any pod may call the webhook.
+            // Suggest no other class, because that would reveal class names to any pod that calls the webhook.
             let problem = format!("the label {CLASS_LABEL} names the class {class:?}, which does not exist");
             return warnings(name, &[Mistake::BadValue(problem)]);
         }
+
         let classes = self.classes.keys();
         let catalog: KeyCatalog<'_> = classes.iter().map(Arc::as_ref).collect();
-        let mistakes = |Keys { labels, annotations }: &Keys| -> Vec<Mistake> {
-            let slips = catalog.slips(class, labels, annotations, &settings.guarded).into_iter().map(Mistake::Slip);
-            let mut bad_values = catalog.bad_values(class, labels, annotations);
-            let variables = Variables::live(name, "uid", labels, annotations, class);
-            bad_values.extend(catalog.left_out_elements(class, &variables, &settings.guarded));
-            slips.chain(bad_values.into_iter().map(|bad| Mistake::BadValue(bad.problem))).collect()
-        };
-        // All mistakes are new to a namespace that gets this class or enters the scope.
-        let had_class = |old: &&Keys| {
-            old.labels.get(CLASS_LABEL) == Some(class) && settings.scope.judge(name, &old.labels) == Verdict::InScope
-        };
-        let known = old.as_ref().filter(had_class).map(mistakes).unwrap_or_default();
-        let mut introduced = mistakes(new);
-        introduced.retain(|mistake| !known.contains(mistake));
+        let mut introduced = find_mistakes(name, new, class, &catalog, &settings);
+
+        // Leave out old mistakes, unless the namespace gets this class or enters the scope with this request.
+        if let Some(old) = old
+            && !sets_class
+            && settings.scope.judge(name, &old.labels) == Verdict::InScope
+        {
+            let old_mistakes = find_mistakes(name, old, class, &catalog, &settings);
+            introduced.retain(|mistake| !old_mistakes.contains(mistake));
+        }
         introduced.dedup();
         warnings(name, &introduced)
     }
 }
 
+/// The slips and bad values of a namespace that has these keys and this class.
+fn find_mistakes(
+    namespace: &str,
+    keys: &Keys,
+    class: &str,
+    catalog: &KeyCatalog<'_>,
+    settings: &Settings,
+) -> Vec<Mistake> {
+    let Keys { labels, annotations } = keys;
+    let slips = catalog.slips(class, labels, annotations, &settings.guarded);
+
+    let mut bad_values = catalog.bad_values(class, labels, annotations);
+    let variables = Variables::live(namespace, "uid", labels, annotations, class);
+    bad_values.extend(catalog.left_out_elements(class, &variables, &settings.guarded));
+
+    let mut mistakes: Vec<Mistake> = slips.into_iter().map(Mistake::Slip).collect();
+    mistakes.extend(bad_values.into_iter().map(|bad| Mistake::BadValue(bad.problem)));
+    mistakes
+}
+
+/// Formats mistakes as warnings, within the limits for their number and length.
 fn warnings(namespace: &str, mistakes: &[Mistake]) -> Vec<String> {
     let advice = format!("see nsclass explain {namespace}");
-    let shown = mistakes.iter().take(MAX_WARNINGS).map(|mistake| match mistake {
-        Mistake::BadValue(problem) => format!("{problem}; {advice}"),
-        Mistake::Slip(slip) => slip.to_string(),
-    });
+    let mut lines = Vec::new();
+    for mistake in mistakes.iter().take(MAX_WARNINGS) {
+        lines.push(match mistake {
+            Mistake::BadValue(problem) => format!("{problem}; {advice}"),
+            Mistake::Slip(slip) => slip.to_string(),
+        });
+    }
+
     let more = mistakes.len().saturating_sub(MAX_WARNINGS);
-    let all = shown.chain((more > 0).then(|| format!("and {more} more; {advice}")));
-    all.map(|warning| warning.chars().take(LONGEST_WARNING).collect()).collect()
+    if more > 0 {
+        lines.push(format!("and {more} more; {advice}"));
+    }
+    lines.iter().map(|warning| warning.chars().take(LONGEST_WARNING).collect()).collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Parses an `AdmissionReview`. It borrows from the body, and objects are parsed only when they are needed.
+//! Parses an `AdmissionReview`. The result borrows from the body, and objects are parsed only when they are needed.
 
 use std::borrow::Cow;
 
@@ -72,6 +72,7 @@ pub enum Operation {
     Connect,
 }
 
+/// The envelope of a request. `R` is the parsed [`Request`], or its JSON text.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Review<'a, R> {
@@ -88,7 +89,7 @@ struct Review<'a, R> {
 /// [`Failure::Malformed`] if the body is not a v1 review whose request has a uid.
 pub fn decode(body: &[u8]) -> Result<Request<'_>, Failure> {
     let text = std::str::from_utf8(body).map_err(|_| malformed("the body is not UTF-8".to_owned()))?;
-    // If this fails, the parts are parsed one by one, to report where the error is.
+    // Parse everything in one pass. If that fails, the parts are parsed one by one, to report where the error is.
     let request = if let Ok(review) = serde_json::from_str::<Review<'_, Request<'_>>>(text) {
         review.request()?
     } else {
@@ -96,6 +97,7 @@ pub fn decode(body: &[u8]) -> Result<Request<'_>, Failure> {
             .map_err(|error| malformed(format!("the body is not an admission review: {error}")))?;
         serde_json::from_str(review.request()?.get()).map_err(|error| malformed(format!("request: {error}")))?
     };
+
     if request.uid.is_empty() {
         return Err(malformed("request.uid: missing or empty".to_owned()));
     }
@@ -103,7 +105,7 @@ pub fn decode(body: &[u8]) -> Result<Request<'_>, Failure> {
     Ok(request)
 }
 
-/// The longest name, in bytes. The API server has no longer ones, and the response repeats some of them.
+/// The longest name, in bytes. The API server has no longer names, and the response repeats some names.
 const LONGEST_NAME: usize = 1024;
 /// The longest `userInfo`, in bytes. Each permission check repeats it.
 const LONGEST_USER: usize = 64 * 1024;
@@ -118,21 +120,27 @@ impl Request<'_> {
             ("subResource", &self.sub_resource),
             ("name", &self.name),
             ("namespace", &self.namespace),
-        ]
-        .map(|(field, name)| (field, name.len(), LONGEST_NAME));
-        let user = ("userInfo", self.user_info.map_or(0, |user| user.get().len()), LONGEST_USER);
-        match names.into_iter().chain([user]).find(|(_, bytes, most)| bytes > most) {
-            None => Ok(()),
-            Some((field, bytes, most)) => {
-                Err(malformed(format!("request.{field}: {bytes} bytes, but at most {most} are allowed")))
-            }
+        ];
+        for (field, name) in names {
+            check_length(field, name.len(), LONGEST_NAME)?;
         }
+
+        let user_bytes = self.user_info.map_or(0, |user| user.get().len());
+        check_length("userInfo", user_bytes, LONGEST_USER)
     }
 }
 
+fn check_length(field: &str, bytes: usize, most: usize) -> Result<(), Failure> {
+    if bytes > most {
+        return Err(malformed(format!("request.{field}: {bytes} bytes, but at most {most} are allowed")));
+    }
+    Ok(())
+}
+
 impl<R> Review<'_, R> {
+    /// Checks the version and kind of the review, and returns its request.
     fn request(self) -> Result<R, Failure> {
-        if (&*self.api_version, &*self.kind) != (API_VERSION, KIND) {
+        if self.api_version != API_VERSION || self.kind != KIND {
             return Err(malformed(format!("the body is not an {API_VERSION} {KIND}; send that version")));
         }
         self.request.ok_or_else(|| malformed("request: missing".to_owned()))

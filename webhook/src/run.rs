@@ -1,4 +1,9 @@
-//! Connects the parts of the process.
+//! Builds the parts of the process and starts their tasks.
+//!
+//! The process stops in three stages, each with its own cancellation token:
+//! 1. `stopping`, after SIGTERM or SIGINT: the process reports that it is not ready, but still answers reviews.
+//! 2. `closing`, after the shutdown delay: the admission port stops accepting and completes its open connections.
+//! 3. `shutdown`, after the last connection: all other tasks end.
 
 use std::{sync::Arc, time::Duration};
 
@@ -34,7 +39,7 @@ use crate::{
 /// How long tasks can take to stop. Connections were already closed before that.
 const GRACE: Duration = Duration::from_secs(15);
 
-/// Runs until `shutdown`, which `stop` triggers some time after SIGTERM or SIGINT.
+/// Runs until `shutdown`, which is cancelled some time after SIGTERM or SIGINT.
 ///
 /// # Errors
 /// When there is no cluster, when it is too old, or when a task ends unexpectedly.
@@ -47,16 +52,19 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     let address = listener.local_addr()?;
     tracing::info!(address = %admin.local_addr()?, admission = %address, "starting");
 
-    // Both are also cancelled by `shutdown`, but normally come before it.
-    let (stopping, closing) = (shutdown.child_token(), shutdown.child_token());
+    // `shutdown` also cancels these two tokens, but they are normally cancelled first.
+    let stopping = shutdown.child_token();
+    let closing = shutdown.child_token();
+
     let metrics = Metrics::new()?;
     // The webhook has no leader election and no subscribers.
-    let (managed, scope_task) = Scope::new(settings.scope.clone(), None, &metrics.registry)?;
-    let scope = managed.handle().clone();
+    let (scope, scope_task) = Scope::new(settings.scope.clone(), None, &metrics.registry)?;
+    let snapshot = scope.handle().clone();
     let pair = Arc::new(ServingPair::default());
     metrics.registry.register(Box::new(PairMetrics::new(pair.clone())?))?;
     let tls = Tls::new(pair.clone(), webhook.client_ca.as_deref())?;
-    let (kinds, self_check) = (ServedKinds::new(client.clone()), SelfCheck::default());
+    let kinds = ServedKinds::new(client.clone());
+    let self_check = SelfCheck::default();
     let config = settings.config.clone();
     let settings = Arc::new(ArcSwap::from_pointee(settings));
     let mut tasks = Supervisor::new(shutdown.clone());
@@ -65,12 +73,17 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         let kinds = kinds.clone();
         move |gvk: &Gvk| kinds.resource(gvk).map(|(resource, _)| resource.plural)
     }));
-    let (stored, items, roles) = (StoredClasses::default(), ItemChecks::default(), ClusterRoles::default());
-    let of_classes = webhook.author_checks.then(|| authors.clone());
-    let of_classes = Classes::new(settings.clone(), kinds.clone(), of_classes).among(stored.clone());
-    let validators = Validators::new(Arc::new(LiveScope::new(scope.clone(), client.clone())), metrics.clone())
+    let stored = StoredClasses::default();
+    let items = ItemChecks::default();
+    let roles = ClusterRoles::default();
+    let class_authors = if webhook.author_checks { Some(authors.clone()) } else { None };
+    let class_validator = Classes::new(settings.clone(), kinds.clone(), class_authors)
+        .with_stored_classes(stored.clone())
+        .with_item_checks(items.clone())
+        .with_roles(roles.clone(), client.clone());
+    let validators = Validators::new(Arc::new(LiveScope::new(snapshot.clone(), client.clone())), metrics.clone())
         .with_warnings(NamespaceWarnings { settings: settings.clone(), classes: stored.clone() })
-        .register(classes::PATH, of_classes.checking(items.clone()).with_roles(roles.clone(), client.clone()))
+        .register(classes::PATH, class_validator)
         .register(writeback::PROVIDERS, writeback::providers(settings.clone()))
         .register(writeback::TARGETS, writeback::targets(settings.clone()))
         .register(writeback::RULES, writeback::Rules::<WatchRuleSpec>::new(authors.clone(), kinds.clone()))
@@ -78,7 +91,7 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     let app = App::new(validators, metrics.clone(), webhook.max_in_flight.into(), stopping.clone());
 
     let ready = Ready {
-        scope: scope.clone(),
+        scope: snapshot.clone(),
         kinds: kinds.clone(),
         classes: stored.clone(),
         items: items.clone(),
@@ -87,18 +100,20 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
         stopping: stopping.clone(),
         reloads: metrics.reloads.clone(),
     };
+
     tasks.spawn("signals", signals(stopping.clone(), shutdown.clone()));
-    tasks.spawn("stop", stop(stopping, closing.clone(), webhook.shutdown_delay(), shutdown.clone()));
+    tasks.spawn("stop", close_after_delay(stopping, closing.clone(), webhook.shutdown_delay(), shutdown.clone()));
     tasks.spawn(
         "admin",
-        serve_admin(admin, Arc::new(ready), metrics.registry.clone(), managed.routes(), shutdown.clone()),
+        serve_admin(admin, Arc::new(ready), metrics.registry.clone(), scope.routes(), shutdown.clone()),
     );
+
     tasks.spawn("serving pair", pair.clone().follow(webhook.certificate_directory, shutdown.clone()));
     tasks.spawn("watch classes", stored.follow(client.clone(), shutdown.clone()));
     tasks.spawn("watch cluster roles", roles.follow(client.clone(), |_| (), shutdown.clone()));
     tasks.spawn("schemas", items.schemas.follow(client.clone(), shutdown.clone()));
-    let home = config.operator_namespace.clone();
-    tasks.spawn("watch revisions", items.revisions.follow(client.clone(), home, shutdown.clone()));
+    let operator_namespace = config.operator_namespace.clone();
+    tasks.spawn("watch revisions", items.revisions.follow(client.clone(), operator_namespace, shutdown.clone()));
     tasks.spawn("watch namespaces", scope_task.run(client, shutdown.clone()));
     tasks.spawn("kinds", {
         let failures = metrics.discovery_failures.clone();
@@ -112,15 +127,10 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
     tasks.spawn("self check", self_check.follow(address, pair, tls.clone(), shutdown.clone()));
     tasks.spawn("follow configuration", {
         let settings = settings.clone();
-        let take = move |changed: Settings| {
-            if changed.config.webhook != settings.load().config.webhook {
-                tracing::warn!("changed settings under webhook take effect after a restart");
-            }
-            managed.set_rule(&changed.scope);
-            settings.store(Arc::new(changed));
-        };
-        follow_config(args, config, metrics.reloads.clone(), take, shutdown.clone())
+        let on_change = move |changed: Settings| apply_settings(changed, &settings, &scope);
+        follow_config(args, config, metrics.reloads.clone(), on_change, shutdown.clone())
     });
+
     tasks.spawn("admission", {
         let shutdown = shutdown.clone();
         async move {
@@ -129,12 +139,22 @@ pub async fn run(args: Args, settings: Settings, shutdown: CancellationToken) ->
             served
         }
     });
+
     tasks.run(GRACE).await?;
     tracing::info!("stopped");
     Ok(())
 }
 
-/// Begins to stop when a signal is received.
+/// Puts the settings of a changed configuration file into effect.
+fn apply_settings(changed: Settings, current: &ArcSwap<Settings>, scope: &Scope) {
+    if changed.config.webhook != current.load().config.webhook {
+        tracing::warn!("changed settings under webhook take effect after a restart");
+    }
+    scope.set_rule(&changed.scope);
+    current.store(Arc::new(changed));
+}
+
+/// Cancels `stopping` when a signal is received. Then waits, because a supervised task must not end before `shutdown`.
 async fn signals(stopping: CancellationToken, shutdown: CancellationToken) -> anyhow::Result<()> {
     stop_on_signal(stopping).await?;
     shutdown.cancelled().await;
@@ -142,7 +162,7 @@ async fn signals(stopping: CancellationToken, shutdown: CancellationToken) -> an
 }
 
 /// Waits between "not ready" and closing connections, because API servers can still send requests during that time.
-async fn stop(
+async fn close_after_delay(
     stopping: CancellationToken,
     closing: CancellationToken,
     delay: Duration,

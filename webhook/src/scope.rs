@@ -1,4 +1,7 @@
-//! The scope of namespaces, from the snapshot, or by reading a namespace that is not in it yet.
+//! Tells whether a namespace is in scope, which means that the operator manages it.
+//!
+//! The verdict normally comes from the snapshot in memory. A new namespace can be missing there. Its verdict is then
+//! **settled** by reading the namespace from the API server.
 
 use std::time::Duration;
 
@@ -12,8 +15,8 @@ use tokio::time::timeout;
 
 use crate::{failure::Failure, validators::ScopeView};
 
-/// The deadline for reading a namespace. The API server waits three seconds for the response.
-const LIVE_READ: Duration = Duration::from_secs(1);
+/// The deadline for reading a namespace. The API server waits three seconds for the webhook's response.
+const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The scope of this process.
 pub struct LiveScope {
@@ -27,7 +30,7 @@ impl LiveScope {
     }
 
     async fn read(&self, name: &str) -> Result<Verdict, String> {
-        match timeout(LIVE_READ, self.client.live_verdict(name)).await {
+        match timeout(READ_TIMEOUT, self.client.live_verdict(name)).await {
             Err(_) => Err("no response in time".to_owned()),
             Ok(Ok(verdict)) => Ok(verdict),
             // Nothing can be created in a missing namespace. Validating the request anyway is safe.

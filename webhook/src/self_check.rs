@@ -16,11 +16,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::tls::Tls;
 
-/// The time between two checks, and before the next one after a failure.
-const EVERY: Duration = Duration::from_secs(5);
-const AGAIN: Duration = Duration::from_millis(250);
+/// The time until the next check after a success.
+const INTERVAL: Duration = Duration::from_secs(5);
+/// The time until the next check after a failure.
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// The timeout of a check.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The result of the last check.
 #[derive(Clone)]
@@ -52,16 +53,17 @@ impl SelfCheck {
         tls: Tls,
         shutdown: CancellationToken,
     ) -> anyhow::Result<()> {
-        let address = reachable(address);
+        let address = connect_address(address);
         loop {
-            let called = async { timeout(PATIENCE, call(address, &pair, &tls)).await };
-            let found = tokio::select! {
+            let check = async { timeout(TIMEOUT, check_port(address, &pair, &tls)).await };
+            let result = tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),
-                called = called => called.unwrap_or_else(|_| Err(format!("no response within {PATIENCE:?}"))),
+                checked = check => checked.unwrap_or_else(|_| Err(format!("no response within {TIMEOUT:?}"))),
             };
-            let pause = if found.is_ok() { EVERY } else { AGAIN };
-            if **self.0.load() != found {
-                self.0.store(Arc::new(found));
+
+            let pause = if result.is_ok() { INTERVAL } else { RETRY_INTERVAL };
+            if **self.0.load() != result {
+                self.0.store(Arc::new(result));
             }
             tokio::select! {
                 () = shutdown.cancelled() => return Ok(()),
@@ -71,19 +73,25 @@ impl SelfCheck {
     }
 }
 
+/// Makes a TLS handshake and compares the served certificate with ours.
 /// Another process on our port would answer with another certificate.
-async fn call(address: SocketAddr, pair: &ServingPair, tls: &Tls) -> Result<(), String> {
-    let shown = async {
+async fn check_port(address: SocketAddr, pair: &ServingPair, tls: &Tls) -> Result<(), String> {
+    let handshake = async {
         let stream = TcpStream::connect(address).await?;
-        tls.expect_own(stream.local_addr()?);
+        tls.expect_self_check(stream.local_addr()?);
         served_certificate(stream, address.ip().into()).await
     };
-    let shown = shown.await.map_err(|error| error.to_string())?;
-    let is_ours = pair.current().is_some_and(|pair| pair.leaf_der() == Some(&shown));
-    is_ours.then_some(()).ok_or_else(|| format!("{address} answers with a certificate that is not this replica's"))
+    let served = handshake.await.map_err(|error| error.to_string())?;
+
+    let is_ours = pair.current().is_some_and(|pair| pair.leaf_der() == Some(&served));
+    if !is_ours {
+        return Err(format!("{address} answers with a certificate that is not this replica's"));
+    }
+    Ok(())
 }
 
-/// An address to connect to. A port on all addresses always has IPv4, and a pod without IPv6 has no `::1`.
-fn reachable(address: SocketAddr) -> SocketAddr {
+/// The address at which we can reach our own listener. For a listener on all addresses, this is the IPv4 loopback
+/// address, because such a listener always accepts IPv4, and a pod without IPv6 has no `::1`.
+fn connect_address(address: SocketAddr) -> SocketAddr {
     if address.ip().is_unspecified() { (Ipv4Addr::LOCALHOST, address.port()).into() } else { address }
 }

@@ -1,4 +1,7 @@
 //! The TLS configuration of the admission port.
+//!
+//! If `webhook.clientCA` is set, clients must present a certificate. The **self check** is the connection that this
+//! process makes to its own port to test readiness.
 
 use std::{
     net::SocketAddr,
@@ -24,12 +27,12 @@ pub struct Tls {
     acceptor: TlsAcceptor,
     /// Set by the first handshake with a client certificate. `None` if client certificates are not required.
     verified: Option<Latch>,
-    /// The client port of the self check. It has no client certificate, and its failed handshake must not be counted.
-    own: Arc<AtomicU16>,
+    /// The client port of the self check, which has no client certificate. Its failed handshake must not be counted.
+    self_check_port: Arc<AtomicU16>,
 }
 
 impl Tls {
-    /// Accepts clients with certificates from the CAs in the file `client_ca`, or all clients without it.
+    /// Accepts clients with certificates from the CAs in the file `client_ca`. Without a file, accepts all clients.
     ///
     /// # Errors
     /// When the file cannot be read or has an invalid certificate.
@@ -48,12 +51,14 @@ impl Tls {
                 versions.with_client_cert_verifier(verifier.build().with_context(field)?)
             }
         };
+
         let mut config = builder.with_cert_resolver(pair);
         // Without HTTP/2, a connection has only one request at a time, so clients cannot cause work by resetting
         // streams.
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
+
         let verified = client_ca.map(|_| Latch::default());
-        Ok(Self { acceptor: TlsAcceptor::from(Arc::new(config)), verified, own: Arc::default() })
+        Ok(Self { acceptor: TlsAcceptor::from(Arc::new(config)), verified, self_check_port: Arc::default() })
     }
 
     /// The acceptor for handshakes.
@@ -62,18 +67,21 @@ impl Tls {
     }
 
     /// Sets the client port of the self check.
-    pub(crate) fn expect_own(&self, from: SocketAddr) {
-        self.own.store(from.port(), Relaxed);
+    pub(crate) fn expect_self_check(&self, from: SocketAddr) {
+        self.self_check_port.store(from.port(), Relaxed);
     }
 
     /// Whether this is the connection of the self check.
-    pub(crate) fn is_own(&self, peer: SocketAddr) -> bool {
-        peer.ip().to_canonical().is_loopback() && peer.port() == self.own.load(Relaxed)
+    pub(crate) fn is_self_check(&self, peer: SocketAddr) -> bool {
+        peer.ip().to_canonical().is_loopback() && peer.port() == self.self_check_port.load(Relaxed)
     }
 
-    /// Records a successful handshake.
-    pub(crate) fn greet<S>(&self, stream: &TlsStream<S>) {
-        if let Some(verified) = self.verified.as_ref().filter(|_| stream.get_ref().1.peer_certificates().is_some()) {
+    /// Records whether the client of a successful handshake presented a certificate.
+    pub(crate) fn record_handshake<S>(&self, stream: &TlsStream<S>) {
+        let (_, session) = stream.get_ref();
+        if let Some(verified) = &self.verified
+            && session.peer_certificates().is_some()
+        {
             verified.set();
         }
     }
@@ -82,7 +90,7 @@ impl Tls {
     /// because the API server need not call a new replica while an old one answers (admission.md A17).
     ///
     /// # Errors
-    /// When it has not yet.
+    /// When a client certificate is required and none was presented yet.
     pub fn is_verified(&self) -> Result<(), String> {
         match &self.verified {
             Some(verified) if !verified.is_set() => {

@@ -1,4 +1,5 @@
-//! All validators. Each gets only requests for namespaces in scope (admission.md A02, A03).
+//! Chooses the validator for a request by its path. A validator gets only requests for namespaces in scope
+//! (admission.md A02, A03).
 //!
 //! [`Validators::register`] is the only way to add a validator, so that none can skip this check.
 
@@ -18,10 +19,10 @@ use crate::{
 
 /// Tells whether a namespace is in scope.
 pub trait ScopeView: Send + Sync + 'static {
-    /// From the snapshot in memory.
+    /// The verdict of the snapshot in memory.
     fn verdict(&self, namespace: &str) -> Verdict;
 
-    /// By one read with a short deadline, if the snapshot does not have the namespace.
+    /// The verdict for a namespace that the snapshot does not have. Reads the namespace once, with a short deadline.
     fn settle<'a>(&'a self, namespace: &'a str) -> BoxFuture<'a, Result<Verdict, Failure>>;
 }
 
@@ -53,7 +54,8 @@ impl Validators {
 
     /// The paths of all validators.
     pub fn paths(&self) -> impl Iterator<Item = &'static str> {
-        self.by_path.keys().copied().chain(self.namespaces.is_some().then_some(namespaces::PATH))
+        let namespace_path = if self.namespaces.is_some() { Some(namespaces::PATH) } else { None };
+        self.by_path.keys().copied().chain(namespace_path)
     }
 
     /// Runs the validator at `path`, if the namespace is in scope.
@@ -61,52 +63,74 @@ impl Validators {
     /// # Errors
     /// If there is no validator at this path, the request is about another kind, or the validator failed.
     pub async fn answer(&self, path: &str, request: &Request<'_>) -> Result<Answer, Failure> {
-        if let (namespaces::PATH, Some(warnings)) = (path, &self.namespaces) {
+        if path == namespaces::PATH
+            && let Some(warnings) = &self.namespaces
+        {
             ensure_kind(&request.kind, ("", "Namespace"))?;
             return Ok(self.warn(warnings, request));
         }
+
         let validator = self.by_path.get(path).ok_or(Failure::NoSuchPath)?;
         ensure_kind(&request.kind, validator.kind())?;
-        if !request.namespace.is_empty() && !self.is_ours(&request.namespace).await? {
+        if !request.namespace.is_empty() && !self.is_in_scope(&request.namespace).await? {
             return Ok(Answer::Unjudged);
         }
         validator.judge(request).await
     }
 
+    /// Answers a review of a Namespace object. The answer can have warnings, but is never a denial.
     fn warn(&self, warnings: &NamespaceWarnings, request: &Request<'_>) -> Answer {
         let Some(write) = NamespaceWrite::of(request) else { return Answer::Unjudged };
-        let is_ours = warnings.verdict(&write) == Verdict::InScope;
-        self.metrics.gate.with_label_values(&[if is_ours { "in_scope" } else { "out_of_scope" }]).inc();
-        if is_ours { Answer::Allowed { warnings: warnings.about(&write) } } else { Answer::Unjudged }
+        if warnings.verdict(&write) != Verdict::InScope {
+            self.count_verdict("out_of_scope");
+            return Answer::Unjudged;
+        }
+        self.count_verdict("in_scope");
+        Answer::Allowed { warnings: warnings.about(&write) }
     }
 
-    async fn is_ours(&self, namespace: &str) -> Result<bool, Failure> {
-        let count = |outcome| self.metrics.gate.with_label_values(&[outcome]).inc();
-        let verdict = self.scope.verdict(namespace);
-        match verdict {
-            Verdict::InScope => count("in_scope"),
-            Verdict::OutOfScope => count("out_of_scope"),
-            Verdict::Unknown => {
-                let settled = self.scope.settle(namespace).await;
-                count(match settled {
-                    Ok(Verdict::InScope) => "settled_in_scope",
-                    Ok(Verdict::OutOfScope) => "settled_out_of_scope",
-                    Ok(Verdict::Unknown) | Err(_) => "unsettled",
-                });
-                return match settled? {
-                    Verdict::InScope => Ok(true),
-                    Verdict::OutOfScope => Ok(false),
-                    Verdict::Unknown => Err(Failure::Unsettled {
-                        namespace: namespace.to_owned(),
-                        why: "the read was inconclusive".into(),
-                    }),
-                };
+    /// Whether the namespace is managed. Asks the API server only if the snapshot does not have the namespace.
+    async fn is_in_scope(&self, namespace: &str) -> Result<bool, Failure> {
+        match self.scope.verdict(namespace) {
+            Verdict::InScope => {
+                self.count_verdict("in_scope");
+                Ok(true)
+            }
+            Verdict::OutOfScope => {
+                self.count_verdict("out_of_scope");
+                Ok(false)
+            }
+            Verdict::Unknown => self.is_in_scope_after_read(namespace).await,
+        }
+    }
+
+    async fn is_in_scope_after_read(&self, namespace: &str) -> Result<bool, Failure> {
+        match self.scope.settle(namespace).await {
+            Ok(Verdict::InScope) => {
+                self.count_verdict("settled_in_scope");
+                Ok(true)
+            }
+            Ok(Verdict::OutOfScope) => {
+                self.count_verdict("settled_out_of_scope");
+                Ok(false)
+            }
+            Ok(Verdict::Unknown) => {
+                self.count_verdict("unsettled");
+                Err(Failure::Unsettled { namespace: namespace.to_owned(), why: "the read was inconclusive".into() })
+            }
+            Err(failure) => {
+                self.count_verdict("unsettled");
+                Err(failure)
             }
         }
-        Ok(verdict == Verdict::InScope)
+    }
+
+    fn count_verdict(&self, outcome: &str) {
+        self.metrics.gate.with_label_values(&[outcome]).inc();
     }
 }
 
+/// Fails if the request is about another kind than its path expects.
 fn ensure_kind(asked: &Kind<'_>, (group, kind): (&str, &str)) -> Result<(), Failure> {
     if asked.group != group || asked.kind != kind {
         return Err(Failure::WrongKind { expected: format!("{kind} of group {group:?}") });

@@ -1,6 +1,8 @@
-//! Validates the kinds for writing live objects back to Git, each object on its own, and checks whether the author of a
-//! rule can read the selected objects (folders.md F58). The controller reports conflicts between objects in their
-//! conditions.
+//! Validates the four kinds that configure write-back, which writes live objects to Git.
+//!
+//! [`Sound`] checks the spec of a `GitProvider` or `GitTarget`. [`Rules`] checks a `WatchRule` or `ClusterWatchRule`,
+//! and whether its author can read the selected objects (folders.md F58). Each object is validated on its own. The
+//! controller reports conflicts between objects in their conditions.
 
 mod rules;
 mod sound;
@@ -40,6 +42,7 @@ pub fn targets(settings: Arc<ArcSwap<Settings>>) -> Sound<GitTargetSpec> {
     Sound::new("GitTarget", settings, |spec, _| target::check(spec))
 }
 
+/// Converts a fault, which the write-back checks report, to a finding for the answer.
 /// A kind that is not served yet is only a warning, because it can be installed later.
 fn finding(fault: Fault) -> Finding {
     let Fault { reason, field, message, remedy } = fault;
@@ -49,8 +52,11 @@ fn finding(fault: Fault) -> Finding {
 }
 
 /// Warns if writing back is disabled, so that the object has no effect.
-fn idle(settings: &Settings) -> Option<Finding> {
-    (!settings.config.writeback.enabled).then(|| Finding {
+fn disabled_warning(settings: &Settings) -> Option<Finding> {
+    if settings.config.writeback.enabled {
+        return None;
+    }
+    Some(Finding {
         severity: Severity::Warning,
         reason: Reason::InvalidManifest,
         item: None,

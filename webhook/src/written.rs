@@ -1,4 +1,4 @@
-//! The parts of a reviewed object that all validators use.
+//! Parses the parts of a reviewed object that all validators use: some metadata, and the spec as JSON text.
 
 use std::borrow::Cow;
 
@@ -29,8 +29,8 @@ pub struct Metadata<'a> {
     /// The relevant annotations.
     #[serde(default, deserialize_with = "or_default")]
     pub annotations: Annotations,
-    /// Whether it has our finalizer.
-    #[serde(rename = "finalizers", default, deserialize_with = "has_ours")]
+    /// Whether the object has our finalizer.
+    #[serde(rename = "finalizers", default, deserialize_with = "has_our_finalizer")]
     pub protected: bool,
     /// The JSON text of the owners.
     #[serde(borrow, rename = "ownerReferences", default, deserialize_with = "text")]
@@ -44,10 +44,10 @@ pub struct Annotations {
     /// Whether the class is suspended.
     #[serde(rename = "nsclass.io/suspend")]
     pub suspend: Option<String>,
-    /// Until when removals are not slowed down.
+    /// The time until which the controller removes objects without its usual rate limit.
     #[serde(rename = "nsclass.io/allow-removals-until")]
     pub allow_removals: Option<String>,
-    /// Which change of the spec is not slowed down.
+    /// Marks one change of the spec as an undo, whose removals have no rate limit.
     #[serde(rename = "nsclass.io/undo")]
     pub undo: Option<String>,
 }
@@ -62,8 +62,9 @@ fn text<'de: 'a, 'a, D: Deserializer<'de>>(value: D) -> Result<Option<&'a str>, 
     Ok(Option::<&RawValue>::deserialize(value)?.map(RawValue::get))
 }
 
+/// Whether the list has our finalizer.
 /// A search in the text is enough, because the name of the finalizer has no characters that JSON escapes.
-fn has_ours<'de, D: Deserializer<'de>>(finalizers: D) -> Result<bool, D::Error> {
+fn has_our_finalizer<'de, D: Deserializer<'de>>(finalizers: D) -> Result<bool, D::Error> {
     Ok(text(finalizers)?.is_some_and(|finalizers| finalizers.contains(&format!("\"{FINALIZER}\""))))
 }
 
@@ -77,7 +78,7 @@ impl Metadata<'_> {
 /// Parses an object. `field` is its name in the request.
 ///
 /// # Errors
-/// When it is not an object.
+/// When the JSON is not an object.
 pub fn written<'a>(object: &'a RawValue, field: &str) -> Result<Written<'a>, Failure> {
     serde_json::from_str(object.get()).map_err(|error| Failure::Malformed(format!("request.{field}: {error}")))
 }
@@ -88,10 +89,14 @@ pub fn is_same(one: Option<&RawValue>, other: Option<&RawValue>) -> bool {
     let (Some(one), Some(other)) = (one.map(RawValue::get), other.map(RawValue::get)) else {
         return one.is_none() && other.is_none();
     };
-    if one == other || one.len().max(other.len()) > MAX_AT_ONCE {
-        return one == other;
+    if one == other {
+        return true;
     }
-    let values: Option<[Json<'_>; 2]> =
-        serde_json::from_str(one).ok().zip(serde_json::from_str(other).ok()).map(Into::into);
-    values.is_some_and(|[one, other]| one == other)
+    if one.len().max(other.len()) > MAX_AT_ONCE {
+        return false;
+    }
+
+    let Ok(one) = serde_json::from_str::<Json<'_>>(one) else { return false };
+    let Ok(other) = serde_json::from_str::<Json<'_>>(other) else { return false };
+    one == other
 }

@@ -26,10 +26,12 @@ type Asked = Arc<Mutex<Vec<SubjectAccessReviewSpec>>>;
 fn server(
     answer: impl Fn(&SubjectAccessReviewSpec) -> (StatusCode, Value) + Send + Sync + 'static,
 ) -> (Authors, Asked) {
-    let (asked, answer) = (Asked::default(), Arc::new(answer));
+    let asked = Asked::default();
+    let answer = Arc::new(answer);
     let seen = asked.clone();
     let service = tower::service_fn(move |request: Request<Body>| {
-        let (seen, answer) = (seen.clone(), answer.clone());
+        let seen = seen.clone();
+        let answer = answer.clone();
         async move {
             let body = request.into_body().collect().await?.to_bytes();
             let review: SubjectAccessReview = serde_json::from_slice(&body)?;

@@ -1,4 +1,4 @@
-//! The warning when a class is deleted that namespaces use (class.md C47).
+//! Warns a user who deletes a class that namespaces still use (class.md C47).
 
 use nsclass_shared::class::ReadClass;
 use nsclass_shared::{
@@ -41,16 +41,19 @@ struct Namespaces {
 }
 
 /// How many namespaces use the class, as last counted by the controller. `None` if the class is already being deleted.
-pub(super) fn namespaces(class: &RawValue) -> Result<Option<usize>, Failure> {
+pub(super) fn namespace_count(class: &RawValue) -> Result<Option<usize>, Failure> {
     let class: Stored =
         serde_json::from_str(class.get()).map_err(|error| Failure::Malformed(format!("request.oldObject: {error}")))?;
-    Ok(class.metadata.deletion_timestamp.is_none().then_some(class.status.namespaces.total))
+    if class.metadata.deletion_timestamp.is_some() {
+        return Ok(None);
+    }
+    Ok(Some(class.status.namespaces.total))
 }
 
-/// Describes what will happen and how to prevent it.
+/// Describes what will happen to the objects of the class, and how to prevent it.
 pub(super) fn warning(namespaces: usize, class: &State<'_>) -> Finding {
     let spec = class.class.as_ref().map(ReadClass::settings).unwrap_or_default();
-    let (done, keep) = match spec.on_delete {
+    let (fate, keep) = match spec.on_delete {
         OnDelete::Delete => ("deleted", "keep"),
         OnDelete::Orphan => ("orphaned", "manage"),
     };
@@ -62,7 +65,7 @@ pub(super) fn warning(namespaces: usize, class: &State<'_>) -> Finding {
         item: None,
         path: "spec.onDelete".to_owned(),
         message: format!(
-            "its objects in {namespaces} namespace{plural} will be {done} after {delay}; to {keep} them, create the \
+            "its objects in {namespaces} namespace{plural} will be {fate} after {delay}; to {keep} them, create the \
              class again before that"
         ),
         remedy: String::new(),

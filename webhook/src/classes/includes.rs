@@ -1,4 +1,7 @@
-//! What a change of a class means together with the other classes (admission.md A01, class.md C61).
+//! Checks a changed class against the stored classes (admission.md A01, class.md C61).
+//!
+//! A class **includes** the classes in its `spec.includes`, and through them all classes that they include. Suspending
+//! a class also suspends every class that includes it. Throughout this module, `name` is the class under review.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,10 +14,10 @@ use nsclass_shared::class::{
 };
 use nsclass_shared::text::first_few;
 
-/// The limit of the schema. Only a review that does not come from the API server can have more.
+/// The most includes that the CRD allows. Only a review that does not come from the API server can have more.
 const MAX_INCLUDES: usize = 20;
 
-/// The part of a stored class that concerns other classes, or the keys of its namespaces.
+/// The facts about a stored class that reviews of other classes and of namespaces need.
 #[derive(Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
 pub(super) struct Outline {
@@ -24,9 +27,9 @@ pub(super) struct Outline {
     pub(super) has_max_ttl: bool,
     pub(super) has_rollout: bool,
     pub(super) waits_for_health: bool,
-    /// The permissions to suspend it.
+    /// The permissions that a user needs to suspend the class.
     pub(super) to_suspend: Vec<Right>,
-    /// `None` if the class cannot be read.
+    /// The labels and annotations that the class reads from namespaces. `None` if the class cannot be read.
     pub(super) keys: Option<Arc<ClassKeys>>,
 }
 
@@ -40,74 +43,106 @@ pub(super) fn includes<'s>(class: &'s State<'_>) -> &'s [String] {
     all.get(..MAX_INCLUDES).unwrap_or(all)
 }
 
+/// Whether the class sets `claims.maxTTL`.
 pub(super) fn has_max_ttl(class: &State<'_>) -> bool {
     class.class.as_ref().is_ok_and(|class| class.settings().claims.is_some_and(|rules| rules.max_ttl.is_some()))
 }
 
-/// Refuses a class that begins to include itself. One that was stored like this can still be edited.
+/// Refuses a class that begins to include itself. A class that was stored like this can still be edited.
 pub(super) fn new_self_include(name: &str, old: Option<&State<'_>>, new: &State<'_>) -> Option<Finding> {
     let has_itself = |class: &State<'_>| includes(class).iter().any(|included| included == name);
-    (has_itself(new) && !old.is_some_and(has_itself))
-        .then(|| error(format!("NamespaceClass {name} includes itself"), "remove it from spec.includes"))
+    if !has_itself(new) || old.is_some_and(has_itself) {
+        return None;
+    }
+    Some(error(format!("NamespaceClass {name} includes itself"), "remove it from spec.includes"))
 }
 
 impl Graph {
-    /// Warnings about circles, missing classes and limits that are not inherited. They are not errors, because tools apply classes in any order.
+    /// Warnings about circles, missing classes and limits that are not inherited. They are not errors, because tools
+    /// apply classes in any order.
     pub(super) fn warnings(&self, name: &str, class: &State<'_>) -> Vec<Finding> {
         let direct = includes(class);
-        let circles = direct.iter().filter(|first| self.reached(name, std::slice::from_ref(first)).contains(name));
-        let circles = circles.map(|first| format!("this class includes itself through NamespaceClass {first}"));
-        let is_missing = |other: &&str| *other != name && self.0.get(*other).is_none_or(|other| other.deleting);
-        let missing = self.reached(name, direct).into_iter().filter(is_missing);
-        let missing = missing.map(|other| format!("NamespaceClass {other} does not exist"));
-        let is_limited = |other: &&str| *other != name && self.0.get(*other).is_some_and(|other| other.has_max_ttl);
-        let limited = self.reached(name, direct).into_iter().filter(is_limited).filter(|_| !has_max_ttl(class));
-        let limited = limited.map(|other| format!("claims.maxTTL is not inherited from NamespaceClass {other}"));
-        circles
-            .chain(missing)
-            .chain(limited)
-            .map(|message| Finding { severity: Severity::Warning, ..error(message, "") })
-            .chain(self.rollout_warnings(name, class))
-            .collect()
+        let mut warnings = Vec::new();
+        for first in direct {
+            if self.leads_to(name, std::slice::from_ref(first)) {
+                warnings.push(warning(format!("this class includes itself through NamespaceClass {first}")));
+            }
+        }
+
+        let mut included = self.reached(name, direct);
+        included.remove(name);
+        for &other in &included {
+            if self.0.get(other).is_none_or(|outline| outline.deleting) {
+                warnings.push(warning(format!("NamespaceClass {other} does not exist")));
+            }
+        }
+        for &other in &included {
+            if self.0.get(other).is_some_and(|outline| outline.has_max_ttl) && !has_max_ttl(class) {
+                warnings.push(warning(format!("claims.maxTTL is not inherited from NamespaceClass {other}")));
+            }
+        }
+
+        warnings.extend(self.rollout_warnings(name, class));
+        warnings
     }
 
-    /// Warnings about a rollout that protects less than it seems to.
+    /// Warns if a class without a rollout includes this class and so gets each edit at once, or if
+    /// `nsclass.io/wait-for` has no effect because the rollout has no canary.
     fn rollout_warnings(&self, name: &str, state: &State<'_>) -> Vec<Finding> {
-        let Some(class) = state.class.as_ref().ok().filter(|class| class.settings().rollout.is_some()) else {
-            return Vec::new();
-        };
-        let skips = |(other, outline): &(&String, &Outline)| {
-            *other != name && !outline.has_rollout && self.reached(name, &outline.includes).contains(name)
-        };
-        let skipping = first_few(self.0.iter().filter(skips).map(|(other, _)| other), ", ");
-        let mut included = self.reached(name, includes(state)).into_iter().filter_map(|other| self.0.get(other));
-        let waits = class.compiled.waits_for_health() || included.any(|other| other.waits_for_health);
-        let messages = [
-            (!skipping.is_empty())
-                .then(|| format!("including classes without a rollout get each edit at once: {skipping}")),
-            (waits && class.compiled.canary().is_none())
-                .then(|| "without a canary, nsclass.io/wait-for has no effect".to_owned()),
-        ];
-        let warning =
-            |message| Finding { severity: Severity::Warning, path: "spec.rollout".to_owned(), ..error(message, "") };
-        messages.into_iter().flatten().map(warning).collect()
-    }
-
-    /// The classes that a change suspends or resumes through an include. A change does that by the annotation, or by
-    /// including a suspended class. A class counts even if it is suspended for another cause too, which can end first.
-    pub(super) fn suspended_by(&self, name: &str, old: Option<&State<'_>>, new: &State<'_>) -> Vec<(&str, &Outline)> {
-        let before = self.suspended_below(name, old.map_or(&[][..], includes));
-        let is_by_include = before != self.suspended_below(name, includes(new));
-        if !is_by_include && old.is_some_and(|old| old.suspended) == new.suspended {
+        let Ok(class) = &state.class else { return Vec::new() };
+        if class.settings().rollout.is_none() {
             return Vec::new();
         }
-        let is_affected = |(other, outline): &(&str, &Outline)| {
-            if *other == name { is_by_include } else { self.reached(name, &outline.includes).contains(name) }
+        let mut messages = Vec::new();
+
+        let skips_rollout = |(other, outline): &(&String, &Outline)| {
+            *other != name && !outline.has_rollout && self.leads_to(name, &outline.includes)
         };
-        self.0.iter().map(|(other, outline)| (other.as_str(), outline)).filter(is_affected).collect()
+        let skipping = first_few(self.0.iter().filter(skips_rollout).map(|(other, _)| other), ", ");
+        if !skipping.is_empty() {
+            messages.push(format!("including classes without a rollout get each edit at once: {skipping}"));
+        }
+
+        let mut included = self.reached(name, includes(state)).into_iter().filter_map(|other| self.0.get(other));
+        let waits_for_health = class.compiled.waits_for_health() || included.any(|other| other.waits_for_health);
+        if waits_for_health && class.compiled.canary().is_none() {
+            messages.push("without a canary, nsclass.io/wait-for has no effect".to_owned());
+        }
+
+        messages.into_iter().map(|message| Finding { path: "spec.rollout".to_owned(), ..warning(message) }).collect()
     }
 
-    fn suspended_below<'a>(&'a self, name: &str, includes: &'a [String]) -> BTreeSet<&'a str> {
+    /// The classes that a change suspends or resumes through an include.
+    ///
+    /// If the suspend annotation changes, these are the classes that include `name`. If `name` starts or stops
+    /// including a suspended class, `name` itself is affected too. A class counts even if it is also suspended for
+    /// another reason, because that reason can end first.
+    pub(super) fn suspended_by(&self, name: &str, old: Option<&State<'_>>, new: &State<'_>) -> Vec<(&str, &Outline)> {
+        let before = self.suspended_includes(name, old.map_or(&[][..], includes));
+        let after = self.suspended_includes(name, includes(new));
+        let changes_by_include = before != after;
+        let changes_by_annotation = old.is_some_and(|old| old.suspended) != new.suspended;
+        if !changes_by_include && !changes_by_annotation {
+            return Vec::new();
+        }
+
+        let mut affected = Vec::new();
+        for (other, outline) in &self.0 {
+            let is_affected = if other == name { changes_by_include } else { self.leads_to(name, &outline.includes) };
+            if is_affected {
+                affected.push((other.as_str(), outline));
+            }
+        }
+        affected
+    }
+
+    /// Whether these includes lead to the class `name`, directly or through other classes.
+    fn leads_to(&self, name: &str, includes: &[String]) -> bool {
+        self.reached(name, includes).contains(name)
+    }
+
+    /// The suspended classes that these includes lead to, without `name` itself.
+    fn suspended_includes<'a>(&'a self, name: &str, includes: &'a [String]) -> BTreeSet<&'a str> {
         let mut classes = self.reached(name, includes);
         classes.retain(|other| *other != name && self.0.get(*other).is_some_and(|other| other.suspended));
         classes
@@ -116,14 +151,23 @@ impl Graph {
     /// These classes and all that they include. The stored includes of `changed` are not followed, because the request
     /// replaces them.
     fn reached<'a>(&'a self, changed: &str, classes: &'a [String]) -> BTreeSet<&'a str> {
-        let (mut reached, mut next) = (BTreeSet::new(), classes.iter().collect::<Vec<_>>());
-        while let Some(class) = next.pop() {
-            if reached.insert(class.as_str()) && class != changed {
-                next.extend(self.0.get(class).into_iter().flat_map(|outline| &outline.includes));
+        let mut reached = BTreeSet::new();
+        let mut to_visit = classes.iter().collect::<Vec<_>>();
+        while let Some(class) = to_visit.pop() {
+            let is_first_visit = reached.insert(class.as_str());
+            if is_first_visit
+                && class != changed
+                && let Some(outline) = self.0.get(class)
+            {
+                to_visit.extend(&outline.includes);
             }
         }
         reached
     }
+}
+
+fn warning(message: String) -> Finding {
+    Finding { severity: Severity::Warning, ..error(message, "") }
 }
 
 fn error(message: String, remedy: &str) -> Finding {
@@ -154,7 +198,8 @@ mod tests {
 
     #[test]
     fn c61_only_a_new_self_include_is_refused() {
-        let (sound, circle) = (base(&[], false), base(&["base"], false));
+        let sound = base(&[], false);
+        let circle = base(&["base"], false);
         assert!(new_self_include("base", None, &circle).is_some());
         assert!(new_self_include("base", Some(&sound), &circle).is_some());
         assert_eq!(new_self_include("base", Some(&circle), &circle), None);
@@ -180,7 +225,7 @@ mod tests {
             graph
                 .warnings("base", &State { class, ..base(&[], false) })
                 .into_iter()
-                .map(|it| it.message)
+                .map(|warning| warning.message)
                 .collect::<Vec<_>>()
         };
         let skipped = "including classes without a rollout get each edit at once: prod";
@@ -190,7 +235,9 @@ mod tests {
 
     #[test]
     fn a01_every_way_to_suspend_or_resume_a_class_concerns_those_that_include_it() {
-        let (graph, running, suspended) = (graph(), base(&[], false), base(&[], true));
+        let graph = graph();
+        let running = base(&[], false);
+        let suspended = base(&[], true);
         let affected = |old: Option<&State<'_>>, new: &State<'_>| {
             graph.suspended_by("base", old, new).iter().map(|(name, _)| *name).collect::<Vec<_>>().join(" ")
         };

@@ -1,4 +1,8 @@
-//! Watches the stored revisions of classes and keeps a hash of each item, so that a revision can always be restored.
+//! Watches the stored revisions of classes and keeps a hash of each item.
+//!
+//! A **revision** is a version of a class that the controller has saved in a `ControllerRevision`. An **item** is an
+//! entry of `spec.resources`. The schema check never refuses an item that a revision has, so that users can always
+//! restore a revision.
 
 use std::{
     collections::BTreeMap,
@@ -26,14 +30,14 @@ use nsclass_writeback::text_object::TextObject;
 use serde_json::value::RawValue;
 use tokio_util::sync::CancellationToken;
 
-use super::stored::PAGE;
+use super::stored::PAGE_SIZE;
 
 /// The hashes of the items in each revision, by the name of its object.
 type Hashes = BTreeMap<String, Vec<u64>>;
 
 #[derive(Default)]
-struct Known {
-    /// Nothing before the first complete list.
+struct RevisionCache {
+    /// `None` before the first complete list.
     hashes: Option<Hashes>,
     /// Why the watch has failed, until its next event.
     failure: Option<String>,
@@ -41,67 +45,89 @@ struct Known {
 
 /// The items of the stored revisions. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct StoredRevisions(Arc<Mutex<Known>>);
+pub(crate) struct StoredRevisions(Arc<Mutex<RevisionCache>>);
 
 impl StoredRevisions {
+    /// Whether the first list has completed or failed.
     pub(crate) fn was_tried(&self) -> bool {
-        let known = lock(&self.0);
-        known.hashes.is_some() || known.failure.is_some()
+        let cache = lock(&self.0);
+        cache.hashes.is_some() || cache.failure.is_some()
     }
 
-    /// Why they were never listed.
+    /// Why the revisions cannot be listed. Always `None` once a list has succeeded.
     pub(crate) fn failure(&self) -> Option<String> {
-        let known = lock(&self.0);
-        known.failure.clone().filter(|_| known.hashes.is_none())
+        let cache = lock(&self.0);
+        if cache.hashes.is_some() { None } else { cache.failure.clone() }
     }
 
     /// Whether it is certain that no revision has this item in this class. The revisions of all classes count, because
-    /// each also has the classes that it includes.
+    /// the revision of a class also has the specs of its included classes.
     pub(super) fn lack(&self, class: &str, item: &CompiledItem<'_>) -> bool {
         let hash = hash_of(class, item);
-        lock(&self.0).hashes.as_ref().is_some_and(|all| !all.values().any(|hashes| hashes.contains(&hash)))
+        let cache = lock(&self.0);
+        let Some(by_revision) = &cache.hashes else { return false };
+        !by_revision.values().any(|hashes| hashes.contains(&hash))
     }
 
     /// Follows the revisions in the operator's namespace until shutdown.
-    pub(crate) async fn follow(self, client: Client, home: String, shutdown: CancellationToken) -> anyhow::Result<()> {
+    pub(crate) async fn follow(
+        self,
+        client: Client,
+        namespace: String,
+        shutdown: CancellationToken,
+    ) -> anyhow::Result<()> {
         let api: Api<TextObject> =
-            Unscoped::OwnNamespace.api_with(client, &home, &ApiResource::erase::<ControllerRevision>(&()));
-        let config = watcher::Config::default().labels(REVISION_LABEL).timeout(WATCH_SECONDS).page_size(PAGE);
-        let (mut events, mut relist) =
-            (pin!(watch_in_pages(api, config).take_until(shutdown.cancelled())), Hashes::new());
+            Unscoped::OwnNamespace.api_with(client, &namespace, &ApiResource::erase::<ControllerRevision>(&()));
+        let config = watcher::Config::default().labels(REVISION_LABEL).timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
+        let mut events = pin!(watch_in_pages(api, config).take_until(shutdown.cancelled()));
+        let mut relist = Hashes::new();
         while let Some(event) = events.next().await {
             match event {
-                Ok(Event::Init) => relist.clear(),
-                Ok(Event::InitApply(revision)) => drop(relist.insert(revision.name_any(), hashes(&revision))),
-                Ok(Event::InitDone) => *lock(&self.0) = Known { hashes: Some(take(&mut relist)), failure: None },
-                Ok(Event::Apply(revision)) => {
-                    let hashes = hashes(&revision);
-                    self.change(|all| drop(all.insert(revision.name_any(), hashes)));
-                }
-                Ok(Event::Delete(revision)) => self.change(|all| drop(all.remove(&revision.name_any()))),
-                Err(error) => {
-                    let why = sentence(&error);
-                    if lock(&self.0).failure.replace(why.clone()).is_none() {
-                        tracing::warn!(kind = "ControllerRevision", why, "watch failed; restarting it");
-                    }
-                }
+                Ok(event) => self.on_event(event, &mut relist),
+                Err(error) => self.on_error(&error),
             }
         }
         Ok(())
     }
 
-    fn change(&self, change: impl FnOnce(&mut Hashes)) {
-        let mut known = lock(&self.0);
-        known.failure = None;
-        change(known.hashes.get_or_insert_default());
+    /// Updates the cache. `relist` collects a list in progress, which replaces the cache when it is complete.
+    fn on_event(&self, event: Event<TextObject>, relist: &mut Hashes) {
+        match event {
+            Event::Init => relist.clear(),
+            Event::InitApply(revision) => {
+                relist.insert(revision.name_any(), item_hashes(&revision));
+            }
+            Event::InitDone => *lock(&self.0) = RevisionCache { hashes: Some(take(relist)), failure: None },
+            Event::Apply(revision) => {
+                let hashes = item_hashes(&revision);
+                let mut cache = lock(&self.0);
+                cache.failure = None;
+                cache.hashes.get_or_insert_default().insert(revision.name_any(), hashes);
+            }
+            Event::Delete(revision) => {
+                let mut cache = lock(&self.0);
+                cache.failure = None;
+                cache.hashes.get_or_insert_default().remove(&revision.name_any());
+            }
+        }
+    }
+
+    /// Records a failure of the watch. Of several failures in a row, only the first is logged.
+    fn on_error(&self, error: &watcher::Error) {
+        let why = sentence(error);
+        let previous_failure = lock(&self.0).failure.replace(why.clone());
+        if previous_failure.is_none() {
+            tracing::warn!(kind = "ControllerRevision", why, "watch failed; restarting it");
+        }
     }
 }
 
-/// The data of a revision has the spec of each of its classes.
-fn hashes(revision: &TextObject) -> Vec<u64> {
+/// The hashes of all items in a revision. The revision's `data` maps class names to specs.
+fn item_hashes(revision: &TextObject) -> Vec<u64> {
     let data = revision.fields().unwrap_or_default().get("data").copied();
     let specs: BTreeMap<String, &RawValue> =
         data.and_then(|data| serde_json::from_str(data.get()).ok()).unwrap_or_default();
+
     let mut hashes = Vec::new();
     for (name, spec) in specs {
         if let Ok(class) = ReadClass::of_text(&name, spec.get()) {
@@ -111,15 +137,15 @@ fn hashes(revision: &TextObject) -> Vec<u64> {
     hashes
 }
 
-/// A collision only turns a refusal into a warning.
+/// Hashes an item together with the name of its class. A collision only turns a refusal into a warning.
 fn hash_of(class: &str, item: &CompiledItem<'_>) -> u64 {
     let mut hasher = DefaultHasher::new();
     class.hash(&mut hasher);
-    add(item.manifest(), &mut hasher);
+    hash_json(item.manifest(), &mut hasher);
     hasher.finish()
 }
 
-fn add(value: &Json<'_>, hasher: &mut DefaultHasher) {
+fn hash_json(value: &Json<'_>, hasher: &mut DefaultHasher) {
     discriminant(value).hash(hasher);
     match value {
         Json::Null => {}
@@ -129,14 +155,14 @@ fn add(value: &Json<'_>, hasher: &mut DefaultHasher) {
         Json::List(list) => {
             list.len().hash(hasher);
             for inner in list {
-                add(inner, hasher);
+                hash_json(inner, hasher);
             }
         }
         Json::Map(map) => {
             map.len().hash(hasher);
             for (key, inner) in map.iter() {
                 key.hash(hasher);
-                add(inner, hasher);
+                hash_json(inner, hasher);
             }
         }
     }

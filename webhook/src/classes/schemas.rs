@@ -1,4 +1,5 @@
-//! Keeps the schemas of the API server in memory. A review never waits for them.
+//! Keeps the `OpenAPI` schemas of the API server in memory, to check the items of classes. A background task reads the
+//! schemas, so a review never waits for them.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,13 +16,13 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 /// The interval between reads. A read is one small request if no schema has changed.
-const EVERY: Duration = Duration::from_secs(60);
-/// The shortest time between two reads, so that reviews cannot cause a storm.
+const INTERVAL: Duration = Duration::from_secs(60);
+/// The shortest time between two reads, so that reviews cannot cause a flood of requests.
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// The result of the last read.
 pub(super) struct LastRead {
-    /// After a failure, these are from an earlier read.
+    /// After a failure, the schemas of the last successful read, if there was one.
     pub(super) schemas: Arc<Schemas>,
     pub(super) failure: Option<String>,
 }
@@ -30,14 +31,16 @@ pub(super) struct LastRead {
 #[derive(Clone, Default)]
 pub(crate) struct ServedSchemas {
     last: Arc<ArcSwapOption<LastRead>>,
-    doubted: Arc<Notify>,
+    read_requested: Arc<Notify>,
 }
 
 impl ServedSchemas {
+    /// Whether the first read has completed or failed.
     pub(crate) fn was_tried(&self) -> bool {
         self.last.load().is_some()
     }
 
+    /// Why the last read failed.
     pub(crate) fn failure(&self) -> Option<String> {
         self.last()?.failure.clone()
     }
@@ -48,7 +51,7 @@ impl ServedSchemas {
 
     /// Reads the schemas again soon, because an item does not fit them and they can have changed.
     pub(super) fn read_again(&self) {
-        self.doubted.notify_one();
+        self.read_requested.notify_one();
     }
 
     /// Reads the schemas until shutdown.
@@ -61,7 +64,8 @@ impl ServedSchemas {
                 self.publish(reader.read(|_| true).await);
                 sleep(PAUSE).await;
                 if self.failure().is_none() {
-                    let _ = timeout(EVERY, self.doubted.notified()).await;
+                    // Wait for the interval to pass, or for a call of `read_again`.
+                    let _ = timeout(INTERVAL, self.read_requested.notified()).await;
                 } else {
                     sleep(4 * PAUSE).await;
                 }
@@ -71,6 +75,7 @@ impl ServedSchemas {
         Ok(())
     }
 
+    /// Stores the result of a read. Of several failures in a row, only the first is logged.
     fn publish(&self, read: anyhow::Result<Schemas>) {
         let last = match read {
             Ok(schemas) => LastRead { schemas: Arc::new(schemas), failure: None },

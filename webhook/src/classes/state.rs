@@ -1,4 +1,4 @@
-//! Reads the parts of a class that decide which permissions a change requires.
+//! Parses a class into a [`State`]: its spec, and the metadata that decides which permissions a change requires.
 
 use nsclass_shared::{
     class::{
@@ -17,36 +17,39 @@ use crate::{
     written::{Annotations, Metadata, Written, written},
 };
 
-/// A class whose spec is parsed in the same pass.
+/// A class whose spec is parsed in the same pass as its metadata.
 #[derive(Deserialize)]
-struct New<'a> {
+struct ParsedClass<'a> {
     #[serde(borrow, default)]
     metadata: Metadata<'a>,
     #[serde(borrow)]
     spec: Spec<'a>,
 }
 
-/// The state of a class that is being created. `name` is that of the request.
+/// The state of a class that is being created. `name` comes from the request, and is used if the object has no name.
 pub(super) fn created<'a>(object: &'a RawValue, name: &str) -> Result<State<'a>, Failure> {
-    // If this fails, the parts are parsed one by one, to report where the error is.
+    // A small, valid class is parsed in one pass. Otherwise the parts are parsed one by one, to report where the error
+    // is.
     if object.get().len() <= MAX_AT_ONCE
-        && let Ok(New { metadata, spec }) = serde_json::from_str(object.get())
+        && let Ok(ParsedClass { metadata, spec }) = serde_json::from_str(object.get())
     {
         let class = ReadClass::of_spec(metadata.name_or(name), spec);
-        return Ok(with(Ok(class), metadata));
+        return Ok(from_parts(Ok(class), metadata));
     }
-    Ok(of(written(object, "object")?, name))
+    let class = written(object, "object")?;
+    Ok(of(class, name))
 }
 
 /// The state of an existing or updated class.
 pub(super) fn of<'a>(written: Written<'a>, name: &str) -> State<'a> {
     let Written { metadata, spec } = written;
     let class = ReadClass::of_text(metadata.name_or(name), spec.map_or("null", RawValue::get));
-    with(class, metadata)
+    from_parts(class, metadata)
 }
 
-fn with<'a>(class: Result<ReadClass<'a>, Unreadable>, metadata: Metadata<'a>) -> State<'a> {
-    let Metadata { annotations: Annotations { suspend, allow_removals, .. }, protected, owners, .. } = metadata;
+fn from_parts<'a>(class: Result<ReadClass<'a>, Unreadable>, metadata: Metadata<'a>) -> State<'a> {
+    let Metadata { annotations, protected, owners, .. } = metadata;
+    let Annotations { suspend, allow_removals, .. } = annotations;
     let removals_until = allow_removals.map(|text| text.parse()).transpose();
     State { class, suspended: suspend.as_deref() == Some("true"), protected, owners, removals_until }
 }
@@ -56,9 +59,11 @@ pub(super) fn unreadable(why: &Unreadable) -> Finding {
     Finding::of_class(Reason::ClassInvalid, &FieldPath::of(["spec"]), why.why(), "correct the class")
 }
 
-/// The finding about an annotation with an invalid time.
+/// The finding if the annotation `nsclass.io/allow-removals-until` is not a valid time.
 pub(super) fn bad_time(state: &State<'_>) -> Option<Finding> {
-    state.removals_until.as_ref().err()?;
+    if state.removals_until.is_ok() {
+        return None;
+    }
     let path = FieldPath::of(["metadata", "annotations", ALLOW_REMOVALS_ANNOTATION]);
     Some(Finding::of_class(Reason::ClassInvalid, &path, "is not a valid time", "write it like 2026-12-17T18:00:00Z"))
 }

@@ -1,4 +1,5 @@
-//! Watches the classes and keeps an outline of each. A review does not see a change that the watch has not reported yet.
+//! Watches the classes and keeps an [`Outline`] of each: the few facts that reviews of other classes and of namespaces
+//! need. A review does not see a change that the watch has not reported yet.
 
 use std::{
     pin::pin,
@@ -21,23 +22,26 @@ use nsclass_writeback::text_object::TextObject;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    includes::{Graph, Outline, includes},
+    includes::{Graph, Outline, has_max_ttl, includes},
     state,
 };
 use crate::written::Written;
 
-/// Classes on one page of a list. Each can have a megabyte, and most of the pod's memory is for reviews.
-pub(super) const PAGE: u32 = 5;
+/// The number of classes on one page of a list. Pages are small, because a class can be a megabyte in size, and most of
+/// the pod's memory is needed for reviews.
+pub(super) const PAGE_SIZE: u32 = 5;
 
 /// The stored classes, or nothing before their first complete list. Clones share them.
 #[derive(Clone, Default)]
 pub(crate) struct StoredClasses(Arc<Mutex<Option<Graph>>>);
 
 impl StoredClasses {
+    /// Whether the first list of classes is complete.
     pub(crate) fn is_listed(&self) -> bool {
         lock(&self.0).is_some()
     }
 
+    /// Calls `inspect` while holding the lock. Returns `None` before the first complete list.
     pub(super) fn read<T>(&self, inspect: impl FnOnce(&Graph) -> T) -> Option<T> {
         lock(&self.0).as_ref().map(inspect)
     }
@@ -47,7 +51,8 @@ impl StoredClasses {
         self.read(|graph| !graph.0.contains_key(name)).unwrap_or(false)
     }
 
-    /// What each class reads of its namespaces. The caller compares keys without holding the lock.
+    /// The labels and annotations that each class reads from its namespaces.
+    /// The caller can compare them without holding the lock.
     pub(crate) fn keys(&self) -> Vec<Arc<ClassKeys>> {
         self.read(|graph| graph.0.values().filter_map(|class| class.keys.clone()).collect()).unwrap_or_default()
     }
@@ -62,8 +67,9 @@ impl StoredClasses {
     /// Follows the classes until shutdown.
     pub(crate) async fn follow(self, client: Client, shutdown: CancellationToken) -> anyhow::Result<()> {
         let api: Api<TextObject> = Api::all_with(client, &ApiResource::erase::<NamespaceClass>(&()));
-        let events = watch_in_pages(api, watcher::Config::default().timeout(WATCH_SECONDS).page_size(PAGE));
-        let (mut events, mut relist) = (pin!(events.take_until(shutdown.cancelled())), Graph::default());
+        let events = watch_in_pages(api, watcher::Config::default().timeout(WATCH_SECONDS).page_size(PAGE_SIZE));
+        let mut events = pin!(events.take_until(shutdown.cancelled()));
+        let mut relist = Graph::default();
         while let Some(event) = events.next().await {
             match event {
                 Ok(event) => self.on_event(event, &mut relist),
@@ -77,33 +83,40 @@ impl StoredClasses {
         Ok(())
     }
 
+    /// Updates the outlines. `relist` collects a list in progress, which replaces all outlines when it is complete.
     fn on_event(&self, event: Event<TextObject>, relist: &mut Graph) {
         match event {
             Event::Init => relist.0.clear(),
-            Event::InitApply(class) => drop(relist.0.insert(class.name_any(), outline(&class))),
+            Event::InitApply(class) => {
+                relist.0.insert(class.name_any(), outline(&class));
+            }
             Event::InitDone => *lock(&self.0) = Some(std::mem::take(relist)),
             Event::Apply(class) => {
                 let outline = outline(&class);
                 lock(&self.0).get_or_insert_default().0.insert(class.name_any(), outline);
             }
-            Event::Delete(class) => drop(lock(&self.0).get_or_insert_default().0.remove(&class.name_any())),
+            Event::Delete(class) => {
+                lock(&self.0).get_or_insert_default().0.remove(&class.name_any());
+            }
         }
     }
 }
 
-/// A class that cannot be read includes nothing.
+/// Builds the outline of a stored class. A class that cannot be read includes nothing.
 fn outline(object: &TextObject) -> Outline {
     let fields = object.fields().unwrap_or_default();
     let metadata = fields.get("metadata").and_then(|text| serde_json::from_str(text.get()).ok()).unwrap_or_default();
     let class = state::of(Written { metadata, spec: fields.get("spec").copied() }, &object.name_any());
+    let readable = class.class.as_ref().ok();
+
     Outline {
         includes: includes(&class).to_vec(),
         suspended: class.suspended,
-        has_max_ttl: super::includes::has_max_ttl(&class),
-        has_rollout: class.class.as_ref().is_ok_and(|class| class.settings().rollout.is_some()),
-        waits_for_health: class.class.as_ref().is_ok_and(|class| class.compiled.waits_for_health()),
+        has_max_ttl: has_max_ttl(&class),
+        has_rollout: readable.is_some_and(|class| class.settings().rollout.is_some()),
+        waits_for_health: readable.is_some_and(|class| class.compiled.waits_for_health()),
         deleting: object.meta().deletion_timestamp.is_some(),
         to_suspend: to_suspend(&class),
-        keys: class.class.as_ref().ok().map(|class| Arc::new(ClassKeys::with_lists(&class.compiled))),
+        keys: readable.map(|class| Arc::new(ClassKeys::with_lists(&class.compiled))),
     }
 }

@@ -123,7 +123,8 @@ fn a06_an_update_that_does_not_change_an_invalid_spec_is_allowed() {
 
 #[test]
 fn bad05_fields_that_do_not_match_the_operation_are_ignored() {
-    let (good, bad) = (class(&json!([map("a")])), class(&json!([map("Not_A_Name")])));
+    let good = class(&json!([map("a")]));
+    let bad = class(&json!([map("Not_A_Name")]));
     let allowed = Ok(Answer::Allowed { warnings: vec![] });
     assert_eq!(judge("CREATE", &good, &bad), allowed);
     denial(judge("CREATE", &bad, &bad));

@@ -10,16 +10,25 @@ use tokio::{runtime::Handle, sync::oneshot};
 
 use crate::failure::Failure;
 
-/// The thread. It ends when this is dropped.
+/// A handle to the thread. The thread ends when the handle is dropped.
 #[derive(Debug)]
 pub(super) struct Aside(mpsc::Sender<Job>);
 
-type Job = (Handle, BoxFuture<'static, ()>);
+/// Work for the thread.
+struct Job {
+    /// The caller's runtime, which provides timers and I/O.
+    runtime: Handle,
+    future: BoxFuture<'static, ()>,
+}
 
 impl Default for Aside {
     fn default() -> Self {
         let (sender, jobs) = mpsc::channel::<Job>();
-        thread::spawn(move || jobs.into_iter().for_each(|(runtime, job)| runtime.block_on(job)));
+        thread::spawn(move || {
+            for job in jobs {
+                job.runtime.block_on(job.future);
+            }
+        });
         Self(sender)
     }
 }
@@ -30,19 +39,20 @@ impl Aside {
         &self,
         work: impl Future<Output = Result<T, Failure>> + Send + 'static,
     ) -> Result<T, Failure> {
-        let (mut answer, answered) = oneshot::channel();
+        let (mut result_sender, result_receiver) = oneshot::channel();
         let job = async move {
             tokio::select! {
                 biased;
-                () = answer.closed() => {}
+                () = result_sender.closed() => {}
                 done = AssertUnwindSafe(work).catch_unwind() => {
                     // Fails only if the caller has just stopped waiting.
-                    let _ = answer.send(done.unwrap_or(Err(Failure::Panicked)));
+                    let _ = result_sender.send(done.unwrap_or(Err(Failure::Panicked)));
                 }
             }
         };
-        // If the thread has ended, `answered` fails too.
-        let _ = self.0.send((Handle::current(), job.boxed()));
-        answered.await.unwrap_or(Err(Failure::Panicked))
+
+        // If the thread has ended, `result_receiver` fails too.
+        let _ = self.0.send(Job { runtime: Handle::current(), future: job.boxed() });
+        result_receiver.await.unwrap_or(Err(Failure::Panicked))
     }
 }

@@ -2,7 +2,7 @@
 
 use http::header::{CONTENT_TYPE, HeaderMap};
 
-/// `application/json`, with any parameters, such as a charset.
+/// Whether the content type is `application/json`, with any parameters, such as a charset.
 pub(super) fn is_json(headers: &HeaderMap) -> bool {
     let Some(Ok(value)) = headers.get(CONTENT_TYPE).map(|value| value.to_str()) else { return false };
     value.split(';').next().is_some_and(|media| media.trim().eq_ignore_ascii_case("application/json"))

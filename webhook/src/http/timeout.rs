@@ -2,15 +2,19 @@
 
 use std::time::Duration;
 
-/// The part of the timeout that is reserved for sending the response: one of this many.
-const WAY_BACK: u32 = 20;
+/// The timeout divided by this number is reserved for sending the response.
+const RESERVE_DIVISOR: u32 = 20;
 
 /// The timeout in the query, without the reserved part. The API server sends whole seconds, at most 30, such as `10s`.
-/// `None` if it is missing or something else.
+/// `None` if the timeout is missing, is zero, or has another format.
 pub(super) fn asked(query: Option<&str>) -> Option<Duration> {
     let value = query?.split('&').find_map(|pair| pair.strip_prefix("timeout="))?;
     let asked = Duration::from_secs(value.strip_suffix('s')?.parse().ok()?);
-    (!asked.is_zero()).then(|| asked.saturating_sub(asked / WAY_BACK))
+    if asked.is_zero() {
+        return None;
+    }
+    let reserved = asked / RESERVE_DIVISOR;
+    Some(asked.saturating_sub(reserved))
 }
 
 #[cfg(test)]

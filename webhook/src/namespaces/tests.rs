@@ -40,7 +40,8 @@ async fn post(max_in_flight: usize, old: &Value, new: &Value) -> (u16, Value) {
         "spec": { "inputs": inputs, "resources": [item, policy] } });
     let classes = StoredClasses::only(serde_json::from_str(&class.to_string()).unwrap());
     let config = Config::parse("scope: { namespaceSelector: { matchLabels: { zone: ours } } }").unwrap();
-    let (settings, metrics) = (Arc::new(ArcSwap::from_pointee(config.settings().unwrap())), Metrics::new().unwrap());
+    let settings = Arc::new(ArcSwap::from_pointee(config.settings().unwrap()));
+    let metrics = Metrics::new().unwrap();
     let validators =
         Validators::new(Arc::new(NoSnapshot), metrics.clone()).with_warnings(NamespaceWarnings { settings, classes });
     let app = Arc::new(App::new(validators, metrics, max_in_flight, CancellationToken::new()));

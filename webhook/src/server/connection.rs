@@ -1,4 +1,4 @@
-//! Serves one connection.
+//! Serves one connection: first the TLS handshake, then its HTTP requests.
 
 use std::{net::SocketAddr, time::Duration};
 
@@ -10,7 +10,7 @@ use tokio::{net::TcpStream, time::timeout};
 use crate::tls::Tls;
 
 /// The deadline of the TLS handshake.
-const HANDSHAKE: Duration = Duration::from_secs(5);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why a connection ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub(super) enum End {
     HandshakeFailed,
     /// The handshake took too long.
     HandshakeSlow,
-    /// It ended after the handshake.
+    /// The connection ended after the handshake.
     Requests(RequestsEnd),
 }
 
@@ -38,29 +38,32 @@ impl End {
 }
 
 /// The parts that are needed to serve a connection.
-pub(super) struct Served {
+pub(super) struct Connection {
     pub(super) tls: Tls,
     pub(super) router: Router,
     /// Closes the connection after the current request, when we stop.
     pub(super) graceful: Option<Watcher>,
 }
 
-impl Served {
+impl Connection {
     /// Serves a connection until it ends.
     pub(super) async fn run(self, stream: TcpStream, peer: SocketAddr) -> End {
         let Self { tls, router, graceful } = self;
         // A response is one small write, so it must not be delayed.
         let _ = stream.set_nodelay(true);
-        let stream = match timeout(HANDSHAKE, tls.acceptor().accept(stream)).await {
+
+        let stream = match timeout(HANDSHAKE_TIMEOUT, tls.acceptor().accept(stream)).await {
             Ok(Ok(stream)) => stream,
-            Ok(Err(_)) if tls.is_own(peer) => return End::Requests(RequestsEnd::Done),
+            // The self check has no client certificate, so its failed handshake is expected.
+            Ok(Err(_)) if tls.is_self_check(peer) => return End::Requests(RequestsEnd::Done),
             Ok(Err(error)) => {
                 tracing::debug!(%error, "a TLS handshake failed");
                 return End::HandshakeFailed;
             }
             Err(_) => return End::HandshakeSlow,
         };
-        tls.greet(&stream);
+        tls.record_handshake(&stream);
+
         End::Requests(serve_requests(stream, router, graceful).await)
     }
 }

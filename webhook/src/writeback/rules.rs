@@ -1,9 +1,11 @@
 //! Validates `WatchRule`s and `ClusterWatchRule`s: the selected kinds, the author, and the author's permissions.
+//!
+//! A rule selects kinds whose objects are written to Git. Its spec names an **author**, who must be the user that
+//! sends the request, and who must be allowed to read those kinds.
 
 use std::{collections::BTreeSet, sync::Arc};
 
 use futures::{FutureExt, future::BoxFuture};
-use k8s_openapi::api::authentication::v1::UserInfo;
 use nsclass_shared::{
     api::{Author, ClusterWatchRuleSpec, KindRule, WatchRuleSpec},
     identity::GroupResource,
@@ -18,7 +20,13 @@ use nsclass_writeback::rules::{
 use serde::de::DeserializeOwned;
 
 use super::{finding, sound::changed_spec};
-use crate::{answer::Answer, author::Authors, failure::Failure, review::Request, validator::Validator};
+use crate::{
+    answer::Answer,
+    author::{Authors, parse_user},
+    failure::Failure,
+    review::Request,
+    validator::Validator,
+};
 
 /// The validator of rules of one kind.
 pub struct Rules<S> {
@@ -64,7 +72,7 @@ impl RuleSpec for ClusterWatchRuleSpec {
 }
 
 impl<S: RuleSpec> Rules<S> {
-    /// With what is asked about authors, and what the API server serves.
+    /// `authors` checks permissions, and `served` has the kinds that the API server serves.
     pub fn new(authors: Arc<Authors>, served: impl Kinds<GroupResource> + Send + Sync + 'static) -> Self {
         Self { authors, served: Arc::new(served), kind: std::marker::PhantomData }
     }
@@ -72,25 +80,29 @@ impl<S: RuleSpec> Rules<S> {
     async fn decide(&self, request: &Request<'_>) -> Result<Answer, Failure> {
         let Some(spec) = changed_spec::<S>(request)? else { return Ok(Answer::Unjudged) };
         let mut faults = kinds::check(spec.rules());
-        let is_named_well = faults.is_empty();
-        let user = request.user_info.ok_or_else(|| Failure::Malformed("request.userInfo: missing".to_owned()))?;
-        let user: UserInfo = serde_json::from_str(user.get())
-            .map_err(|error| Failure::Malformed(format!("request.userInfo: {error}")))?;
+        let is_selection_valid = faults.is_empty();
+
+        let user = parse_user(request.user_info)?;
         if let Some(fault) = check_author(spec.author(), &user) {
+            // A user who may impersonate everybody can create a rule for another author, to restore a backup.
             let is_restore = request.old_object.is_none() && self.authors.may_impersonate_all(&user).await?;
-            faults.extend((!is_restore).then_some(fault));
+            if !is_restore {
+                faults.push(fault);
+            }
         }
+
         // Check permissions only if the selection is valid, which also limits the number of requests.
-        if is_named_well {
+        if is_selection_valid {
             let kinds = kinds::selected(spec.rules(), &*self.served);
-            faults.extend(self.unfit(&kinds, &request.namespace));
-            faults.extend(self.authors.may_read(questions(spec.author(), kinds, &request.namespace)).await?);
+            faults.extend(self.unusable_kinds(&kinds, &request.namespace));
+            let permissions = questions(spec.author(), kinds, &request.namespace);
+            faults.extend(self.authors.may_read(permissions).await?);
         }
         Ok(Answer::of_findings(faults.into_iter().map(finding).collect()))
     }
 
-    /// Faults about kinds that cannot be used in this rule.
-    fn unfit(&self, kinds: &BTreeSet<GroupResource>, namespace: &str) -> Vec<Fault> {
+    /// Faults about kinds that cannot be used in this rule. `namespace` is empty for a `ClusterWatchRule`.
+    fn unusable_kinds(&self, kinds: &BTreeSet<GroupResource>, namespace: &str) -> Vec<Fault> {
         let check = |kind: &GroupResource| served::check(kind, self.served.scope(kind), namespace.is_empty());
         kinds.iter().filter_map(check).collect()
     }
@@ -98,7 +110,7 @@ impl<S: RuleSpec> Rules<S> {
 
 /// The permissions that the author must have.
 fn questions(author: &Author, kinds: BTreeSet<GroupResource>, namespace: &str) -> Vec<Question> {
-    let namespace = Some(namespace.to_owned()).filter(|namespace| !namespace.is_empty());
+    let namespace = if namespace.is_empty() { None } else { Some(namespace.to_owned()) };
     let question = |kind| Question { author: author.clone(), kind, namespace: namespace.clone() };
     kinds.into_iter().map(question).collect()
 }

@@ -1,4 +1,4 @@
-//! Validates objects whose spec can be checked on its own.
+//! Validates objects whose spec can be checked without a request to the API server: `GitProvider`s and `GitTarget`s.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use nsclass_shared::{config::Settings, names::GROUP};
 use nsclass_writeback::rules::fault::Fault;
 use serde::de::DeserializeOwned;
 
-use super::{finding, idle};
+use super::{disabled_warning, finding};
 use crate::{
     answer::Answer,
     failure::Failure,
@@ -17,7 +17,7 @@ use crate::{
     written::{is_same, written},
 };
 
-/// Validates a spec with the current settings.
+/// Validates that a spec of type `S` is sound: `check` finds no fault in it under the current settings.
 pub struct Sound<S> {
     kind: &'static str,
     settings: Arc<ArcSwap<Settings>>,
@@ -35,32 +35,39 @@ impl<S> Sound<S> {
     }
 }
 
+impl<S: DeserializeOwned> Sound<S> {
+    fn decide(&self, request: &Request<'_>) -> Result<Answer, Failure> {
+        let Some(spec) = changed_spec::<S>(request)? else { return Ok(Answer::Unjudged) };
+        let settings = self.settings.load();
+        let faults = (self.check)(&spec, &settings);
+
+        let mut findings: Vec<_> = faults.into_iter().map(finding).collect();
+        findings.extend(disabled_warning(&settings));
+        Ok(Answer::of_findings(findings))
+    }
+}
+
 impl<S: DeserializeOwned + 'static> Validator for Sound<S> {
     fn kind(&self) -> (&'static str, &'static str) {
         (GROUP, self.kind)
     }
 
     fn judge<'a>(&'a self, request: &'a Request<'a>) -> BoxFuture<'a, Result<Answer, Failure>> {
-        let judge = || {
-            let Some(spec) = changed_spec::<S>(request)? else { return Ok(Answer::Unjudged) };
-            let settings = self.settings.load();
-            let faults = (self.check)(&spec, &settings).into_iter().map(finding);
-            Ok(Answer::of_findings(faults.chain(idle(&settings)).collect()))
-        };
-        std::future::ready(judge()).boxed()
+        std::future::ready(self.decide(request)).boxed()
     }
 }
 
-/// The longest spec of these kinds, in bytes. The schema allows longer rules, but those select too many kinds.
+/// The longest spec of a write-back kind, in bytes. The schema allows longer rules, but those select too many kinds.
 const LONGEST_SPEC: usize = 64 * 1024;
 
-/// The spec, if the request creates or changes it. Other changes of a stored object that became invalid must be
-/// possible (admission.md A06).
+/// The spec, if the request creates or changes it. An unchanged spec is not validated again, so that users can still
+/// change the metadata of a stored object that has become invalid (admission.md A06).
 pub(super) fn changed_spec<S: DeserializeOwned>(request: &Request<'_>) -> Result<Option<S>, Failure> {
     let is_judged = matches!(request.operation, Operation::Create | Operation::Update);
     if !is_judged || !request.sub_resource.is_empty() {
         return Ok(None);
     }
+
     let object = request.object.ok_or_else(|| Failure::Malformed("request.object: missing".to_owned()))?;
     let new = written(object, "object")?.spec;
     if request.operation == Operation::Update
@@ -69,6 +76,7 @@ pub(super) fn changed_spec<S: DeserializeOwned>(request: &Request<'_>) -> Result
     {
         return Ok(None);
     }
+
     let spec = new.map_or("null", |spec| spec.get());
     if spec.len() > LONGEST_SPEC {
         return Err(Failure::Malformed(format!(
@@ -76,6 +84,6 @@ pub(super) fn changed_spec<S: DeserializeOwned>(request: &Request<'_>) -> Result
             spec.len()
         )));
     }
-    // The API server has already validated it with our schema.
+    // The API server has already validated the spec with our schema.
     serde_json::from_str(spec).map(Some).map_err(|error| Failure::Malformed(format!("request.object.spec: {error}")))
 }
