@@ -44,13 +44,13 @@ struct Inner {
     client: Option<ScopedClient>,
     watched: watch::Sender<Arc<Watched>>,
     credentials: watch::Sender<Arc<HashSet<LiveId>>>,
-    open: Mutex<HashMap<RepositoryKey, Open>>,
+    open: Mutex<HashMap<RepositoryKey, OpenBranch>>,
     tasks: mpsc::UnboundedSender<Task>,
     /// The workers to start, for [`Workers::run`].
     starting: Mutex<Option<mpsc::UnboundedReceiver<Task>>>,
 }
 
-struct Open {
+struct OpenBranch {
     remote: watch::Sender<Arc<BranchRemote>>,
     messages: mpsc::Sender<Input>,
 }
@@ -100,7 +100,8 @@ impl Workers {
     pub(crate) fn in_cluster(settings: Settings, cluster: Option<(Arc<Store>, ScopedClient)>) -> Self {
         let (store, client) = cluster.unzip();
         let (tasks, starting) = mpsc::unbounded_channel();
-        let (settings, starting) = (Arc::new(settings), Mutex::new(Some(starting)));
+        let settings = Arc::new(settings);
+        let starting = Mutex::new(Some(starting));
         Self(Arc::new(Inner {
             settings,
             store,
@@ -139,7 +140,7 @@ impl Workers {
             credentials: self.0.credentials.subscribe(),
         };
         let task = Task::new(key.clone(), self.0.settings.clone(), remotes, inbox, cluster);
-        open.insert(key.clone(), Open { remote, messages: messages.clone() });
+        open.insert(key.clone(), OpenBranch { remote, messages: messages.clone() });
         // This fails only while the process stops.
         let _ = self.0.tasks.send(task);
         Worker(messages)

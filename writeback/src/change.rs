@@ -194,8 +194,8 @@ pub struct Streamed {
 pub enum Message {
     /// A target was added or its spec changed. Its folder is validated again.
     ///
-    /// A target that is sent in this way has the default options of a `GitTarget`. Its agreed state is kept in memory, as
-    /// long as its worker runs.
+    /// A target that is sent in this way has the default options of a `GitTarget`. Its agreed state is kept in memory,
+    /// as long as its worker runs.
     Target(Arc<Target>),
     /// A target was deleted. Its pending changes are dropped, and the folder is kept (F60).
     Forget(TargetKey),

@@ -1,7 +1,8 @@
 //! Write-back: live objects are written back to Git (folders.md F50 to F60).
 //!
-//! A **provider** is a repository, a **target** a folder in it, and a **rule** says which objects go there. The **agreed state** is
-//! how each document and its object last matched, and so tells which side has changed. The modules follow the flow of a change:
+//! A **provider** is a repository, a **target** a folder in it, and a **rule** says which objects go there. The
+//! **agreed state** is how each document and its object last matched, and so tells which side has changed. The modules
+//! follow the flow of a change:
 //!
 //! | module | job |
 //! | --- | --- |

@@ -70,7 +70,8 @@ pub async fn run(parts: Arc<WriteBack>, shutdown: CancellationToken) -> anyhow::
         () = shutdown.cancelled() => return Ok(()),
         has_initial_events = wait_until_ready(&parts) => has_initial_events,
     };
-    let (client, scope) = (parts.process.client.clone(), parts.process.scope.handle().clone());
+    let client = parts.process.client.clone();
+    let scope = parts.process.scope.handle().clone();
     let broken = parts.process.watch_errors.with_label_values(&["writeback"]);
     let mut reconciler = Reconciler {
         readers: Readers::default(),
@@ -141,7 +142,8 @@ impl Reconciler {
 
     fn ask(&mut self, questions: Vec<Question>) {
         for question in questions {
-            let (client, asking) = (self.parts.process.client.clone(), self.parts.asking.clone());
+            let client = self.parts.process.client.clone();
+            let asking = self.parts.asking.clone();
             self.tasks.spawn(async move {
                 // invariant: the semaphore is never closed.
                 let _permit = asking.acquire_owned().await;

@@ -82,7 +82,7 @@ pub struct Refused {
 impl Refused {
     /// A message with their number, and the reason and the remedy for the first ones.
     pub fn sentence(&self) -> String {
-        let named: Vec<_> = self.first.iter().map(|it| format!("{}: {}", it.object, it.message)).collect();
+        let named: Vec<_> = self.first.iter().map(|entry| format!("{}: {}", entry.object, entry.message)).collect();
         let more = and_more(self.count - self.first.len());
         let objects = if self.count == 1 { "object is" } else { "objects are" };
         format!("{} {objects} not written. {}{more}", self.count, named.join(". "))

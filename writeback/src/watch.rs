@@ -74,7 +74,9 @@ impl Streams {
         broken: IntCounter,
         has_initial_events: bool,
     ) -> Self {
-        let (running, alive, tasks) = (BTreeMap::new(), BTreeMap::new(), JoinSet::new());
+        let running = BTreeMap::new();
+        let alive = BTreeMap::new();
+        let tasks = JoinSet::new();
         let client = with_managed_fields(client);
         Self { client, scope, reports, kinds, broken, has_initial_events, running, alive, tasks }
     }

@@ -123,7 +123,9 @@ pub async fn serve(
         let receiver = receiver.clone();
         async move { receiver.respond(request).await }
     });
-    let (mut open, mut places, graceful) = (JoinSet::new(), Places::new(MAX_CONNECTIONS), GracefulShutdown::new());
+    let mut open = JoinSet::new();
+    let mut places = Places::new(MAX_CONNECTIONS);
+    let graceful = GracefulShutdown::new();
     loop {
         tokio::select! {
             () = shutdown.cancelled() => break,

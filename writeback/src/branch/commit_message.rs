@@ -24,7 +24,8 @@ pub(crate) fn message(
         (Work::Changes(_), [one]) => Contents::One { operation: one.operation, object: one.object.clone() },
         (Work::Changes(_), written) => Contents::Several(written.len().max(1)),
     };
-    let (target, author) = (batch.target.to_string(), batch.author.to_string());
+    let target = batch.target.to_string();
+    let author = batch.author.to_string();
     let mut message = match template {
         Some(template) => template.render(&contents, &target, &author),
         None => default_message(&contents, &target, &author),

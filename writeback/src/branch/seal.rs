@@ -168,7 +168,8 @@ mod tests {
             Sealer::new("sops".into(), &recipients)
         };
         assert!(sealer(&[]).is_none());
-        let (one, two) = (sealer(&["age1a"]).unwrap(), sealer(&["age1a", "age1b"]).unwrap());
+        let one = sealer(&["age1a"]).unwrap();
+        let two = sealer(&["age1a", "age1b"]).unwrap();
         assert_eq!(one.stamp(&secret("1")), one.stamp(&secret("1")));
         assert_ne!(one.stamp(&secret("1")), one.stamp(&secret("2")));
         assert_ne!(one.stamp(&secret("1")), two.stamp(&secret("1")));

@@ -1,5 +1,5 @@
-//! Tries refused objects again together if they have the same image (folders.md F73). Objects that share an entry of `images` can only
-//! change at once, but people edit them one after the other.
+//! Tries refused objects again together if they have the same image (folders.md F73). Objects that share an entry of
+//! `images` can only change at once, but people edit them one after the other.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -35,7 +35,7 @@ impl SharedImages {
         let ids = batch.ids();
         self.kept.retain(|id, _| is_refused(id) && !ids.contains(id));
         let new: BTreeMap<_, _> =
-            batch.versions().filter(|(id, it)| is_refused(id) && !images(it).is_empty()).collect();
+            batch.versions().filter(|(id, object)| is_refused(id) && !images(object).is_empty()).collect();
         let of_new: BTreeSet<&str> = new.values().flat_map(|object| images(object)).collect();
         let others: Vec<_> = self.kept.iter().filter(|(_, object)| !images(object).is_disjoint(&of_new)).collect();
         // Each attempt has more objects than the one before it, so they end.
@@ -61,6 +61,7 @@ impl SharedImages {
 }
 
 fn images(value: &Value) -> BTreeSet<&str> {
-    let inner = value.as_array().into_iter().flatten().chain(value.as_object().into_iter().flat_map(|it| it.values()));
+    let inner =
+        value.as_array().into_iter().flatten().chain(value.as_object().into_iter().flat_map(|map| map.values()));
     inner.flat_map(images).chain(value["image"].as_str()).collect()
 }

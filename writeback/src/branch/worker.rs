@@ -273,7 +273,8 @@ impl Worker {
         self.remote = self.remotes.borrow_and_update().clone();
         self.window.set_limits(Limits::new(self.remote.window, self.settings.window_bytes));
         self.failures = 0;
-        (self.not_before, self.next_refresh) = (Instant::now(), Instant::now());
+        self.not_before = Instant::now();
+        self.next_refresh = Instant::now();
     }
 
     /// When to continue if no message arrives.

@@ -27,7 +27,8 @@ pub(crate) fn written<'p>(
     after: &'p Folder,
     files: impl Iterator<Item = &'p FolderPath>,
 ) -> Vec<Written> {
-    let (mut old, mut new) = (BTreeMap::new(), BTreeMap::new());
+    let mut old = BTreeMap::new();
+    let mut new = BTreeMap::new();
     // In an overlay, a file can change any object.
     let rendered = [before, after].into_iter().filter(|folder| folder.is_overlay());
     let rendered = rendered.flat_map(|folder| folder.tree().files().map(|file| &file.path));

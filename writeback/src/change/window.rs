@@ -33,7 +33,7 @@ pub struct Batch<A, T, C> {
 }
 
 #[derive(Debug)]
-struct Open<A, T, C> {
+struct OpenWindow<A, T, C> {
     batch: Batch<A, T, C>,
     bytes: usize,
     first: Duration,
@@ -44,7 +44,7 @@ struct Open<A, T, C> {
 #[derive(Debug)]
 pub struct Window<A, T, C> {
     limits: Limits,
-    open: Option<Open<A, T, C>>,
+    open: Option<OpenWindow<A, T, C>>,
 }
 
 impl<A: PartialEq, T: PartialEq, C> Window<A, T, C> {
@@ -73,8 +73,12 @@ impl<A: PartialEq, T: PartialEq, C> Window<A, T, C> {
                 open.last = now;
             }
             None => {
-                self.open =
-                    Some(Open { batch: Batch { author, target, changes: vec![change] }, bytes, first: now, last: now });
+                self.open = Some(OpenWindow {
+                    batch: Batch { author, target, changes: vec![change] },
+                    bytes,
+                    first: now,
+                    last: now,
+                });
             }
         }
         let is_full = self.open.as_ref().is_some_and(|open| open.bytes >= self.limits.bytes);
@@ -171,7 +175,9 @@ mod tests {
             steps in prop::collection::vec((0_u64..8, 0_u8..3, 0_u8..2, 0_usize..60), 0..60),
         ) {
             let mut window = Window::new(LIMITS);
-            let (mut now, mut batches, mut given) = (Duration::ZERO, Vec::new(), Vec::new());
+            let mut now = Duration::ZERO;
+            let mut batches = Vec::new();
+            let mut given = Vec::new();
             for (index, (pause, author, target, bytes)) in steps.into_iter().enumerate() {
                 now += at(pause);
                 batches.extend(window.due(now));

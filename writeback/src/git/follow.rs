@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use super::{
     GitError, Repository,
     commit::NEW,
-    history::{Edit, Edits, Version},
+    history::{Edit, Edits, FileVersion},
     resolve::FileMerge,
 };
 use crate::spec::{failure::Failure, person::Person};
@@ -21,7 +21,7 @@ const ENCRYPTED: &[u8] = b"ENC[AES256_GCM,";
 #[derive(Default)]
 pub(crate) struct Merged {
     /// The files that differ from the base.
-    files: Vec<(String, Version)>,
+    files: Vec<(String, FileVersion)>,
     /// The files in which a change of the branch was dropped.
     pub conflicts: Vec<String>,
 }
@@ -30,12 +30,14 @@ impl Repository {
     /// Merges the files of two commits. The copy must have their whole history.
     pub(crate) async fn merge(&self, branch: &str, base: &str) -> Result<Merged, GitError> {
         let fork = self.common_ancestor(branch, base).await?;
-        let (ours, theirs) = (self.difference(&fork, branch).await?, self.difference(&fork, base).await?);
+        let ours = self.difference(&fork, branch).await?;
+        let theirs = self.difference(&fork, base).await?;
         let our_steps = self.edits(&fork, branch, "--no-merges").await?;
         let their_steps = self.edits(&fork, base, "--first-parent").await?;
         let mut merged = Merged::default();
         for path in ours.keys().chain(our_steps.keys()).collect::<BTreeSet<_>>() {
-            let (ours, their_edit) = (of(&ours, path).first(), of(&theirs, path).first());
+            let ours = of(&ours, path).first();
+            let their_edit = of(&theirs, path).first();
             let Some(Edit { old, .. }) = ours.or(their_edit) else { continue };
             let proposed = of(&our_steps, path).iter().map(|edit| edit.old.clone()).collect();
             let mut file = FileMerge::new(old.clone(), proposed, ours.map_or(old, |edit| &edit.new).clone());
@@ -70,7 +72,8 @@ impl Repository {
         message: &str,
     ) -> Result<String, GitError> {
         let tree = self.text(&["rev-parse", &format!("{base}^{{tree}}")], Vec::new()).await?;
-        let (seconds, length) = (Timestamp::now().as_second(), message.len());
+        let seconds = Timestamp::now().as_second();
+        let length = message.len();
         let mut stream = format!(
             "commit {NEW}\nmark :1\ncommitter {committer} {seconds} +0000\ndata {length}\n{message}\n\
              from {branch}\nmerge {base}\nM 040000 {tree} \"\"\n"
@@ -91,7 +94,12 @@ impl Repository {
     }
 
     /// Merges `theirs` into `ours`. Returns `false` if there was a conflict, which `theirs` has won.
-    async fn merge_file(&self, ours: &mut Version, ancestor: &Version, theirs: &Version) -> Result<bool, GitError> {
+    async fn merge_file(
+        &self,
+        ours: &mut FileVersion,
+        ancestor: &FileVersion,
+        theirs: &FileVersion,
+    ) -> Result<bool, GitError> {
         let mut args = ["merge-file", "--stdout"].map(OsString::from).to_vec();
         let before = std::mem::replace(ours, theirs.clone());
         for (name, version) in [("tmp_ours", &before), ("tmp_ancestor", ancestor), ("tmp_theirs", theirs)] {
@@ -114,7 +122,7 @@ impl Repository {
     }
 
     /// The contents of a file, if it can be merged line by line.
-    async fn mergeable(&self, version: &Version) -> Result<Option<Vec<u8>>, GitError> {
+    async fn mergeable(&self, version: &FileVersion) -> Result<Option<Vec<u8>>, GitError> {
         if !version.is_regular_file() {
             return Ok(None);
         }

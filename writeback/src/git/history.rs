@@ -6,12 +6,12 @@ use super::{GitError, Repository};
 
 /// A version of a file, as git prints it. Both fields are zeros if the file does not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Version {
+pub(super) struct FileVersion {
     pub mode: String,
     pub object: String,
 }
 
-impl Version {
+impl FileVersion {
     pub(super) fn exists(&self) -> bool {
         self.mode != "000000"
     }
@@ -23,8 +23,8 @@ impl Version {
 
 /// One change of a file.
 pub(super) struct Edit {
-    pub old: Version,
-    pub new: Version,
+    pub old: FileVersion,
+    pub new: FileVersion,
 }
 
 /// The changes of each file, oldest first. Unusual paths are in the quotes of git, which fast-import reads too.
@@ -57,7 +57,7 @@ impl Repository {
 
 /// Parses lines of the form `:MODE MODE OBJECT OBJECT STATUS`, a tab, and the path.
 fn parse(printed: &str) -> Edits {
-    let version = |mode: &str, object: &str| Version { mode: mode.to_owned(), object: object.to_owned() };
+    let version = |mode: &str, object: &str| FileVersion { mode: mode.to_owned(), object: object.to_owned() };
     let mut edits = Edits::new();
     for (fields, path) in printed.lines().filter_map(|line| line.strip_prefix(':')?.split_once('\t')) {
         if let [old_mode, new_mode, old, new, _] = fields.split(' ').collect::<Vec<_>>()[..] {

@@ -12,7 +12,7 @@ use std::{
 use super::{
     GitError,
     environment::{CONFIGURATION, protocol},
-    user::{self, User},
+    user::{self, SubstituteUser},
 };
 use crate::{
     change::Remote,
@@ -61,7 +61,8 @@ impl Keys {
     fn https(&self, remote: &Remote, addresses: &[IpAddr], config: &mut String) -> io::Result<()> {
         if !addresses.is_empty() {
             let addresses: Vec<String> = addresses.iter().map(IpAddr::to_string).collect();
-            let (server, port) = (remote.url.server(), remote.url.port());
+            let server = remote.url.server();
+            let port = remote.url.port();
             config.extend([format!("[http]\n\tcurloptResolve = {server}:{port}:{}\n", addresses.join(","))]);
         }
         let credentials = &remote.credentials;
@@ -112,7 +113,7 @@ impl Keys {
 
     /// The variables that give the programs of OpenSSH a user, if this process has none.
     pub(super) fn user(&self) -> io::Result<Vec<(&'static str, PathBuf)>> {
-        let Some(User { library, passwd, group }) = user::substitute() else { return Ok(Vec::new()) };
+        let Some(SubstituteUser { library, passwd, group }) = user::substitute() else { return Ok(Vec::new()) };
         self.file("passwd", &passwd)?;
         self.file("group", &group)?;
         Ok(vec![

@@ -254,7 +254,8 @@ fn http_status(output: &str) -> Option<u16> {
 fn remove_temporary_files(dir: &Path) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        let (path, name) = (entry.path(), entry.file_name());
+        let path = entry.path();
+        let name = entry.file_name();
         let name = name.to_string_lossy();
         if entry.file_type()?.is_dir() {
             remove_temporary_files(&path)?;

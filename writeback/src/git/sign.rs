@@ -1,4 +1,5 @@
-//! Signs commits with an SSH key (folders.md F69). `git fast-import` cannot, so each commit is stored a second time, with its signature.
+//! Signs commits with an SSH key (folders.md F69). `git fast-import` cannot, so each commit is stored a second time,
+//! with its signature.
 
 use std::{collections::BTreeMap, ffi::OsString, fmt, fs, path::Path, time::Duration};
 
@@ -35,7 +36,8 @@ impl SigningKey {
         Ok(private_key(data, Self::NAME)?.map(Self))
     }
 
-    /// Signs a sample, so that a key which cannot be used shows before the first commit. Returns the fingerprint of the key.
+    /// Signs a sample, so that a key which cannot be used shows before the first commit. Returns the fingerprint of the
+    /// key.
     pub(crate) async fn try_out(&self, directory: &Path) -> Result<String, GitError> {
         fs::create_dir_all(directory).map_err(|error| GitError::io(&error))?;
         let keys = Keys::write(directory.join(format!("signing-{}", std::process::id())), None, &[])?;
@@ -65,7 +67,8 @@ impl SigningKey {
     }
 }
 
-/// The fingerprint of the key that made a signature, as `ssh-keygen -l` prints it. The public key follows a version and its length.
+/// The fingerprint of the key that made a signature, as `ssh-keygen -l` prints it. The public key follows a version and
+/// its length.
 fn fingerprint(signature: &str) -> Option<String> {
     let bytes = STANDARD.decode(signature.lines().filter(|line| !line.starts_with('-')).collect::<String>()).ok()?;
     let (length, rest) = bytes.strip_prefix(b"SSHSIG")?.get(4..)?.split_first_chunk()?;
@@ -74,7 +77,8 @@ fn fingerprint(signature: &str) -> Option<String> {
 }
 
 impl Repository {
-    /// Signs new commits, each of which follows the one before it. Returns the names to push, which are the same without a key.
+    /// Signs new commits, each of which follows the one before it. Returns the names to push, which are the same
+    /// without a key.
     pub(crate) async fn signed(&self, commits: Vec<String>, key: Option<&SigningKey>) -> Result<Vec<String>, GitError> {
         let Some(key) = key else { return Ok(commits) };
         let mut signed: Vec<String> = Vec::new();

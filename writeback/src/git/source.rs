@@ -20,11 +20,11 @@ use super::Listing;
 pub struct GitSource {
     listing: Arc<Listing>,
     directories: BTreeMap<FolderPath, BTreeMap<String, EntryKind>>,
-    objects: Mutex<Objects>,
+    objects: Mutex<ObjectReader>,
 }
 
 #[derive(Debug)]
-struct Objects {
+struct ObjectReader {
     child: Child,
     requests: ChildStdin,
     answers: BufReader<ChildStdout>,
@@ -41,7 +41,7 @@ impl GitSource {
         let pipe = || io::Error::other("git cat-file has no pipes");
         let requests = child.stdin.take().ok_or_else(pipe)?;
         let answers = BufReader::new(child.stdout.take().ok_or_else(pipe)?);
-        let objects = Mutex::new(Objects { child, requests, answers, failed: None });
+        let objects = Mutex::new(ObjectReader { child, requests, answers, failed: None });
         Ok(Self { directories: directories(&listing), listing, objects })
     }
 
@@ -50,7 +50,7 @@ impl GitSource {
     /// # Errors
     /// The first error of the program.
     pub(super) fn finish(self) -> Result<(), String> {
-        let Objects { mut child, requests, answers, failed } =
+        let ObjectReader { mut child, requests, answers, failed } =
             self.objects.into_inner().unwrap_or_else(PoisonError::into_inner);
         drop((requests, answers));
         let status = child.wait();
@@ -66,7 +66,8 @@ impl GitSource {
 fn directories(listing: &Listing) -> BTreeMap<FolderPath, BTreeMap<String, EntryKind>> {
     let mut directories: BTreeMap<FolderPath, BTreeMap<String, EntryKind>> = BTreeMap::new();
     for (path, node) in &listing.files {
-        let (mut child, mut kind) = (path.clone(), node.kind());
+        let mut child = path.clone();
+        let mut kind = node.kind();
         while !child.is_root() {
             let parent = child.parent();
             let is_known =
@@ -74,13 +75,14 @@ fn directories(listing: &Listing) -> BTreeMap<FolderPath, BTreeMap<String, Entry
             if is_known && kind == EntryKind::Directory {
                 break;
             }
-            (child, kind) = (parent, EntryKind::Directory);
+            child = parent;
+            kind = EntryKind::Directory;
         }
     }
     directories
 }
 
-impl Objects {
+impl ObjectReader {
     fn read(&mut self, object: &str, limit: u64) -> io::Result<Option<Vec<u8>>> {
         writeln!(self.requests, "{object}")?;
         self.requests.flush()?;
@@ -104,7 +106,9 @@ impl Objects {
 
 impl Source for GitSource {
     fn list(&self, directory: &FolderPath) -> Result<Vec<Entry>, SourceError> {
-        if let Some(shown) = self.listing.unsupported.first().filter(|_| directory.is_root()) {
+        if directory.is_root()
+            && let Some(shown) = self.listing.unsupported.first()
+        {
             return Err(SourceError::Name { shown: shown.clone() });
         }
         match self.directories.get(directory) {

@@ -12,7 +12,7 @@ pub(super) const REMEDY: &str =
     "ssh needs the library nss_wrapper, or an entry for the controller's UID in /etc/passwd";
 
 /// A user for the UID of this process.
-pub(super) struct User {
+pub(super) struct SubstituteUser {
     /// The path of the library to preload.
     pub library: String,
     /// The contents of the files in place of `/etc/passwd` and `/etc/group`.
@@ -21,14 +21,15 @@ pub(super) struct User {
 }
 
 /// Returns `None` if the system has a user for this process, or lacks the library.
-pub(super) fn substitute() -> Option<User> {
-    let (uid, gid) = (getuid().as_raw().to_string(), getgid().as_raw());
+pub(super) fn substitute() -> Option<SubstituteUser> {
+    let uid = getuid().as_raw().to_string();
+    let gid = getgid().as_raw();
     let users = fs::read_to_string("/etc/passwd").unwrap_or_default();
     if users.lines().any(|line| line.split(':').nth(2) == Some(&uid)) {
         return None;
     }
     let paths = [&format!("lib/{ARCH}-linux-gnu"), "lib64", "lib"].map(|dir| format!("/usr/{dir}/libnss_wrapper.so"));
-    Some(User {
+    Some(SubstituteUser {
         library: paths.into_iter().find(|path| Path::new(path).exists())?,
         passwd: format!("nsclass:x:{uid}:{gid}:nsclass:/nonexistent:/bin/sh\n"),
         group: format!("nsclass:x:{gid}:\n"),

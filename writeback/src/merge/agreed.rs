@@ -110,7 +110,8 @@ impl Agreed {
                 self.update(id, |record| record.is_held = true);
             }
         }
-        let (mut documents, only) = (Documents::new(folder), edited.map(HashSet::<&LiveId>::from_iter));
+        let mut documents = Documents::new(folder);
+        let only = edited.map(HashSet::<&LiveId>::from_iter);
         let ids = folder.documents().iter().filter_map(|placed| placed.live.as_ref());
         for id in ids.filter(|id| only.as_ref().is_none_or(|only| only.contains(id))) {
             let Some(document) = documents.take(id) else { continue };
@@ -146,7 +147,9 @@ impl Agreed {
     /// Whether an object shows that the variables of the folder are replaced.
     pub(super) fn is_substituted(&self) -> bool {
         let first = LiveId { group: HIDDEN.into(), resource: "".into(), namespace: None, name: "".into() };
-        self.records.range(first..).any(|(_, record)| record.hidden.as_ref().is_some_and(|it| it.is_substituted))
+        self.records
+            .range(first..)
+            .any(|(_, record)| record.hidden.as_ref().is_some_and(|hidden| hidden.is_substituted))
     }
 
     /// Whether a document without an object has become old enough for `prune: Always` between these times.
@@ -214,13 +217,15 @@ fn withdraw(key: &Key, record: &mut Record, document: &Value) {
         // The second path is that of the order of a list.
         stated.extend([path, key.text(path, "")]);
         let hash = key.value(path, Some(value));
-        changed.extend(record.field(path).is_none_or(|field| field.shape == 0 && field.git != hash).then_some(hash));
+        if record.field(path).is_none_or(|field| field.shape == 0 && field.git != hash) {
+            changed.push(hash);
+        }
     });
     // The next commit can come before this one is applied.
     record.remember(changed);
     let agreed = record
         .fields
         .iter()
-        .filter(|it| it.git != ABSENT && it.live != ABSENT && (it.live != UNKNOWN || it.shape != 0));
+        .filter(|field| field.git != ABSENT && field.live != ABSENT && (field.live != UNKNOWN || field.shape != 0));
     record.withdrawn.extend(agreed.map(|field| field.path).filter(|path| !stated.contains(path)));
 }

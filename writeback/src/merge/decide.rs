@@ -16,7 +16,7 @@ use super::{
     deletions,
     documents::{Documents, document_hash, includers, is_secret},
     key::{Key, UNKNOWN},
-    object::{Outcome, Version, compare},
+    object::{LiveVersion, Outcome, compare},
     options::Inputs,
     record::{ROOT, Record},
 };
@@ -58,7 +58,7 @@ pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work, only_repl
         Work::Changes(steps) => decider.all(steps.iter().map(|step| (&step.id, step.what.clone())), false),
         Work::Resync(list) => {
             let bases =
-                inputs.basis.into_iter().flat_map(|it| list.streamed.iter().map(|one| (one.clone(), it.clone())));
+                inputs.basis.into_iter().flat_map(|basis| list.streamed.iter().map(|one| (one.clone(), basis.clone())));
             decider.out.after.bases.extend(bases);
             decider.all(list.objects.iter().map(|(id, object)| (id, What::Put(object.clone()))), true);
             decider.all(list.refused.iter().map(|(id, unfit)| (id, What::Refuse(*unfit))), true);
@@ -72,7 +72,8 @@ pub(crate) fn decide(inputs: &Inputs<'_>, agreed: Agreed, work: &Work, only_repl
 impl Decided {
     /// The agreed state after the steps were written to `folder`. The changes of refused objects stay open.
     pub(crate) fn agreed(&self, key: &Key, folder: &Folder, refused: &HashSet<&LiveId>) -> Agreed {
-        let (mut agreed, mut documents) = (self.after.clone(), Documents::new(folder));
+        let mut agreed = self.after.clone();
+        let mut documents = Documents::new(folder);
         for Step { id, .. } in &self.steps {
             let mut hash = || documents.take(id).map(|document| document_hash(key, &document));
             if refused.contains(id) {
@@ -127,7 +128,7 @@ impl Decider<'_> {
         let mut step = None;
         self.note_healing(id, changes, document.as_ref());
         for (at, (_, what)) in changes.iter().enumerate() {
-            let foreign = self.out.after.foreign.get(id).filter(|_| document.is_some()).cloned();
+            let foreign = if document.is_some() { self.out.after.foreign.get(id).cloned() } else { None };
             self.out.after.clear_findings(id);
             match what {
                 What::Put(object) => step = self.put(id, object, &mut document, foreign, is_listed).or(step),
@@ -148,7 +149,7 @@ impl Decider<'_> {
         let Inputs { present, options, .. } = self.inputs;
         if edits.iter().any(|(_, what)| matches!(what, What::Put(edit) if present.after(id, edit, &options.managers).1))
         {
-            let version = Version {
+            let version = LiveVersion {
                 id,
                 object,
                 later: None,
@@ -161,8 +162,12 @@ impl Decider<'_> {
             };
             let before = self.out.after.records.get(id);
             let outcome = compare(self.inputs, version, document, before);
-            let record = outcome.record.filter(|_| outcome.write.is_none()).map(|it| self.placed(id, it, before));
-            self.out.healed.extend(record.map(|record| (id.clone(), record)));
+            if outcome.write.is_none()
+                && let Some(record) = outcome.record
+            {
+                let record = self.placed(id, record, before);
+                self.out.healed.insert(id.clone(), record);
+            }
         }
     }
 
@@ -176,20 +181,20 @@ impl Decider<'_> {
         is_listed: bool,
     ) -> Option<What> {
         let Inputs { key, present, .. } = self.inputs;
-        let ((later, is_healed), object) =
-            (present.after(id, object, &self.inputs.options.managers), &**present.converted.get(id).unwrap_or(object));
+        let (later, is_healed) = present.after(id, object, &self.inputs.options.managers);
+        let object = &**present.converted.get(id).unwrap_or(object);
         if let Some(document) = document {
             self.out.after.observe(key, id, document, Some(object));
         }
         let is_literal =
-            self.out.after.hidden(id).zip(document.as_ref()).is_some_and(|(it, own)| it.is_literal(key, own));
+            self.out.after.hidden(id).zip(document.as_ref()).is_some_and(|(hidden, own)| hidden.is_literal(key, own));
         let is_literal = is_literal && !self.inputs.folder.is_overlay();
         // Nothing is agreed in a namespace that was made again.
         let uid = self.out.after.bases.get(&Streamed::around(id)).and_then(|basis| basis.namespace_uid.as_ref());
         let mut before = self.out.after.records.get(id).cloned().or(foreign);
         let is_gone = |before: &mut Record| uid.is_some_and(|uid| !before.is_in(key, uid));
         let gone = before.take_if(is_gone);
-        let version = Version {
+        let version = LiveVersion {
             id,
             object,
             later,
@@ -262,12 +267,13 @@ impl Decider<'_> {
     }
 
     /// Withholds a write that would show what the document has hidden (F62). No setting changes that.
-    fn hide(&self, version: Version<'_>, document: Option<&Value>, before: Option<&Record>, outcome: &mut Outcome) {
-        let (id, key) = (version.id, self.inputs.key);
+    fn hide(&self, version: LiveVersion<'_>, document: Option<&Value>, before: Option<&Record>, outcome: &mut Outcome) {
+        let id = version.id;
+        let key = self.inputs.key;
         let Some(hidden) = self.out.after.hidden(id).filter(|hidden| hidden.hides()) else { return };
         // The folder engine refuses to edit a document that somebody else has encrypted, and says why.
         let is_refused = !is_secret(id) && document.is_some_and(|document| document["sops"].is_object());
-        let new = outcome.write.as_ref().filter(|_| !is_refused);
+        let new = if is_refused { None } else { outcome.write.as_ref() };
         let paths = new.map(|new| hidden.revealed(key, document, new)).unwrap_or_default();
         // A key or a name that only the live object has can be the value of a variable.
         let text = LazyCell::new(|| document.map(Value::to_string).unwrap_or_default());
@@ -275,11 +281,13 @@ impl Decider<'_> {
             let is_stated = path.split(['.', '[', ']', '=', '"']).all(|part| text.contains(part));
             if is_stated { path.clone() } else { "a field that the document lacks".to_owned() }
         };
-        let nothing =
-            || Outcome { record: before.filter(|_| document.is_some()).cloned(), differs: true, ..Outcome::default() };
+        let nothing = || {
+            let record = if document.is_some() { before.cloned() } else { None };
+            Outcome { record, differs: true, ..Outcome::default() }
+        };
         // The number of replicas depends on no other field, so it need not wait for them (F63).
         let only_replicas = || {
-            let scaled = compare(self.inputs, Version { only_replicas: true, ..version }, document, before);
+            let scaled = compare(self.inputs, LiveVersion { only_replicas: true, ..version }, document, before);
             let is_safe = scaled.write.as_ref().zip(document).is_some_and(|(new, old)| {
                 new["spec"]["replicas"] != old["spec"]["replicas"] && hidden.revealed(key, document, new).is_empty()
             });
@@ -328,7 +336,10 @@ impl Decider<'_> {
             return false;
         }
         self.out.after.set(id, None);
-        let Some(document) = document.filter(|_| *prune != Prune::Never) else { return false };
+        if *prune == Prune::Never {
+            return false;
+        }
+        let Some(document) = document else { return false };
         // Without a record, the document is newer than the object, unless a list has found that it is an old orphan.
         let Some(record) = record else { return is_listed };
         if record.is_switched_off(&includers(key, folder, id)) {
@@ -350,7 +361,9 @@ impl Decider<'_> {
             self.out.after.set(id, Some(record));
             self.out.after.conflicts.insert_mut(id.clone(), Conflict::ObjectDeleted);
         } else {
-            self.out.overwritten.extend((!is_unchanged).then(|| id.clone()));
+            if !is_unchanged {
+                self.out.overwritten.insert(id.clone());
+            }
             self.out.after.note_removed(id);
             return true;
         }

@@ -23,11 +23,13 @@ const FEW: usize = 3;
 /// The fields of `spec` that make Kubernetes or Argo Workflows delete an object when it has finished.
 const TIME_TO_LIVE: [&str; 2] = ["ttlSecondsAfterFinished", "ttlStrategy"];
 
-/// Whether the document, or the object when it was last seen, has such a field. Then no person needs to have deleted the object.
+/// Whether the document, or the object when it was last seen, has such a field. Then no person needs to have deleted
+/// the object.
 pub(super) fn deletes_itself(key: &Key, document: Option<&Value>, record: Option<&Record>) -> bool {
     TIME_TO_LIVE.iter().any(|name| {
         let live = record.and_then(|record| record.field(key.text(key.text(ROOT, "spec"), name)));
-        document.is_some_and(|it| !it["spec"][name].is_null()) || live.is_some_and(|field| field.live != ABSENT)
+        document.is_some_and(|document| !document["spec"][name].is_null())
+            || live.is_some_and(|field| field.live != ABSENT)
     })
 }
 
@@ -48,7 +50,8 @@ pub(super) fn find(inputs: &Inputs<'_>, agreed: &mut Agreed, list: &Resync) -> V
     // If the selectors have changed since the object was seen, only its document can tell whether they select it.
     let mut is_selected = |id: &LiveId, record: &Record| {
         inputs.basis.filter(|basis| record.selection != inputs.key.text(ROOT, &basis.selectors())).is_none_or(|basis| {
-            let labels = documents.take(id).and_then(|it| Deserialize::deserialize(&it["metadata"]["labels"]).ok());
+            let labels =
+                documents.take(id).and_then(|document| Deserialize::deserialize(&document["metadata"]["labels"]).ok());
             basis.selection.picks(&labels.unwrap_or_default())
         })
     };
@@ -93,13 +96,15 @@ fn release(inputs: &Inputs<'_>, agreed: &mut Agreed) -> Vec<LiveId> {
     if missing.is_empty() {
         return missing;
     }
-    let (mut all, mut namespaces) = (Count::default(), BTreeMap::<_, Count>::new());
+    let mut all = Count::default();
+    let mut namespaces = BTreeMap::<_, Count>::new();
     let others = agreed
         .records
         .iter()
-        .filter(|(id, it)| it.hidden.is_none() && !it.is_unselected && !agreed.missing.contains(id));
+        .filter(|(id, record)| record.hidden.is_none() && !record.is_unselected && !agreed.missing.contains(id));
     for id in others.map(|(id, _)| id).chain(&missing) {
-        let (around, conflict) = (Streamed::around(id), agreed.conflicts.get(id));
+        let around = Streamed::around(id);
+        let conflict = agreed.conflicts.get(id);
         for count in [&mut all, namespaces.entry(id.namespace.clone()).or_default()] {
             if agreed.missing.contains(id)
                 || matches!(conflict, Some(Conflict::ManyDeleted | Conflict::NamespaceDeleted))

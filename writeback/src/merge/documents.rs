@@ -52,7 +52,8 @@ pub(crate) fn is_secret(id: &LiveId) -> bool {
 
 /// The hashes of the kustomizations that include the document of an object, from the inside out.
 pub(super) fn includers(key: &Key, folder: &Folder, id: &LiveId) -> Vec<u64> {
-    let (graph, first) = (folder.graph(), folder.find(id).and_then(|placed| placed.named_by));
+    let graph = folder.graph();
+    let first = folder.find(id).and_then(|placed| placed.named_by);
     let chain = std::iter::successors(first, |node| graph.node(*node).parents.first().copied());
     chain.map(|node| key.text(ROOT, graph.node(node).directory.as_str())).collect()
 }

@@ -9,7 +9,7 @@ use super::{
     hidden::{substituted_keys, variable_texts},
     key::{ABSENT, Key, UNKNOWN},
     record::{Field, Record},
-    shape::{Children, Shape, Step, display, has_labels, interleave, is_blank, is_collection, is_replicas},
+    shape::{Children, PathStep, Shape, display, has_labels, interleave, is_blank, is_collection, is_replicas},
     unseen::{OfApplier, Unseen, new_texts, only_adds_keys, texts},
     writers::{Writer, Writers},
 };
@@ -29,7 +29,7 @@ pub(super) struct Sides<'v> {
 /// What a merge has found.
 #[derive(Default)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent findings")]
-pub(super) struct Found {
+pub(super) struct MergeFindings {
     /// The new agreed state.
     pub(super) fields: Vec<Field>,
     /// The paths of the fields in conflict.
@@ -75,13 +75,13 @@ pub(super) struct Merge<'a> {
     pub(super) is_custom: bool,
     /// Whether all changes but that of `spec.replicas` stay open.
     pub(super) only_replicas: bool,
-    pub(super) path: Vec<Step>,
-    pub(super) found: Found,
+    pub(super) path: Vec<PathStep>,
+    pub(super) found: MergeFindings,
 }
 
 impl Merge<'_> {
     /// Merges whole objects. Returns the new document.
-    pub(super) fn run(mut self, sides: Sides<'_>) -> (Value, Found) {
+    pub(super) fn run(mut self, sides: Sides<'_>) -> (Value, MergeFindings) {
         let before = self.before.root();
         let merged = self.field(sides, before, self.hashes(before.path, sides));
         self.found.fields.sort_unstable_by_key(|field| field.path);
@@ -105,21 +105,28 @@ impl Merge<'_> {
         if let Some(shape) = self.shape(sides) {
             return self.children(shape, sides, before, now);
         }
-        let (is_same, variables) = (means_the_same(sides.git, sides.wanted), variable_texts(sides.git));
+        let is_same = means_the_same(sides.git, sides.wanted);
+        let variables = variable_texts(sides.git);
         let is_verbatim = variables.is_empty() || {
             let live = texts(sides.live);
             variables.iter().all(|text| live.contains(text))
         };
         if (!is_same || !variables.is_empty()) && self.writers.of(&self.path, sides.live) == Writer::Applier {
             self.found.of_applier.is_substituted |= is_same && !is_verbatim;
-            self.found.of_applier.literals.extend(variables.into_iter().filter(|_| is_verbatim));
-            self.found.of_applier.unseen.extend((!is_same).then(|| self.unseen(sides, before, now)).flatten());
+            if is_verbatim {
+                self.found.of_applier.literals.extend(variables);
+            }
+            if !is_same && let Some(unseen) = self.unseen(sides, before, now) {
+                self.found.of_applier.unseen.push(unseen);
+            }
         }
         if is_same && (is_verbatim || !self.is_literal) {
             let is_edited = self.is_edited(before, now, sides);
             self.found.is_edited |= is_edited;
             let is_variable = is_edited && before.live != UNKNOWN && sides.git.is_some_and(Value::is_string);
-            self.found.variables.extend((is_variable && sides.git != sides.wanted).then(|| display(&self.path)));
+            if is_variable && sides.git != sides.wanted {
+                self.found.variables.push(display(&self.path));
+            }
             self.found.fields.push(now);
             return sides.git.cloned();
         }
@@ -140,22 +147,26 @@ impl Merge<'_> {
         taken
     }
 
-    /// The difference in a field that an applier owns, unless it is a default, or a value that the document had earlier.
+    /// The difference in a field that an applier owns, unless it is a default, or a value that the document had
+    /// earlier.
     fn unseen(&self, sides: Sides<'_>, before: Field, now: Field) -> Option<Unseen> {
         let wanted = sides.wanted.filter(|wanted| !is_blank(Some(wanted)))?;
         let is_behind = before.live == now.live && before.git != now.git && before.git != UNKNOWN;
         let was_stated =
-            [now.live, self.key.value(now.path, Some(wanted))].iter().any(|it| self.before.earlier.contains(it));
+            [now.live, self.key.value(now.path, Some(wanted))].iter().any(|hash| self.before.earlier.contains(hash));
         let is_default = self.is_custom
             && match sides.git {
                 Some(own) => only_adds_keys(own, wanted),
-                None => matches!(self.path.last(), Some(Step::Key(_))) && !self.writers.has_sent(&self.path),
+                None => matches!(self.path.last(), Some(PathStep::Key(_))) && !self.writers.has_sent(&self.path),
             };
         let has_changed_alone = before.git == now.git && before.live != now.live && before.live != UNKNOWN;
         // What replaces a text of the document can be the value of a placeholder.
         let is_added_label =
             has_labels(&self.path) && texts(sides.git).iter().all(|own| texts(Some(wanted)).contains(own));
-        (!is_behind && !was_stated && !is_default).then(|| Unseen {
+        if is_behind || was_stated || is_default {
+            return None;
+        }
+        Some(Unseen {
             path: self.path.clone(),
             texts: if is_added_label { Vec::new() } else { new_texts(sides.git, wanted) },
             is_certain: has_changed_alone && !is_replicas(&self.path),
@@ -170,8 +181,9 @@ impl Merge<'_> {
     fn shape(&self, sides: Sides<'_>) -> Option<Shape> {
         let shape = Shape::of(&[sides.git, sides.wanted, sides.live])?;
         let may_lack =
-            shape != Shape::Mapping || matches!(self.path.last(), Some(Step::Key(key)) if is_collection(key));
-        let (has_git, has_live) = (sides.git.is_some(), sides.wanted.is_some());
+            shape != Shape::Mapping || matches!(self.path.last(), Some(PathStep::Key(key)) if is_collection(key));
+        let has_git = sides.git.is_some();
+        let has_live = sides.wanted.is_some();
         (has_git && has_live || may_lack && (has_git || has_live)).then_some(shape)
     }
 
@@ -202,7 +214,8 @@ impl Merge<'_> {
             Some(Writer::Nobody) if before.live == UNKNOWN => after.git = now.git,
             // The state stays as it was, so that the next version is decided again.
             Some(Writer::Nobody) if is_replicas(&self.path) => {
-                (self.found.is_scaled, after) = (true, Field { shape: 0, ..before });
+                self.found.is_scaled = true;
+                after = Field { shape: 0, ..before };
             }
             Some(Writer::Person | Writer::Unclear) if !is_current || (self.is_healed && git_changed) => {
                 self.found.undone.push(display(&self.path));
@@ -237,7 +250,8 @@ impl Merge<'_> {
 
     fn children(&mut self, shape: Shape, sides: Sides<'_>, before: Field, now: Field) -> Option<Value> {
         let now = Field { shape: shape.number(), ..now };
-        let (conflicts, unapplied) = (self.found.conflicts.len(), self.found.unapplied);
+        let conflicts = self.found.conflicts.len();
+        let unapplied = self.found.unapplied;
         let [git, wanted, live] = [sides.git, sides.wanted, sides.live].map(|side| shape.children(side));
         let later = (sides.present != sides.live).then(|| shape.children(sides.present));
         let present = later.as_ref().unwrap_or(&live);
@@ -322,13 +336,17 @@ impl Merge<'_> {
             _ if before == now => child,
             _ => UNKNOWN,
         };
-        let (live, git) = (side(before.live, now.live, child.live), side(before.git, now.git, child.git));
+        let live = side(before.live, now.live, child.live);
+        let git = side(before.git, now.git, child.git);
         Field { live, git, is_equal: before.is_equal, ..child }
     }
 
-    /// Whether this field has the variables of a container, in an order that kustomize has chosen and that means nothing.
+    /// Whether this field has the variables of a container, in an order that kustomize has chosen and that means
+    /// nothing.
     fn is_unordered_env(&self, git: Option<&Value>) -> bool {
-        let [.., Step::Key(containers), Step::Item { .. }, Step::Key(key)] = &self.path[..] else { return false };
+        let [.., PathStep::Key(containers), PathStep::Item { .. }, PathStep::Key(key)] = &self.path[..] else {
+            return false;
+        };
         self.is_overlay
             && env::is_env(&[containers, key])
             && git.and_then(Value::as_array).is_some_and(|variables| !env::order_matters(variables))

@@ -1,5 +1,5 @@
-//! Remembers where the document of an object had variables or encrypted text, and where an applier has set what the document does not
-//! explain (folders.md F62, F63).
+//! Remembers where the document of an object had variables or encrypted text, and where an applier has set what the
+//! document does not explain (folders.md F62, F63).
 //!
 //! A place is the keys on the way to a value, with the names of list items. Items without a name share one place.
 
@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::{
     key::Key,
-    shape::Step,
+    shape::PathStep,
     unseen::{OfApplier, Unseen, texts},
 };
 
@@ -36,8 +36,8 @@ const MAX_SPELLINGS: usize = 8;
 pub(super) struct Hidden {
     /// How many hidden texts each place had, and how many values in all.
     places: BTreeMap<u64, (usize, usize)>,
-    /// Length and hash of the values that its variables and encrypted texts had, oldest first. They are written nowhere in
-    /// the object, also after a literal has taken their place.
+    /// Length and hash of the values that its variables and encrypted texts had, oldest first. They are written nowhere
+    /// in the object, also after a literal has taken their place.
     values: Vec<(usize, u64)>,
     /// Whether an applier has shown that its variables are replaced.
     pub(super) is_substituted: bool,
@@ -112,13 +112,13 @@ fn remember<'v>(all: &mut Vec<(usize, u64)>, key: &Key, values: &'v [String]) {
 }
 
 /// The place of a field of the live object.
-fn place_of(key: &Key, path: &[Step], mut live: &Value) -> u64 {
+fn place_of(key: &Key, path: &[PathStep], mut live: &Value) -> u64 {
     path.iter().fold(0, |place, step| match step {
-        Step::Key(name) => {
+        PathStep::Key(name) => {
             live = &live[name];
             key.text(place, name)
         }
-        Step::Item { live_index, .. } => {
+        PathStep::Item { live_index, .. } => {
             live = live_index.map_or(&Value::Null, |index| &live[index]);
             live["name"].as_str().map_or(place, |name| key.text(place, name))
         }
@@ -167,10 +167,11 @@ fn repeat_entries(live: &mut Value, own: &[&Value]) -> Vec<String> {
 /// The values of leaves, by their remembered place.
 fn by_place<'v>(leaves: &[Leaf<'v>]) -> BTreeMap<u64, Vec<&'v Value>> {
     let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    leaves
-        .iter()
-        .filter_map(|leaf| Some((leaf.within?, leaf.value)))
-        .for_each(|(at, it)| all.entry(at).or_default().push(it));
+    for leaf in leaves {
+        if let Some(place) = leaf.within {
+            all.entry(place).or_default().push(leaf.value);
+        }
+    }
     all
 }
 
@@ -180,21 +181,23 @@ impl Hidden {
         if self.places.is_empty() && !has_hidden(document) {
             return;
         }
-        let (mut has_keys, literals) = (false, self.literals.clone());
-        let is_hidden =
-            |value: &Value| is_hidden(value) && !value.as_str().is_some_and(|it| literals.contains(&key.text(0, it)));
+        let mut has_keys = false;
+        let literals = self.literals.clone();
+        let is_hidden = |value: &Value| {
+            is_hidden(value) && !value.as_str().is_some_and(|text| literals.contains(&key.text(0, text)))
+        };
         for leaf in self.leaves(key, document).iter().filter(|leaf| is_hidden(leaf.value)) {
             self.places.entry(leaf.place).or_default();
             has_keys |= leaf.value.is_object();
         }
-        let mut repeated = live.filter(|_| has_keys).cloned();
+        let mut repeated = if has_keys { live.cloned() } else { None };
         remember(
             &mut self.values,
             key,
             &repeated.as_mut().map(|live| repeat_entries(live, &[document])).unwrap_or_default(),
         );
         let live = repeated.as_ref().or(live);
-        let [own, seen] = [Some(document), live].map(|side| side.map(|it| by_place(&self.leaves(key, it))));
+        let [own, seen] = [Some(document), live].map(|side| side.map(|object| by_place(&self.leaves(key, object))));
         for (place, own) in own.into_iter().flatten() {
             let seen = seen.as_ref().and_then(|seen| seen.get(&place)).map_or(&[][..], Vec::as_slice);
             // A text that is live as it is written hides nothing.
@@ -203,18 +206,24 @@ impl Hidden {
                 let parts = texts.iter().filter(|text| means_the_same(Some(text), Some(value)));
                 let mut parts: Vec<_> =
                     parts.filter_map(|text| substitution::values(text.as_str()?, value)).flatten().collect();
-                parts.extend(texts.iter().any(|text| is_encrypted(text)).then(|| text_of(value)));
+                if texts.iter().any(|text| is_encrypted(text)) {
+                    parts.push(text_of(value));
+                }
                 remember(&mut self.values, key, &parts);
             }
             // A hidden text that was removed is remembered. One that a literal has replaced is not.
-            if let Some(counts) = self.places.get_mut(&place).filter(|it| texts.len() >= it.0 || own.len() >= it.1) {
-                *counts = (texts.len(), own.len());
+            if let Some((hidden_count, total_count)) = self.places.get_mut(&place)
+                && (texts.len() >= *hidden_count || own.len() >= *total_count)
+            {
+                *hidden_count = texts.len();
+                *total_count = own.len();
             }
         }
         self.places.retain(|_, counts| counts.0 > 0);
     }
 
-    /// Learns from what a merge has found out about the applier. `is_applied` says whether that has written this version.
+    /// Learns from what a merge has found out about the applier. `is_applied` says whether that has written this
+    /// version.
     pub(super) fn observe_applier(
         &mut self,
         key: &Key,
@@ -249,7 +258,9 @@ impl Hidden {
             let is_equal = seen.iter().all(|live| own.iter().any(|own| means_the_same(Some(own), Some(live))));
             let was_a_commit = hash == known.document && !known.is_certain && is_applied;
             let has_literal = hash != known.document && !own.is_empty();
-            self.values.extend(known.values.iter().filter(|_| is_equal && has_literal));
+            if is_equal && has_literal {
+                self.values.extend(&known.values);
+            }
             !(is_equal && (was_a_commit || has_literal))
         });
     }
@@ -278,7 +289,7 @@ impl Hidden {
     /// The hashes of the remembered values that a text contains.
     fn found_in(&self, key: &Key, text: &str) -> BTreeSet<u64> {
         let values: BTreeSet<&(usize, u64)> =
-            self.values.iter().chain(self.unseen.values().flat_map(|it| &it.values)).collect();
+            self.values.iter().chain(self.unseen.values().flat_map(|unseen| &unseen.values)).collect();
         let lengths: BTreeSet<usize> = values.iter().map(|(length, _)| *length).collect();
         let parts: Vec<&str> = if text.len() <= LONGEST_SEARCHED {
             lengths.iter().flat_map(|length| (0..text.len()).filter_map(move |at| text.get(at..at + length))).collect()
@@ -290,8 +301,8 @@ impl Hidden {
         hashes.filter(|found| values.contains(found)).map(|(_, hash)| hash).collect()
     }
 
-    /// The paths at which a new document would show what was hidden. The folder engine guards the variables that the old
-    /// one still has (F42).
+    /// The paths at which a new document would show what was hidden. The folder engine guards the variables that the
+    /// old one still has (F42).
     pub(super) fn revealed(&self, key: &Key, old: Option<&Value>, new: &Value) -> Vec<String> {
         let old = old.map(|old| self.leaves(key, old)).unwrap_or_default();
         // What the document states in clear is no secret.
@@ -315,7 +326,8 @@ impl Hidden {
         paths
     }
 
-    /// Whether these [revealed](Self::revealed) paths are hidden only because an apply left other values there than the document has.
+    /// Whether these [revealed](Self::revealed) paths are hidden only because an apply left other values there than the
+    /// document has.
     pub(super) fn are_all_replaced(&self, key: &Key, new: &Value, paths: &[String]) -> bool {
         let leaves = LazyCell::new(|| self.leaves(key, new));
         let is_replaced =
@@ -325,9 +337,11 @@ impl Hidden {
 
     fn leaves<'v>(&self, key: &Key, object: &'v Value) -> Vec<Leaf<'v>> {
         // What a Secret has besides its labels is never written in clear.
-        let labels = object["metadata"].get("labels").filter(|_| object["kind"] == "Secret");
-        let fields = object.as_object().into_iter().flatten().filter(|_| object["kind"] != "Secret");
-        let fields = fields.map(|(name, value)| (&**name, value)).chain(labels.map(|it| ("metadata.labels", it)));
+        let is_secret = object["kind"] == "Secret";
+        let labels = if is_secret { object["metadata"].get("labels") } else { None };
+        let fields = if is_secret { None } else { object.as_object() };
+        let fields = fields.into_iter().flatten().map(|(name, value)| (&**name, value));
+        let fields = fields.chain(labels.map(|labels| ("metadata.labels", labels)));
         let mut all = Vec::new();
         for (name, value) in fields.filter(|(name, _)| !["sops", "apiVersion", "kind"].contains(name)) {
             self.walk(key, &[key.text(0, name)], (None, false), name, value, &mut all);
@@ -358,7 +372,10 @@ impl Hidden {
             self.walk(key, &below(name), (within, is_unseen), &path, inner, all);
         }
         for item in value.as_array().into_iter().flatten() {
-            let name = item["name"].as_str().filter(|_| !is_hidden(&item["name"]));
+            let name = match &item["name"] {
+                name @ Value::String(_) if !is_hidden(name) => name.as_str(),
+                _ => None,
+            };
             let mut inner = [&name.map(below).unwrap_or_default(), places].concat();
             inner.truncate(MAX_SPELLINGS);
             self.walk(key, &inner, (within, is_unseen), path, item, all);
@@ -366,7 +383,8 @@ impl Hidden {
     }
 }
 
-/// Escapes the texts of a live object, so that substitution gives them back. `own` is what its document has in their place.
+/// Escapes the texts of a live object, so that substitution gives them back. `own` is what its document has in their
+/// place.
 pub(super) fn escape(live: &mut Value, own: &[&Value]) {
     match live {
         Value::Object(map) => {

@@ -8,13 +8,13 @@ use serde_json::{Value, json};
 use super::{
     conflict::Conflict,
     documents::{IDENTITY, content, document_hash, is_secret},
-    fields::{Found, Merge, Sides},
+    fields::{Merge, MergeFindings, Sides},
     hidden::escape,
     key::{ABSENT, UNKNOWN},
     options::Inputs,
     origin::Origin,
     record::{ROOT, Record},
-    shape::{Step, substituted},
+    shape::{PathStep, substituted},
     unseen::OfApplier,
     writers::{Writer, Writers},
 };
@@ -56,7 +56,7 @@ pub(super) struct Outcome {
 /// One version of a live object, from an event or a list.
 #[derive(Clone, Copy)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
-pub(super) struct Version<'a> {
+pub(super) struct LiveVersion<'a> {
     pub(super) id: &'a LiveId,
     pub(super) object: &'a Value,
     /// The latest version, if this one is not.
@@ -77,11 +77,11 @@ pub(super) struct Version<'a> {
 /// Compares a version with the rendered document and the agreed state.
 pub(super) fn compare(
     inputs: &Inputs<'_>,
-    version: Version<'_>,
+    version: LiveVersion<'_>,
     document: Option<&Value>,
     record: Option<&Record>,
 ) -> Outcome {
-    let Version { id, object, later, is_listed, is_healed, .. } = version;
+    let LiveVersion { id, object, later, is_listed, is_healed, .. } = version;
     let origin = Origin::attached(object);
     let uid = inputs.key.text(ROOT, &origin.uid);
     // If both are gone and the object is created again, it is a new one.
@@ -100,7 +100,8 @@ pub(super) fn compare(
     // If the author is known, each person's change keeps its commit, unless it was taken back (F52).
     let is_undone = |present: &Value| inputs.key.value(ROOT, Some(present)) == before.root().live;
     let present = later.map(cleaned).filter(|present| !inputs.has_author || is_overwritten || is_undone(present));
-    let (present, is_secret) = (present.as_ref().unwrap_or(&live), is_secret(id));
+    let present = present.as_ref().unwrap_or(&live);
+    let is_secret = is_secret(id);
     let one = Object { inputs, version, live: &live, present, before, writers: &writers, uid, is_secret };
     let is_untouched = object["kind"] == "ServiceAccount" && &*id.name == "default" && live == json!({"metadata": {}});
     let is_derived = origin.is_derived || is_untouched;
@@ -129,7 +130,7 @@ fn comparable(inputs: &Inputs<'_>, mut live: Value, document: Option<&Value>) ->
 
 struct Object<'a> {
     inputs: &'a Inputs<'a>,
-    version: Version<'a>,
+    version: LiveVersion<'a>,
     /// Its comparable content.
     live: &'a Value,
     /// That of its latest version.
@@ -157,6 +158,13 @@ impl Object<'_> {
         let wanted = self.wanted(Some(document));
         let (merged, record, mut found) = self.merge(&content(document.clone()), &wanted);
         let conflicts = take(&mut found.conflicts);
+        let conflict = if !conflicts.is_empty() {
+            Some(Conflict::Fields(conflicts))
+        } else if found.is_scaled {
+            Some(Conflict::Replicas)
+        } else {
+            None
+        };
         Outcome {
             is_copy: false,
             substituted: found.is_changed.then(|| self.identified(substituted(&merged, Some(&wanted)))),
@@ -167,9 +175,7 @@ impl Object<'_> {
             variables: take(&mut found.variables),
             nulls: take(&mut found.nulls),
             injected: take(&mut found.injected),
-            conflict: (!conflicts.is_empty())
-                .then_some(Conflict::Fields(conflicts))
-                .or(found.is_scaled.then_some(Conflict::Replicas)),
+            conflict,
             overwrites: found.overwrites,
             differs: found.differs,
             of_applier: Some((found.of_applier, self.writers.last == Writer::Applier)),
@@ -181,11 +187,11 @@ impl Object<'_> {
         let mut wanted = self.wanted(None);
         let keys = ["spec", "replicas"];
         let replicas = FieldPath::keys(&keys);
-        if self.writers.of(&keys.map(|key| Step::Key(key.into())), replicas.find(&wanted)) != Writer::Person {
+        if self.writers.of(&keys.map(|key| PathStep::Key(key.into())), replicas.find(&wanted)) != Writer::Person {
             replicas.remove(&mut wanted);
         }
         let new = self.writers.owned(&mut Vec::new(), &wanted, Some(self.live));
-        let (_, mut record, Found { injected, .. }) = self.merge(&new, &wanted);
+        let (_, mut record, MergeFindings { injected, .. }) = self.merge(&new, &wanted);
         let replicas = keys.iter().fold(ROOT, |path, key| self.inputs.key.text(path, key));
         record.fields.iter_mut().filter(|field| field.path == replicas).for_each(|field| field.is_equal = false);
         // A Secret is encrypted as it is, with its defaults.
@@ -246,7 +252,7 @@ impl Object<'_> {
         Outcome { record: Some(self.before.clone()), conflict: Some(conflict), differs: true, ..Outcome::default() }
     }
 
-    fn merge(&self, git: &Value, wanted: &Value) -> (Value, Record, Found) {
+    fn merge(&self, git: &Value, wanted: &Value) -> (Value, Record, MergeFindings) {
         let Self { inputs, before, writers, uid, .. } = *self;
         let keeps_live = inputs.options.keeps_live();
         let merge = Merge {
@@ -260,7 +266,7 @@ impl Object<'_> {
             is_custom: self.version.id.group.contains('.') && !BUILT_IN.contains(&&*self.version.id.group),
             only_replicas: self.version.only_replicas,
             path: Vec::new(),
-            found: Found::default(),
+            found: MergeFindings::default(),
         };
         let (merged, mut found) = merge.run(Sides {
             git: Some(git),
@@ -268,7 +274,8 @@ impl Object<'_> {
             wanted: Some(wanted),
             present: Some(self.present),
         });
-        let (fields, is_held) = (take(&mut found.fields).into(), before.is_held && before.uid == uid);
+        let fields = take(&mut found.fields).into();
+        let is_held = before.is_held && before.uid == uid;
         let mut record = Record { uid, applied: writers.applied, is_held, fields, ..Record::default() };
         record.document = if record.root().git == UNKNOWN { before.document } else { record.root().git };
         let is_live = |path: &u64| record.field(*path).is_some_and(|field| field.live != ABSENT);

@@ -64,18 +64,22 @@ impl Present {
         !self.exists(id) && (self.objects.contains_key(id) || self.listed.contains(&Streamed::around(id)))
     }
 
-    /// The latest version of an object, if that is not this one. A reset by an applier within the commit window does not count: then
-    /// this is the last version before the reset, and the second value is true.
+    /// The latest version of an object, if that is not this one. A reset by an applier within the commit window does
+    /// not count: then this is the last version before the reset, and the second value is true.
     pub(super) fn after(&self, id: &LiveId, version: &Arc<Value>, ignored: &[String]) -> (Option<&Value>, bool) {
-        let Some(What::Put(latest)) = self.objects.get(id).filter(|_| !self.converted.contains_key(id)) else {
+        if self.converted.contains_key(id) {
+            return (None, false);
+        }
+        let Some(What::Put(latest)) = self.objects.get(id) else {
             return (None, false);
         };
         let applied = |object: &Value| Writers::new(object, &Origin::attached(object), ignored, 0, false).applied;
         let all = self.versions.get(id).map_or(&[][..], Vec::as_slice);
-        let rest = &all[all.iter().position(|it| Arc::ptr_eq(&it.0, version)).unwrap_or(all.len())..];
+        let rest = &all[all.iter().position(|(queued, _)| Arc::ptr_eq(queued, version)).unwrap_or(all.len())..];
         // The time of the applier's last write only grows.
         let since = LazyCell::new(|| applied(version));
-        let next = if rest.len() > 1 { rest.partition_point(|it| applied(&it.0) <= *since) } else { rest.len() };
+        let next =
+            if rest.len() > 1 { rest.partition_point(|(queued, _)| applied(queued) <= *since) } else { rest.len() };
         let healed = rest.get(next).zip(rest[..next].last()).filter(|((_, reset), (_, edit))| {
             reset.zip(*edit).is_some_and(|(reset, edit)| reset.duration_since(edit) <= self.window)
         });

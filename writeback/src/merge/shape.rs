@@ -11,7 +11,7 @@ use super::key::Key;
 
 /// One step of the path to a field.
 #[derive(Clone, Debug)]
-pub(super) enum Step {
+pub(super) enum PathStep {
     Key(String),
     /// An item with a name like `name=web`.
     Item {
@@ -21,31 +21,33 @@ pub(super) enum Step {
 }
 
 /// A path as text, such as `spec.containers[name=web].image`.
-pub(super) fn display(path: &[Step]) -> String {
-    let step = |step: &Step| match step {
-        Step::Key(key) if key.contains(['.', '[', ' ', '/']) => format!("[{key:?}]"),
-        Step::Key(key) => format!(".{key}"),
-        Step::Item { name, .. } => format!("[{name}]"),
+pub(super) fn display(path: &[PathStep]) -> String {
+    let step = |step: &PathStep| match step {
+        PathStep::Key(key) if key.contains(['.', '[', ' ', '/']) => format!("[{key:?}]"),
+        PathStep::Key(key) => format!(".{key}"),
+        PathStep::Item { name, .. } => format!("[{name}]"),
     };
     path.iter().map(step).collect::<String>().trim_start_matches('.').to_owned()
 }
 
-pub(super) fn is_replicas(path: &[Step]) -> bool {
-    matches!(path, [Step::Key(spec), Step::Key(replicas)] if spec == "spec" && replicas == "replicas")
+pub(super) fn is_replicas(path: &[PathStep]) -> bool {
+    matches!(path, [PathStep::Key(spec), PathStep::Key(replicas)] if spec == "spec" && replicas == "replicas")
 }
 
-/// Whether a field is a label, or chooses nodes by their labels and taints. Such values are common words, and no secrets.
-pub(super) fn has_labels(path: &[Step]) -> bool {
-    let places_pods =
-        |step: &Step| matches!(step, Step::Key(key) if ["nodeSelector", "tolerations", "affinity"].contains(&&**key));
-    matches!(path, [.., Step::Key(metadata), Step::Key(labels), _] if metadata == "metadata" && labels == "labels")
+/// Whether a field is a label, or chooses nodes by their labels and taints. Such values are common words, and no
+/// secrets.
+pub(super) fn has_labels(path: &[PathStep]) -> bool {
+    let pod_placement = ["nodeSelector", "tolerations", "affinity"];
+    let places_pods = |step: &PathStep| matches!(step, PathStep::Key(key) if pod_placement.contains(&&**key));
+    matches!(path, [.., PathStep::Key(metadata), PathStep::Key(labels), _]
+        if metadata == "metadata" && labels == "labels")
         || path.iter().any(places_pods)
 }
 
 /// Whether a value is absent, `null`, `[]` or `{}`.
 pub(super) fn is_blank(value: Option<&Value>) -> bool {
-    value.is_none_or(|it| {
-        it.is_null() || it.as_array().is_some_and(Vec::is_empty) || it.as_object().is_some_and(Map::is_empty)
+    value.is_none_or(|value| {
+        value.is_null() || value.as_array().is_some_and(Vec::is_empty) || value.as_object().is_some_and(Map::is_empty)
     })
 }
 
@@ -85,10 +87,10 @@ impl<'v> Children<'v> {
     }
 
     /// The step to one of them, if these are the fields of the live value.
-    pub(super) fn step(&self, shape: Shape, name: &str) -> Step {
+    pub(super) fn step(&self, shape: Shape, name: &str) -> PathStep {
         match shape {
-            Shape::Mapping => Step::Key(name.to_owned()),
-            Shape::List(_) => Step::Item { name: name.to_owned(), live_index: self.index(name) },
+            Shape::Mapping => PathStep::Key(name.to_owned()),
+            Shape::List(_) => PathStep::Item { name: name.to_owned(), live_index: self.index(name) },
         }
     }
 
@@ -133,8 +135,8 @@ impl Shape {
     }
 }
 
-/// The names of the items, if they are also those of the live items. A name with a variable is another one there, so its
-/// list is merged as a whole, and the editor then finds the item by its place.
+/// The names of the items, if they are also those of the live items. A name with a variable is another one there, so
+/// its list is merged as a whole, and the editor then finds the item by its place.
 fn live_names(items: &[Value], key: &str) -> Option<Vec<String>> {
     item_names(items, key).filter(|names| !names.iter().any(|name| name.contains("${")))
 }
@@ -155,11 +157,14 @@ pub(super) fn interleave<'c>(first: &'c Children<'_>, second: &'c Children<'_>) 
 
 /// A document in which each field that means the same as the live one has the live value.
 pub(super) fn substituted(own: &Value, live: Option<&Value>) -> Value {
-    if let Some(live) = live.filter(|_| means_the_same(Some(own), live)) {
+    if means_the_same(Some(own), live)
+        && let Some(live) = live
+    {
         return live.clone();
     }
     let Some(shape) = Shape::of(&[Some(own), live]) else { return own.clone() };
-    let (own, live) = (shape.children(Some(own)), shape.children(live));
+    let own = shape.children(Some(own));
+    let live = shape.children(live);
     let all = own.names.iter().filter_map(|name| Some((name, substituted(own.get(name)?, live.get(name)))));
     if shape == Shape::Mapping { all.collect() } else { all.map(|(_, item)| item).collect() }
 }

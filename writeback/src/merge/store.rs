@@ -1,9 +1,11 @@
 //! Stores the agreed state of each target as `ControllerRevision`s in the operator's namespace (folders.md F57).
 //!
-//! Each save adds a revision with what has changed. From time to time everything is saved, and then the earlier revisions
-//! are deleted, oldest first. Every object therefore has its old or its new record, wherever the process dies.
+//! Each save adds a revision with what has changed. From time to time everything is saved, and then the earlier
+//! revisions are deleted, oldest first. Every object therefore has its old or its new record, wherever the process
+//! dies.
 //!
-//! A state with hidden places outlives its target. The next target of that name takes over these places and their key (F62).
+//! A state with hidden places outlives its target. The next target of that name takes over these places and their key
+//! (F62).
 
 pub(crate) mod lines;
 
@@ -73,7 +75,8 @@ pub(crate) struct Store {
 #[derive(Debug)]
 pub(crate) struct Stored {
     pub(crate) key: Key,
-    /// What the key is derived from: the UIDs of the target and its namespace, or those of the target that it has taken over from.
+    /// What the key is derived from: the UIDs of the target and its namespace, or those of the target that it has taken
+    /// over from.
     salt: String,
     /// The value of [`HIDDEN_LABEL`].
     name_hash: String,
@@ -121,7 +124,9 @@ impl Store {
         let salt = all.last().and_then(|last| last.data.as_ref()?.0["salt"].as_str());
         let salt = salt.map_or_else(|| format!("{}/{}", owner.namespace_uid, owner.target_uid), str::to_owned);
         let key = self.key.get_or_try_init(|| self.read_key()).await?.derive(&salt);
-        let (records, target_uid, inherited) = (Records::default(), owner.target_uid.clone(), Vec::new());
+        let records = Records::default();
+        let target_uid = owner.target_uid.clone();
+        let inherited = Vec::new();
         let mut stored = Stored { key, salt, name_hash, inherited, records, target_uid, numbers, is_uncertain: false };
         if let Some(last) = all.last().filter(|last| last.labels().contains_key(HIDDEN_LABEL))
             && last.data.as_ref().is_some_and(|data| data.0["key"] != stored.key_id())
@@ -137,12 +142,17 @@ impl Store {
                     name = one.name_any(),
                     "a revision of the agreed state is damaged or has another key; ignoring it and all earlier ones"
                 );
-                (stored.records, stored.is_uncertain) = (Records::default(), true);
+                stored.records = Records::default();
+                stored.is_uncertain = true;
             }
         }
         if is_new {
-            stored.records =
-                stored.records.iter().filter(|it| hides(it.1)).map(|(id, it)| (id.clone(), it.clone())).collect();
+            stored.records = stored
+                .records
+                .iter()
+                .filter(|(_, record)| hides(record))
+                .map(|(id, record)| (id.clone(), record.clone()))
+                .collect();
             stored.inherited = all.iter().map(ResourceExt::name_any).collect();
         }
         // Earlier releases set no such label.
@@ -174,8 +184,9 @@ impl Store {
             let data = Some(RawExtension(json!({ "key": stored.key_id(), "salt": stored.salt, "records": part })));
             let mut new = ControllerRevision { metadata: self.metadata(self.name(stored, revision)), revision, data };
             new.labels_mut().insert(AGREED_STATE_LABEL.to_owned(), stored.target_uid.clone());
-            new.labels_mut()
-                .extend(records.values().any(hides).then(|| (HIDDEN_LABEL.to_owned(), stored.name_hash.clone())));
+            if records.values().any(hides) {
+                new.labels_mut().insert(HIDDEN_LABEL.to_owned(), stored.name_hash.clone());
+            }
             let created = request(self.revisions.create(&PostParams::default(), &new)).await;
             // If only the response was lost, the next attempt finds that the revision exists.
             if created.as_ref().err().is_none_or(|error| error.has_code(409)) {
@@ -191,7 +202,8 @@ impl Store {
             self.delete(name).await?;
             stored.inherited.pop();
         }
-        (stored.records, stored.is_uncertain) = (records.clone(), false);
+        stored.records = records.clone();
+        stored.is_uncertain = false;
         Ok(())
     }
 

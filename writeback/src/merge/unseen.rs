@@ -1,11 +1,11 @@
 //! Finds what an applier has put into an object that its folder does not render (folders.md F63).
 //!
-//! A patch from another repository, or a plugin that fills in secrets, leaves no trace in the folder. It shows only as a difference
-//! between the document and a value that the applier owns.
+//! A patch from another repository, or a plugin that fills in secrets, leaves no trace in the folder. It shows only as
+//! a difference between the document and a value that the applier owns.
 
 use serde_json::Value;
 
-use super::shape::Step;
+use super::shape::PathStep;
 
 /// What the comparison of one version with its document has shown of the applier.
 #[derive(Default)]
@@ -20,11 +20,11 @@ pub(super) struct OfApplier {
 
 /// A field to which an applier has given another value than the document has.
 pub(super) struct Unseen {
-    pub(super) path: Vec<Step>,
+    pub(super) path: Vec<PathStep>,
     /// The texts in it that the document lacks. An added label has none, because its value is no secret.
     pub(super) texts: Vec<String>,
-    /// Whether the two were seen to agree, and the document has not changed since. Otherwise the value can be that of a commit which
-    /// was never fetched. That is always assumed of the replicas.
+    /// Whether the two were seen to agree, and the document has not changed since. Otherwise the value can be that of a
+    /// commit which was never fetched. That is always assumed of the replicas.
     pub(super) is_certain: bool,
 }
 
@@ -41,13 +41,14 @@ pub(super) fn texts(value: Option<&Value>) -> Vec<String> {
 
 /// The live texts that the document lacks. If one text has replaced another, the part in which they differ counts too.
 pub(super) fn new_texts(own: Option<&Value>, live: &Value) -> Vec<String> {
-    let (mut own, mut live) = (texts(own), texts(Some(live)));
+    let mut own = texts(own);
+    let mut live = texts(Some(live));
     let common: Vec<String> = own.iter().filter(|text| live.contains(text)).cloned().collect();
     own.retain(|text| !common.contains(text));
     live.retain(|text| !common.contains(text));
     if let ([own], [new]) = (&own[..], &live[..]) {
         let same = |pairs: &mut dyn Iterator<Item = (char, char)>| {
-            pairs.take_while(|(a, b)| a == b).map(|it| it.0.len_utf8()).sum()
+            pairs.take_while(|(a, b)| a == b).map(|(character, _)| character.len_utf8()).sum()
         };
         let start: usize = same(&mut own.chars().zip(new.chars()));
         let end: usize = same(&mut own[start..].chars().rev().zip(new[start..].chars().rev()));

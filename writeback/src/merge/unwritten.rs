@@ -8,13 +8,13 @@ use serde_json::Value;
 use super::{
     decide::Decided,
     documents::{Documents, content, is_secret},
-    shape::{Shape, Step, display, is_replicas},
+    shape::{PathStep, Shape, display, is_replicas},
 };
 use crate::change::What;
 
 /// The fields of one object that were to be written.
 #[derive(Default)]
-pub(crate) struct Unwritten(Vec<Vec<Step>>);
+pub(crate) struct Unwritten(Vec<Vec<PathStep>>);
 
 impl Unwritten {
     /// Has no fields for an object that is new or deleted, and none for a Secret, whose keys must stay hidden.
@@ -33,7 +33,7 @@ impl Unwritten {
         unwritten
     }
 
-    fn compare(&mut self, path: &mut Vec<Step>, document: Option<&Value>, wanted: Option<&Value>) {
+    fn compare(&mut self, path: &mut Vec<PathStep>, document: Option<&Value>, wanted: Option<&Value>) {
         if means_the_same(document, wanted) {
             return;
         }

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use super::{
     origin::{Manager, Origin},
-    shape::{Shape, Step, is_replicas},
+    shape::{PathStep, Shape, is_replicas},
 };
 
 /// The field managers of the controllers of Kubernetes, autoscalers, Argo Rollouts and Reloader.
@@ -78,16 +78,16 @@ impl<'a> Writers<'a> {
             *writer == Writer::Person && !manager.version.is_empty() && *version != manager.version
         };
         self.is_complete = !self.managers.is_empty() && !self.managers.iter().any(is_other);
-        for (writer, _) in
-            self.managers.iter_mut().filter(|it| is_autoscaled == Some(true) && it.1.subresource == "scale")
-        {
-            *writer = Writer::Controller;
+        for (writer, manager) in &mut self.managers {
+            if is_autoscaled == Some(true) && manager.subresource == "scale" {
+                *writer = Writer::Controller;
+            }
         }
         Self { is_autoscaled, ..self }
     }
 
     /// Who gave the field its live value, or removed it.
-    pub(super) fn of(&self, path: &[Step], value: Option<&Value>) -> Writer {
+    pub(super) fn of(&self, path: &[PathStep], value: Option<&Value>) -> Writer {
         // Kubernetes records a null in place of a structure as a removal.
         let is_removal = |value: &&Value| value.is_null() && self.share(Writer::Person, path) < Share::Whole;
         let Some(value) = value.filter(|value| !is_removal(value)) else { return self.last };
@@ -108,9 +108,10 @@ impl<'a> Writers<'a> {
         }
     }
 
-    /// Whether this is an element of a list whose key no manager owns. Admission has added it, whoever has edited it since.
-    pub(super) fn is_injected(&self, path: &[Step]) -> bool {
-        let Some((Step::Item { live_index: Some(index), .. }, above)) = path.split_last() else { return false };
+    /// Whether this is an element of a list whose key no manager owns. Admission has added it, whoever has edited it
+    /// since.
+    pub(super) fn is_injected(&self, path: &[PathStep]) -> bool {
+        let Some((PathStep::Item { live_index: Some(index), .. }, above)) = path.split_last() else { return false };
         let lists = self.managers.iter().filter_map(|(_, manager)| below(&manager.fields, self.object, above));
         let mut is_keyed = false;
         for (fields, list) in lists {
@@ -128,13 +129,13 @@ impl<'a> Writers<'a> {
     }
 
     /// Whether a person has set the field or a part of it.
-    pub(super) fn has_edited(&self, path: &[Step]) -> bool {
+    pub(super) fn has_edited(&self, path: &[PathStep]) -> bool {
         self.share(Writer::Person, path) >= Share::Whole
     }
 
     /// A list that is merged as one field, without what admission has added.
-    fn without_injected(&self, path: &[Step], value: &Value, live: Option<&Value>) -> Value {
-        let step = |index| Step::Item { name: String::new(), live_index: Some(index) };
+    fn without_injected(&self, path: &[PathStep], value: &Value, live: Option<&Value>) -> Value {
+        let step = |index| PathStep::Item { name: String::new(), live_index: Some(index) };
         match (value, live) {
             (Value::Array(items), Some(Value::Array(live))) if items.len() == live.len() => {
                 let own =
@@ -146,11 +147,13 @@ impl<'a> Writers<'a> {
     }
 
     /// The value without the fields in it that nobody owns.
-    pub(super) fn owned(&self, path: &mut Vec<Step>, value: &Value, live: Option<&Value>) -> Value {
-        let Some(shape) = Shape::of(&[Some(value), live]).filter(|_| self.is_complete) else {
+    pub(super) fn owned(&self, path: &mut Vec<PathStep>, value: &Value, live: Option<&Value>) -> Value {
+        let shape = if self.is_complete { Shape::of(&[Some(value), live]) } else { None };
+        let Some(shape) = shape else {
             return self.without_injected(path, value, live);
         };
-        let (own, live) = (shape.children(Some(value)), shape.children(live));
+        let own = shape.children(Some(value));
+        let live = shape.children(live);
         let kept = own.names.iter().filter_map(|name| {
             let child = own.get(name)?;
             path.push(live.step(shape, name));
@@ -164,18 +167,18 @@ impl<'a> Writers<'a> {
     }
 
     /// Whether an applier set the field or a part of it.
-    pub(super) fn has_applied(&self, path: &[Step]) -> bool {
+    pub(super) fn has_applied(&self, path: &[PathStep]) -> bool {
         self.share(Writer::Applier, path) >= Share::Whole
     }
 
     /// Whether a server-side apply had this very field. The other writes also own the defaults that they got.
-    pub(super) fn has_sent(&self, path: &[Step]) -> bool {
+    pub(super) fn has_sent(&self, path: &[PathStep]) -> bool {
         let mut applies = self.managers.iter().filter(|(_, manager)| manager.operation == "Apply");
         applies.any(|(_, manager)| share(&manager.fields, self.object, path) >= Some(Share::Whole))
     }
 
     /// Whether this is the field of the replicas, and no autoscaler targets the object.
-    pub(super) fn is_scaled_by_hand(&self, path: &[Step]) -> bool {
+    pub(super) fn is_scaled_by_hand(&self, path: &[PathStep]) -> bool {
         is_replicas(path) && self.is_autoscaled == Some(false)
     }
 
@@ -191,14 +194,14 @@ impl<'a> Writers<'a> {
         })
     }
 
-    fn share(&self, writer: Writer, path: &[Step]) -> Share {
+    fn share(&self, writer: Writer, path: &[PathStep]) -> Share {
         let own = self.managers.iter().filter(|(own, _)| *own == writer);
         own.filter_map(|(_, manager)| share(&manager.fields, self.object, path)).max().unwrap_or(Share::Nothing)
     }
 }
 
 /// Follows a path through a set of fields in the format `FieldsV1`, and through the object.
-fn share(fields: &Value, object: &Value, path: &[Step]) -> Option<Share> {
+fn share(fields: &Value, object: &Value, path: &[PathStep]) -> Option<Share> {
     let is_empty = fields.as_object()?.is_empty();
     match path.split_first() {
         None => Some(if is_empty { Share::Whole } else { Share::Part }),
@@ -211,10 +214,10 @@ fn share(fields: &Value, object: &Value, path: &[Step]) -> Option<Share> {
 }
 
 /// The set of fields at a path, and the value there.
-fn below<'v>(fields: &'v Value, object: &'v Value, path: &[Step]) -> Option<(&'v Value, &'v Value)> {
+fn below<'v>(fields: &'v Value, object: &'v Value, path: &[PathStep]) -> Option<(&'v Value, &'v Value)> {
     path.iter().try_fold((fields, object), |(fields, object), step| match step {
-        Step::Key(key) => Some((fields.get(format!("f:{key}"))?, object.get(key)?)),
-        Step::Item { live_index, .. } => {
+        PathStep::Key(key) => Some((fields.get(format!("f:{key}"))?, object.get(key)?)),
+        PathStep::Item { live_index, .. } => {
             let item = object.get((*live_index)?)?;
             Some((elements(fields).find(|(keys, _)| has_keys(item, keys))?.1, item))
         }

@@ -29,7 +29,7 @@ struct Entry {
 }
 
 /// A target with its repository.
-pub(super) struct Wanted {
+pub(super) struct WantedTarget {
     /// The branch.
     pub repository: RepositoryKey,
     /// How to access the repository.
@@ -46,14 +46,14 @@ impl Assignments {
     /// Starts and stops workers so that they match `wanted`. Returns the branches whose workers were stopped.
     pub(super) fn update(
         &mut self,
-        wanted: BTreeMap<TargetKey, Wanted>,
+        wanted: BTreeMap<TargetKey, WantedTarget>,
         tasks: &mut JoinSet<Done>,
     ) -> Vec<RepositoryKey> {
         let used: BTreeSet<RepositoryKey> = wanted.values().map(|wanted| wanted.repository.clone()).collect();
         for entry in self.targets.iter_mut().filter(|(key, _)| !wanted.contains_key(*key)) {
             entry.1.wanted = None;
         }
-        for (key, Wanted { repository, remote, target }) in wanted {
+        for (key, WantedTarget { repository, remote, target }) in wanted {
             let worker = self.open(repository, remote);
             let entry = self.targets.entry(key).or_insert_with(|| Entry {
                 worker: worker.clone(),
@@ -63,7 +63,8 @@ impl Assignments {
             });
             if !entry.worker.is(&worker) {
                 // The new worker does not know the target yet. A message to the old one no longer matters.
-                (entry.worker, entry.sent) = (worker, None);
+                entry.worker = worker;
+                entry.sent = None;
             }
             entry.wanted = Some(target);
         }
@@ -111,7 +112,9 @@ impl Assignments {
     fn send(&mut self, tasks: &mut JoinSet<Done>) {
         for (key, entry) in self.targets.iter_mut().filter(|(_, entry)| !entry.is_sending && entry.sent != entry.wanted)
         {
-            let (key, worker, wanted) = (key.clone(), entry.worker.clone(), entry.wanted.clone());
+            let key = key.clone();
+            let worker = entry.worker.clone();
+            let wanted = entry.wanted.clone();
             entry.is_sending = true;
             tasks.spawn(async move {
                 // This fails if the worker has ended. The next reconcile starts a new one.

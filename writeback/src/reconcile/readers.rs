@@ -128,7 +128,8 @@ mod tests {
 
     #[test]
     fn f58_access_is_checked_once_and_again_when_the_answer_expires_or_the_rule_restarts() {
-        let (mut readers, now) = (Readers::default(), Instant::now());
+        let mut readers = Readers::default();
+        let now = Instant::now();
         assert_eq!(reconcile(&mut readers, &["secrets"], now), (vec![May::Unknown], 1));
         assert_eq!(reconcile(&mut readers, &["secrets"], now), (vec![May::Unknown], 0), "the check is in progress");
         readers.answered(question("secrets"), Err("no route".to_owned()), now);

@@ -85,7 +85,8 @@ impl Remotes {
                     continue;
                 }
             };
-            let (uid, generation) = (provider.uid(), provider.metadata.generation);
+            let uid = provider.uid();
+            let generation = provider.metadata.generation;
             let fingerprint = usable.as_ref().ok().and_then(|(_, fingerprint)| fingerprint.clone());
             let remote = usable.map(|(remote, _)| remote);
             self.0.insert(name(&provider), Cached { uid, generation, remote, fingerprint, until: now + TTL });
@@ -101,7 +102,8 @@ impl Remotes {
     ) -> Result<(BranchRemote, Option<String>), Fault> {
         let remote = remote(provider, data, config.writeback.allow_local)?;
         let Some(key) = &remote.signing_key else { return Ok((remote, None)) };
-        let is_same = |before: &&Cached| before.remote.as_ref().is_ok_and(|it| it.signing_key.as_ref() == Some(key));
+        let is_same =
+            |before: &&Cached| before.remote.as_ref().is_ok_and(|remote| remote.signing_key.as_ref() == Some(key));
         if let Some(before) = self.0.get(&name(provider)).filter(is_same) {
             return Ok((remote, before.fingerprint.clone()));
         }
@@ -116,7 +118,8 @@ impl Remotes {
         Ok((remote, Some(fingerprint)))
     }
 
-    /// Whether the Secret of a provider has a signing key, and its fingerprint. `None` if the Secret has not been read yet.
+    /// Whether the Secret of a provider has a signing key, and its fingerprint. `None` if the Secret has not been read
+    /// yet.
     #[allow(clippy::option_option, reason = "unknown, absent and present are three answers")]
     pub(super) fn fingerprint(&self, provider: &Name) -> Option<Option<&str>> {
         self.0.get(provider).map(|cached| cached.fingerprint.as_deref())
@@ -173,7 +176,8 @@ async fn secret(
 /// The chart names the account of write-back like the Service of the webhook.
 fn how_to_allow(namespace: &str, secret: &str, Config { operator_namespace, certificates, .. }: &Config) -> String {
     let prefix = certificates.service.strip_suffix("-webhook").unwrap_or("nsclass");
-    let (role, secret) = (shell_word(&format!("nsclass-writeback-{secret}")), shell_word(secret));
+    let role = shell_word(&format!("nsclass-writeback-{secret}"));
+    let secret = shell_word(secret);
     format!(
         "let it get this Secret; for the Deployment of write-back, run: kubectl create role {role} -n {namespace} --verb get --resource secrets \
          --resource-name {secret} && kubectl create rolebinding {role} -n {namespace} --role {role} --serviceaccount {operator_namespace}:{prefix}-writeback"

@@ -63,8 +63,8 @@ impl Draft {
         }
     }
 
-    /// The last status of an object whose namespace is out of scope, if its status still says that this instance manages it. If another
-    /// instance has taken it over, only that claim ends.
+    /// The last status of an object whose namespace is out of scope, if its status still says that this instance
+    /// manages it. If another instance has taken it over, only that claim ends.
     pub(super) fn last<K: Resource<DynamicType = ()>>(object: &K, before: Value, instance: &str) -> Option<Self> {
         let stored: Vec<Condition> = serde_json::from_value(before["conditions"].clone()).ok()?;
         let claims =
@@ -76,7 +76,8 @@ impl Draft {
     }
 }
 
-/// The type of the condition that says whether this instance manages an object. Each instance sees the objects of all others too.
+/// The type of the condition that says whether this instance manages an object. Each instance sees the objects of all
+/// others too.
 fn in_scope_of(instance: &str) -> String {
     format!("{}.{instance}", conditions::IN_SCOPE)
 }
@@ -139,7 +140,8 @@ impl Due {
     /// Merges the status into the object. Does nothing if the object was deleted or recreated meanwhile, because the
     /// watch reports that.
     pub(super) async fn write(&self, client: &Client) -> Result<(), kube::Error> {
-        let (name, namespace) = (self.about.name.clone().unwrap_or_default(), self.about.namespace.as_deref());
+        let name = self.about.name.clone().unwrap_or_default();
+        let namespace = self.about.namespace.as_deref();
         let api: Api<DynamicObject> = match namespace {
             Some(namespace) => Unscoped::Write.api_with(client.clone(), namespace, &self.resource),
             None => Api::all_with(client.clone(), &self.resource),
@@ -201,7 +203,8 @@ mod tests {
 
     #[test]
     fn f20_an_unchanged_status_is_not_written_and_a_new_reason_of_ready_causes_one_event() {
-        let (mut statuses, now) = (Statuses::default(), Timestamp::UNIX_EPOCH);
+        let mut statuses = Statuses::default();
+        let now = Timestamp::UNIX_EPOCH;
         let first = target("1", &Value::Null);
         let due = statuses.due(vec![draft(&first, Some(Reason::UrlInvalid))], "blue", now);
         assert_eq!(

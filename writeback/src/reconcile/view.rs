@@ -104,7 +104,7 @@ impl Reconciler {
                 continue;
             };
             let repository = RepositoryKey { provider: key(&provider), branch: object.spec.branch.0.as_str().into() };
-            wanted.insert(key(&name), assignments::Wanted { repository, remote, target });
+            wanted.insert(key(&name), assignments::WantedTarget { repository, remote, target });
         }
         for gone in self.assignments.update(wanted, &mut self.tasks) {
             self.parts.reports.forget_repository(&gone);
@@ -112,7 +112,8 @@ impl Reconciler {
         for target in self.parts.reports.take_resyncs() {
             *self.rounds.entry(target).or_default() += 1;
         }
-        let (mut streams, scope) = (BTreeMap::new(), self.parts.process.scope.handle().load());
+        let mut streams = BTreeMap::new();
+        let scope = self.parts.process.scope.handle().load();
         for (name, judged) in &evaluation.targets {
             let target = key(name);
             let Some(worker) = self.assignments.worker(&target) else { continue };
@@ -163,7 +164,8 @@ impl Reconciler {
                     }
                 }
                 Err(error) => {
-                    let (kind, name) = (due.about.kind.unwrap_or_default(), due.about.name.unwrap_or_default());
+                    let kind = due.about.kind.unwrap_or_default();
+                    let name = due.about.name.unwrap_or_default();
                     tracing::warn!(kind, name, %error, "could not write a status; retrying");
                 }
             }

@@ -27,7 +27,8 @@ impl Reconciler {
     /// Publishes the Secrets that providers name, valid or not.
     pub(super) fn publish_credentials(&self, providers: &[Arc<GitProvider>]) {
         let secret = |provider: &Arc<GitProvider>| {
-            let (namespace, name) = (provider.namespace()?.into(), provider.spec.secret_ref.as_ref()?.name.as_str());
+            let namespace = provider.namespace()?.into();
+            let name = provider.spec.secret_ref.as_ref()?.name.as_str();
             Some(LiveId { group: "".into(), resource: "secrets".into(), namespace: Some(namespace), name: name.into() })
         };
         self.parts.workers.set_credentials(providers.iter().filter_map(secret).collect());

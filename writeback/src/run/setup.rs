@@ -51,7 +51,9 @@ pub async fn set_up(
     let reports = Arc::new(LatestReports::default());
     let folder_kinds = Arc::new(ArcSwap::from_pointee(KindTable::builtin()));
     tasks.spawn("discovery", {
-        let (kinds, folder_kinds, reports) = (process.kinds.clone(), folder_kinds.clone(), reports.clone());
+        let kinds = process.kinds.clone();
+        let folder_kinds = folder_kinds.clone();
+        let reports = reports.clone();
         let on_listed = move |listed: Listed| {
             if listed == Listed::Changed {
                 folder_kinds.store(Arc::new(table(&kinds)));

@@ -106,7 +106,8 @@ mod tests {
         #[test]
         fn f55_an_ipv4_address_is_recognized_in_every_ipv6_form(v4: Ipv4Addr) {
             let [a, b, c, d] = v4.octets().map(u16::from);
-            let (high, low) = (a << 8 | b, c << 8 | d);
+            let high = a << 8 | b;
+            let low = c << 8 | d;
             for wrapped in [
                 v4.to_ipv6_mapped(),
                 Ipv6Addr::new(0x64, 0xff9b, 0, 0, 0, 0, high, low),

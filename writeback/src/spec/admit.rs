@@ -15,7 +15,8 @@ pub fn check(target: &GitTarget, rule_namespace: Option<&str>) -> Result<(), Fau
     if is_allowed {
         return Ok(());
     }
-    let (from, own) = (rule_namespace.unwrap_or_default(), own.unwrap_or_default());
+    let from = rule_namespace.unwrap_or_default();
+    let own = own.unwrap_or_default();
     let name = target.metadata.name.as_deref().unwrap_or_default();
     Err(Fault::new(
         Reason::TargetForeign,

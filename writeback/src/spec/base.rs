@@ -14,7 +14,8 @@ const FIELD: &str = "spec.baseBranch";
 /// Checks that the provider allows the base. A base cannot follow another one, because the author of a target could
 /// then merge one into the other without a review.
 pub(super) fn check(target: &GitTargetSpec, provider: &GitProviderSpec) -> Option<Fault> {
-    let (base, name) = (target.base_branch.as_ref()?, &target.provider_ref.name);
+    let base = target.base_branch.as_ref()?;
+    let name = &target.provider_ref.name;
     let (what, remedy) = if !provider.base_branches.contains(base) {
         (
             format!("GitProvider {name} does not allow the base branch {base}"),
@@ -35,7 +36,8 @@ pub(super) fn check(target: &GitTargetSpec, provider: &GitProviderSpec) -> Optio
 pub(super) fn conflicts(claims: &[Claim], bases: &[Option<&str>]) -> Vec<Option<Fault>> {
     let mut by_age: Vec<usize> = (0..claims.len()).collect();
     by_age.sort_by_key(|index| (claims[*index].since, &claims[*index].target));
-    let (mut oldest, mut faults) = (HashMap::new(), vec![None; claims.len()]);
+    let mut oldest = HashMap::new();
+    let mut faults = vec![None; claims.len()];
     for index in by_age {
         let first = *oldest.entry((&claims[index].repository, &claims[index].branch)).or_insert(index);
         if bases[first] != bases[index] {

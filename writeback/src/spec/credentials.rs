@@ -97,8 +97,10 @@ impl Credentials {
             }
             if text.chars().any(char::is_control) { Err(CredentialsError::Control(key)) } else { Ok(Some(text)) }
         };
-        let (username, password) = (word("username")?, word("password")?);
-        let (token, bearer) = (word("token")?, word("bearerToken")?);
+        let username = word("username")?;
+        let password = word("password")?;
+        let token = word("token")?;
+        let bearer = word("bearerToken")?;
         let password = match (password, token) {
             (Some(_), Some(_)) => return Err(CredentialsError::Both("password and token")),
             (password, token) => password.or(token),

@@ -68,7 +68,9 @@ impl MessageTemplate {
     /// # Errors
     /// If there is an unknown placeholder, an unmatched brace, a control character, or an empty first line.
     pub fn parse(text: &str) -> Result<Self, Fault> {
-        let (mut pieces, mut plain, mut rest) = (Vec::new(), String::new(), text);
+        let mut pieces = Vec::new();
+        let mut plain = String::new();
+        let mut rest = text;
         while let Some(at) = rest.find(['{', '}']) {
             let (before, from) = rest.split_at(at);
             plain += before;
@@ -132,7 +134,8 @@ impl MessageTemplate {
 
 /// The default message, for providers without a template.
 pub fn default_message(contents: &Contents, target: &str, author: &str) -> String {
-    let (target, author) = (one_line(target), one_line(author));
+    let target = one_line(target);
+    let author = one_line(author);
     match contents {
         Contents::One { operation, object } => format!("[{}] {}", operation.as_str(), one_line(object)),
         Contents::Several(count) => format!("{count} changes to {target} by {author}"),

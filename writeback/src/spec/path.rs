@@ -122,7 +122,8 @@ mod tests {
         #[test]
         fn f53_overlap_is_symmetric(one in "[ab](/[ab]){0,3}", other in "[ab](/[ab]){0,3}") {
             prop_assert_eq!(overlap(&one, &other), overlap(&other, &one));
-            let (mut x, mut y) = (one.split('/'), other.split('/'));
+            let mut x = one.split('/');
+            let mut y = other.split('/');
             let is_prefix = loop {
                 match (x.next(), y.next()) {
                     (Some(x), Some(y)) if x == y => {}

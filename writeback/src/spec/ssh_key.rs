@@ -47,7 +47,8 @@ pub fn kind(text: &str) -> Kind {
 /// Decodes the first `limit` bytes of a base64 text. Stops early at the end or at an invalid character.
 fn from_base64(text: &str, limit: usize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(limit + 3);
-    let (mut bits, mut count) = (0_u32, 0_u32);
+    let mut bits = 0_u32;
+    let mut count = 0_u32;
     for c in text.bytes() {
         let value = match c {
             b'A'..=b'Z' => c - b'A',

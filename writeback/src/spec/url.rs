@@ -130,9 +130,11 @@ impl RepositoryUrl {
 
 /// Normalizes a path for [`RepositoryUrl::path`].
 fn normal(path: &str) -> String {
-    let (mut bytes, mut rest) = (Vec::new(), path.as_bytes());
+    let mut bytes = Vec::new();
+    let mut rest = path.as_bytes();
     while let Some((first, after)) = rest.split_first() {
-        let code = after.get(..2).filter(|_| *first == b'%').and_then(|code| std::str::from_utf8(code).ok());
+        let code = if *first == b'%' { after.get(..2) } else { None };
+        let code = code.and_then(|code| std::str::from_utf8(code).ok());
         let encoded = code.and_then(|code| u8::from_str_radix(code, 16).ok());
         bytes.push(encoded.unwrap_or(*first));
         rest = if encoded.is_some() { &after[2..] } else { after };

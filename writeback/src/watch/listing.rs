@@ -29,7 +29,7 @@ const MAX_MANAGED_MAPS: usize = 25_000;
 pub type Alive = HashMap<String, Option<u64>>;
 
 /// The state of one watch. Of each object only a hash is kept.
-pub struct Listing {
+pub struct StreamListing {
     target: TargetKey,
     id: StreamId,
     resource: ApiResource,
@@ -54,10 +54,12 @@ struct List {
     refused: Vec<(LiveId, Unfit)>,
 }
 
-impl Listing {
+impl StreamListing {
     /// Creates the state before the first event. `alive` is what a previous watch of the same objects returned.
     pub fn new(target: TargetKey, id: StreamId, resource: ApiResource, selection: Selection, alive: Alive) -> Self {
-        let (list, listed, key) = (List::default(), Arc::default(), RandomState::new());
+        let list = List::default();
+        let listed = Arc::default();
+        let key = RandomState::new();
         Self { target, id, resource, selection, alive, list, listed, key }
     }
 
@@ -112,10 +114,11 @@ impl Listing {
                 };
                 let hash = Some(self.hash(&value));
                 let before = self.alive.insert(object.name_any(), hash);
-                (before != Some(hash)).then(|| {
-                    let value = self.with_state(value, &object);
-                    self.change(&object, What::Put(Arc::new(value)))
-                })
+                if before == Some(hash) {
+                    return None;
+                }
+                let value = self.with_state(value, &object);
+                Some(self.change(&object, What::Put(Arc::new(value))))
             }
             Event::Delete(object) => self.alive.remove(&object.name_any()).map(|_| self.change(&object, What::Delete)),
         }
@@ -159,7 +162,8 @@ impl Listing {
 
     /// Says that an object is no longer selected, so that its document stays if a later list lacks it.
     fn unselected(&self, name: &str) -> Message {
-        let (target, unselected) = (self.target.clone(), vec![self.live_id(name)]);
+        let target = self.target.clone();
+        let unselected = vec![self.live_id(name)];
         Message::Resync(Resync {
             target,
             unselected,

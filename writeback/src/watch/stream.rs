@@ -13,7 +13,7 @@ use prometheus::IntCounter;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    listing::{Alive, Listing},
+    listing::{Alive, StreamListing},
     text_object::TextObject,
 };
 use crate::{
@@ -58,13 +58,15 @@ impl Stream {
     /// Runs until the watch is stopped or the kind is no longer served. `alive` are the existing objects from a
     /// previous watch. Returns them for the next one.
     pub async fn run(self, alive: Alive) -> Alive {
-        let (target, id, resource) = (self.target.clone(), self.id.clone(), self.resource.clone());
-        let mut listing = Listing::new(target, id, resource, self.basis.selection.clone(), alive);
+        let target = self.target.clone();
+        let id = self.id.clone();
+        let resource = self.resource.clone();
+        let mut listing = StreamListing::new(target, id, resource, self.basis.selection.clone(), alive);
         self.follow(&mut listing).await;
         listing.into_alive()
     }
 
-    async fn follow(&self, listing: &mut Listing) {
+    async fn follow(&self, listing: &mut StreamListing) {
         let mut events = self.events(listing);
         loop {
             let event = tokio::select! {
@@ -100,7 +102,7 @@ impl Stream {
         }
     }
 
-    fn events(&self, listing: &Listing) -> BoxStream<'static, watcher::Result<Event<TextObject>>> {
+    fn events(&self, listing: &StreamListing) -> BoxStream<'static, watcher::Result<Event<TextObject>>> {
         let config = Config::default().timeout(WATCH_SECONDS);
         let config = if self.has_initial_events { config.streaming_lists() } else { config };
         match &self.id.namespace {

@@ -119,7 +119,9 @@ impl TextObject {
         const MAP: usize = 640;
         const ENTRY: usize = 100;
         let text = self.text.get();
-        let (mut weight, mut in_string, mut is_escaped) = (text.len(), false, false);
+        let mut weight = text.len();
+        let mut in_string = false;
+        let mut is_escaped = false;
         for byte in text.bytes() {
             match byte {
                 _ if is_escaped => is_escaped = false,

@@ -18,7 +18,7 @@ pub enum Authorship {
     Unknown,
 }
 
-type Key = (Arc<str>, Option<Arc<str>>);
+type ClaimKey = (Arc<str>, Option<Arc<str>>);
 
 #[derive(Debug)]
 struct Best {
@@ -31,8 +31,8 @@ struct Best {
 /// The claims of recent changes, at most `capacity`. The oldest are removed first.
 #[derive(Debug)]
 pub struct Claims {
-    best: HashMap<Key, Best>,
-    order: VecDeque<Key>,
+    best: HashMap<ClaimKey, Best>,
+    order: VecDeque<ClaimKey>,
     capacity: usize,
 }
 
@@ -84,7 +84,7 @@ impl Claims {
         self.best.is_empty()
     }
 
-    fn answer(&self, key: &Key) -> Authorship {
+    fn answer(&self, key: &ClaimKey) -> Authorship {
         match self.best.get(key) {
             None => Authorship::Unknown,
             Some(known) if known.disputed => Authorship::Ambiguous,

@@ -147,7 +147,7 @@ impl AuditEvent {
     fn strength(&self, response: &Body, code: u16) -> Strength {
         let is_whole = self.object_ref.as_ref().is_none_or(|object| object.subresource.is_empty());
         let is_created = code == 201 && is_whole;
-        let request = self.request_object.as_deref().filter(|_| self.verb == "update").and_then(body);
+        let request = if self.verb == "update" { self.request_object.as_deref().and_then(body) } else { None };
         let old = request.map(|request| request.metadata.resource_version).unwrap_or_default();
         let replaced = !old.is_empty() && old != response.metadata.resource_version;
         // `time` is in whole seconds, by the clock of the API server that received the request.

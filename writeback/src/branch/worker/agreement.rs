@@ -20,7 +20,10 @@ const MAX_EVENTS: usize = 10;
 impl Worker {
     /// Loads the states of new targets. The tip must be current, because it tells whether an interrupted push arrived.
     pub(super) async fn load_states(&mut self) {
-        let Some(store) = self.cluster.store.clone().filter(|_| self.tip != Tip::Unknown) else { return };
+        if self.tip == Tip::Unknown {
+            return;
+        }
+        let Some(store) = self.cluster.store.clone() else { return };
         for key in self.targets.keys().cloned().collect::<Vec<_>>() {
             let Some(entry) = self.targets.get_mut(&key).filter(|entry| entry.stored.is_none()) else { continue };
             let Some(owner) = &entry.options.owner else { continue };

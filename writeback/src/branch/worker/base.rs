@@ -39,7 +39,9 @@ impl Worker {
     pub(super) async fn follow(&self, base: &str) -> Result<Tip, GitError> {
         for _ in 0..MAX_ROUNDS {
             let Some(tip) = self.try_follow(base).await? else { continue };
-            if let Some(commit) = tip.commit().filter(|_| tip != self.tip) {
+            if tip != self.tip
+                && let Some(commit) = tip.commit()
+            {
                 self.copy()?.keep_tip(commit).await?;
             }
             return Ok(tip);
@@ -50,7 +52,8 @@ impl Worker {
 
     /// Returns `None` if the branch has moved meanwhile.
     async fn try_follow(&self, base: &str) -> Result<Option<Tip>, GitError> {
-        let (copy, name) = (self.copy()?, &*self.key.branch);
+        let copy = self.copy()?;
+        let name = &*self.key.branch;
         let Tips { branch, head } = copy.tips_with(&self.remote, name, &format!("refs/heads/{base}")).await?;
         let Some(theirs) = head else { return Ok(Some(Tip::Missing(None))) };
         // This is also false if the copy lacks one of the commits.
@@ -85,7 +88,8 @@ impl Worker {
         if files.is_empty() {
             return;
         }
-        let (branch, files) = (&self.key.branch, few(files, 3, ", "));
+        let branch = &self.key.branch;
+        let files = few(files, 3, ", ");
         for key in self.targets.keys() {
             let message = format!(
                 "{base} and {branch} have conflicting changes in {files}; commit {commit} keeps those of {base}"

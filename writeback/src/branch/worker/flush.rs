@@ -217,7 +217,8 @@ impl Worker {
     }
 
     fn finish_batch(&mut self, batch: &Batch, prepared: Prepared, overwritten: &[String], commit: Option<&str>) {
-        let (reports, key) = (self.settings.reports.clone(), &batch.target);
+        let reports = self.settings.reports.clone();
+        let key = &batch.target;
         let Some(entry) = self.targets.get_mut(key) else { return };
         let mut before = BTreeMap::new();
         if !entry.refused.is_empty() {
@@ -247,7 +248,9 @@ impl Worker {
         for note in prepared.notes {
             reports.notice(key, Notice { is_warning: false, reason: "Note", message: note });
         }
-        if let Some(commit) = commit.filter(|_| !overwritten.is_empty()) {
+        if !overwritten.is_empty()
+            && let Some(commit) = commit
+        {
             let message = format!(
                 "commit {commit} replaced the manual edit of {} with the live object",
                 few(overwritten, 1, ", ")

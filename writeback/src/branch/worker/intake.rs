@@ -104,7 +104,8 @@ impl Worker {
             match self.waiting.pop_front() {
                 Some(Waiting::Change(change, since)) => {
                     let step = Step { id: change.id, what: change.what, seen: Some(since.into_std()) };
-                    let (now, bytes) = (self.now(), step.bytes());
+                    let now = self.now();
+                    let bytes = step.bytes();
                     let ended = self.window.add(now, author, change.target, step, bytes);
                     self.batches.extend(ended.into_iter().map(Batch::of_window).map(Arc::new));
                 }
@@ -128,8 +129,12 @@ impl Worker {
             Work::Changes(_) => None,
         });
         let older = sets.find(|(_, set)| !set.streamed.is_empty() && set.streamed == resync.streamed).map(|(at, _)| at);
-        older.and_then(|older| self.batches.remove(older));
-        if let Some(entry) = self.targets.get_mut(&resync.target).filter(|_| !resync.streamed.is_empty()) {
+        if let Some(older) = older {
+            self.batches.remove(older);
+        }
+        if !resync.streamed.is_empty()
+            && let Some(entry) = self.targets.get_mut(&resync.target)
+        {
             entry.resynced.extend(resync.streamed.iter().cloned());
             entry.needed_resync = None;
         }
@@ -172,7 +177,7 @@ impl Worker {
     /// Drops all pending changes of a target, and says so. The next list finds only those that are still live.
     pub(super) fn drop_pending(&mut self, target: &TargetKey) {
         let batched = self.batches.iter().filter(|batch| batch.target == *target).flat_map(|batch| batch.steps());
-        let in_window = self.window.changes().iter().filter(|_| self.window.target() == Some(target));
+        let in_window = if self.window.target() == Some(target) { self.window.changes() } else { &[] };
         let waiting = self.waiting.iter().filter_map(|waiting| match waiting {
             Waiting::Change(change, _) if change.target == *target => Some(&change.id),
             _ => None,

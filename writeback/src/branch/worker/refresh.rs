@@ -161,7 +161,8 @@ impl Worker {
         path: FolderPath,
     ) -> Result<Judged, GitError> {
         let judged = Judged { repository: Some(repository.clone()), ..judged };
-        let (kustomize, limits) = (self.settings.kustomize.clone(), self.settings.limits);
+        let kustomize = self.settings.kustomize.clone();
+        let limits = self.settings.limits;
         let judge = move |source: &GitSource| {
             let mut kinds = (*judged.kinds).clone();
             let folder = (*judged.folder).clone();
@@ -182,7 +183,9 @@ impl Worker {
     /// Replaces the validated folder, and requests a resync if the changes require it.
     fn update_folder(&mut self, key: &TargetKey, judged: Judged, is_rewritten: bool) {
         let Some(entry) = self.targets.get_mut(key) else { return };
-        let (mut edited, mut is_changed, mut loss) = (None, true, None);
+        let mut edited = None;
+        let mut is_changed = true;
+        let mut loss = None;
         if let Some(before) = &entry.judged {
             let changed = before.listing.changed(&judged.listing);
             let edits = written::written(&before.folder, &judged.folder, changed.iter().copied());

@@ -61,12 +61,18 @@ pub(super) async fn ask(client: &ScopedClient, entry: &TargetState, present: &mu
     for name in gone.filter_map(|id| id.namespace.clone()).collect::<BTreeSet<_>>() {
         let found: Option<PartialObjectMeta<Namespace>> =
             get(client, None, Namespace::url_path(&(), None), &name).await?;
-        let uid = found.map(|it| it.metadata).filter(|it| it.deletion_timestamp.is_none()).and_then(|it| it.uid);
+        let uid = found
+            .map(|namespace| namespace.metadata)
+            .filter(|metadata| metadata.deletion_timestamp.is_none())
+            .and_then(|metadata| metadata.uid);
         present.namespaces.insert(name, uid);
     }
     // The watch says nothing about an object that is back without the labels that its rule selects.
     for (id, what) in present.objects.iter_mut().filter(|(_, what)| matches!(what, What::Delete)) {
-        let Some(path) = path_of(&judged.folder, id).filter(|_| entry.agreed.has_selectors(id)) else { continue };
+        let Some(path) = path_of(&judged.folder, id) else { continue };
+        if !entry.agreed.has_selectors(id) {
+            continue;
+        }
         if get::<IgnoredAny>(client, id.namespace.as_deref(), path, &id.name).await?.is_some() {
             *what = What::Refuse(Unfit::Unreadable);
         }
@@ -75,10 +81,12 @@ pub(super) async fn ask(client: &ScopedClient, entry: &TargetState, present: &mu
         let What::Put(object) = what else { continue };
         let LiveId { namespace, name, .. } = id;
         let can_scale = object["spec"]["replicas"].is_number() || Origin::attached(object).was_scaled();
-        if let Some(namespace) = namespace.as_ref().filter(|it| can_scale && !present.autoscaled.contains_key(*it)) {
+        if let Some(namespace) = namespace.as_ref().filter(|name| can_scale && !present.autoscaled.contains_key(*name))
+        {
             present.autoscaled.insert(namespace.clone(), autoscaled(client, namespace).await?);
         }
-        let is_other = judged.folder.find(id).is_some_and(|it| object["apiVersion"] != *it.record().api_version);
+        let is_other =
+            judged.folder.find(id).is_some_and(|placed| object["apiVersion"] != *placed.record().api_version);
         if is_other && let Some(path) = path_of(&judged.folder, id) {
             let found: Option<Value> = get(client, namespace.as_deref(), path, name).await?;
             present.converted.extend(found.map(|found| (id.clone(), Origin::cleaned(&found).into())));
@@ -110,7 +118,8 @@ async fn get<T: serde::de::DeserializeOwned>(
 
 async fn autoscaled(client: &ScopedClient, namespace: &str) -> Result<Option<Vec<(String, String)>>, StoreError> {
     let all = request(client.list::<HorizontalPodAutoscaler>(&(), Some(namespace), &ListParams::default())).await;
-    let target = |one: HorizontalPodAutoscaler| one.spec.map(|it| (it.scale_target_ref.kind, it.scale_target_ref.name));
+    let target =
+        |one: HorizontalPodAutoscaler| one.spec.map(|spec| (spec.scale_target_ref.kind, spec.scale_target_ref.name));
     Ok(known(all)?.map(|all| all.into_iter().filter_map(target).collect()))
 }
 

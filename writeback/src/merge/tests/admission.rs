@@ -81,7 +81,8 @@ impl Edits {
     fn fields_of(&self, name: &str) -> Value {
         let is_person = name != FLUX;
         let owns = |value: &str| self.values.contains_key(value) == is_person;
-        let (web, proxy) = (element("web"), element("proxy"));
+        let web = element("web");
+        let proxy = element("proxy");
         let mut spec = json!({ "f:hostname": {} });
         if !is_person {
             spec["f:containers"][&web] = json!({ ".": {}, "f:name": {} });
@@ -110,7 +111,8 @@ proptest! {
     #[test]
     fn f37_f63_git_gets_what_people_set_and_nothing_of_admission(has_mirror: bool, events in prop::collection::vec(prop::sample::select(&EVENTS[..]), 1..9)) {
         let mut edits = Edits { has_mirror, ..Edits::default() };
-        let (mut world, mut written) = (World::new(&[edits.document()]), edits.clone());
+        let mut world = World::new(&[edits.document()]);
+        let mut written = edits.clone();
         world.put(&edits.live());
         for (event, number) in events.into_iter().zip(3..) {
             let (value, touches_injected) = match event {

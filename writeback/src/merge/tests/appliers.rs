@@ -61,8 +61,8 @@ fn f63_a_hidden_value_that_moves_is_not_written_even_in_part() {
 
 #[test]
 fn f50_a_time_to_live_that_ends_at_once_keeps_the_document() {
-    let (job, ending) =
-        (object("Release", &json!({"a": 1})), object("Release", &json!({"a": 1, "ttlSecondsAfterFinished": 0})));
+    let job = object("Release", &json!({"a": 1}));
+    let ending = object("Release", &json!({"a": 1, "ttlSecondsAfterFinished": 0}));
     let mut world = World::agreed_on(std::slice::from_ref(&job));
     let steps = [What::Put(Arc::new(ending.clone())), What::Delete].map(|what| Step { id: id(&job), what, seen: None });
     world.run(&Work::Changes(steps.into()));

@@ -72,7 +72,8 @@ fn f57_an_item_that_one_side_removed_and_the_other_changed_is_a_conflict() {
 
 #[test]
 fn f57_without_a_state_new_objects_are_written_and_differences_are_conflicts() {
-    let (old, new) = (map("old", &json!({"a": "1", "b": "1"})), map("new", &json!({"a": "1"})));
+    let old = map("old", &json!({"a": "1", "b": "1"}));
+    let new = map("new", &json!({"a": "1"}));
     let mut world = World::new(std::slice::from_ref(&old));
     world.list_maps(&[map("old", &json!({"a": "2", "c": "1"})), new.clone()]);
     assert_eq!((&world.git["old"], &world.git["new"]), (&old, &new));
@@ -81,7 +82,8 @@ fn f57_without_a_state_new_objects_are_written_and_differences_are_conflicts() {
 
 #[test]
 fn f57_a_push_that_was_interrupted_is_repeated_only_if_the_branch_has_not_moved() {
-    let (old, new) = (web("web:1", "A=1"), web("web:2", "A=1"));
+    let old = web("web:1", "A=1");
+    let new = web("web:2", "A=1");
     for (parent, result) in [("tip", &new), ("before the push and its revert", &old)] {
         let mut world = World::agreed_on(std::slice::from_ref(&old));
         world.agreed.records = world.agreed.before_push([&id(&old)].into_iter(), parent);
@@ -136,8 +138,8 @@ fn f37_a_new_document_never_gets_the_replicas_of_an_autoscaler() {
 #[test]
 fn f37_without_a_state_fields_of_an_applier_or_the_server_are_no_conflict() {
     let document = map("one", &json!({"a": "2"}));
-    let (mut world, mut live) =
-        (World::new(std::slice::from_ref(&document)), map("one", &json!({"a": "1", "injected": "1"})));
+    let mut world = World::new(std::slice::from_ref(&document));
+    let mut live = map("one", &json!({"a": "1", "injected": "1"}));
     live["metadata"]["managedFields"] = json!([manager(FLUX, 1, &json!({"f:data": {"f:a": {}}}))]);
     world.list_maps(&[live]);
     assert_eq!((&world.git["one"], &*world.conflicts()), (&document, ""));
@@ -184,7 +186,8 @@ fn f37_objects_of_controllers_classes_helm_and_appliers_get_no_document() {
         ("annotations", json!({"meta.helm.sh/release-name": "web"}), 0),
         ("managedFields", json!([manager("argocd-controller", 1, &json!({"f:data": {}}))]), 0),
     ] {
-        let (mut world, mut live) = (World::new(&[]), map("one", &json!({"a": "1"})));
+        let mut world = World::new(&[]);
+        let mut live = map("one", &json!({"a": "1"}));
         live["metadata"][key] = value;
         world.put(&live);
         assert_eq!(world.git.len(), documents, "{live}");

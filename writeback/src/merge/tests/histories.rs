@@ -1,5 +1,5 @@
-//! Random histories of commits, a late applier, live edits, admission, outages and restarts. Every value is used once and
-//! names its source, so the laws need no second merge to compare with.
+//! Random histories of commits, a late applier, live edits, admission, outages and restarts. Every value is used once
+//! and names its source, so the laws need no second merge to compare with.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -32,8 +32,8 @@ struct Live {
     injected: Option<i64>,
 }
 
-/// The documents of a commit, and whether the operator has fetched it. It cannot know one that came and went while it was
-/// down, so such a commit has no variables, and is not applied by replacing.
+/// The documents of a commit, and whether the operator has fetched it. It cannot know one that came and went while it
+/// was down, so such a commit has no variables, and is not applied by replacing.
 #[derive(Clone)]
 struct Revision(Objects, bool);
 
@@ -83,7 +83,8 @@ impl History {
         let mut world = World::new(&NAMES.map(|name| map(name, &json!({"a": format!("git-{name}")}))));
         world.options.conflicts = conflicts;
         let (live, were_live, were_in_git, marked, freed, removed, open, counts, patches) = Default::default();
-        let (revisions, queue) = (vec![Revision(world.git.clone(), true)], None);
+        let revisions = vec![Revision(world.git.clone(), true)];
+        let queue = None;
         Self {
             world,
             live,
@@ -122,9 +123,13 @@ impl History {
     }
 
     fn describe(&self) -> String {
-        let git: Vec<_> = self.world.git.iter().map(|(name, it)| format!("{name} {}", it["data"])).collect();
-        let live: Vec<_> =
-            self.live.iter().map(|(name, it)| format!("{name} {} {:?}", json!(it.data), it.applied)).collect();
+        let git: Vec<_> =
+            self.world.git.iter().map(|(name, document)| format!("{name} {}", document["data"])).collect();
+        let live: Vec<_> = self
+            .live
+            .iter()
+            .map(|(name, object)| format!("{name} {} {:?}", json!(object.data), object.applied))
+            .collect();
         format!("{}: git {}; live {}", self.clock, git.join(" "), live.join(" "))
     }
 
@@ -163,7 +168,7 @@ impl History {
             5 => self.world.git = dice.choice(&self.revisions).unwrap().0.clone(),
             _ => {}
         }
-        let is_literal = |place: &Place| value(&self.world.git, *place).is_some_and(|it| *it == substituted(it));
+        let is_literal = |place: &Place| value(&self.world.git, *place).is_some_and(|own| *own == substituted(own));
         self.freed.extend(places().filter(is_literal).collect::<Vec<_>>());
         self.pushed();
     }
@@ -212,8 +217,8 @@ impl History {
         self.open.retain(|place, _| place.0 != name);
     }
 
-    /// Applies the oldest waiting revision, and prunes. It applies on the server, or replaces. Kubernetes records no time for
-    /// a replacement that only removes.
+    /// Applies the oldest waiting revision, and prunes. It applies on the server, or replaces. Kubernetes records no
+    /// time for a replacement that only removes.
     fn apply(&mut self, replaces: bool) {
         let Revision(revision, is_fetched) =
             if self.revisions.len() > 1 { self.revisions.remove(0) } else { self.revisions[0].clone() };
@@ -239,7 +244,8 @@ impl History {
                 let stays = |place: &Place| !replaces && value(&revision, *place).is_none();
                 self.open.retain(|place, edit| place.0 != name || edit.is_some() && stays(place));
                 if before.as_ref() != Some(live) {
-                    let is_kept = |(key, value)| before.as_ref().is_some_and(|it| it.data.get(key) == Some(value));
+                    let is_kept =
+                        |(key, value)| before.as_ref().is_some_and(|object| object.data.get(key) == Some(value));
                     if !replaces || !live.data.iter().all(is_kept) || live.applied.is_none() {
                         live.applied = Some(self.clock);
                     }
@@ -256,7 +262,7 @@ impl History {
     fn catch_up(&mut self, name: &str) -> bool {
         self.settle();
         self.world.git.contains_key(name)
-            && self.live.get(name).is_some_and(|it| it.applied.is_some())
+            && self.live.get(name).is_some_and(|object| object.applied.is_some())
             && self.world.conflicts().is_empty()
     }
 
@@ -279,7 +285,8 @@ impl History {
         let edit = json!(format!("live-{}", self.clock));
         self.live.get_mut(name).unwrap().data.insert(key, (edit.clone(), false));
         self.changed(name);
-        (self.clock, self.is_healing) = (self.clock + 1, true);
+        self.clock += 1;
+        self.is_healing = true;
         self.apply(false);
         self.is_healing = false;
         self.open.insert(place, Some(edit));
@@ -306,7 +313,8 @@ impl History {
 
     /// Lets the operator push what is queued, and checks the laws for each commit.
     fn operate(&mut self) {
-        let (first, mut said) = (self.world.git.clone(), String::new());
+        let first = self.world.git.clone();
+        let mut said = String::new();
         let queue = self.queue.replace(vec![Work::Changes(Vec::new())]).unwrap_or_else(|| vec![self.listed()]);
         for (at, work) in queue.iter().enumerate() {
             let before = self.world.git.clone();
@@ -393,7 +401,8 @@ fn f57_f61_f62_no_commit_is_undone_nothing_is_lost_or_revealed_and_it_comes_to_r
     for seed in 0..seeds {
         println!("seed {seed}");
         let conflicts = if seed % 4 == 3 { Conflicts::KeepLive } else { Conflicts::KeepGit };
-        let (mut history, mut dice) = (History::new(conflicts), Rng::with_seed(seed));
+        let mut history = History::new(conflicts);
+        let mut dice = Rng::with_seed(seed);
         history.apply(false);
         history.operate();
         for _ in 0..50 {

@@ -12,9 +12,10 @@ use crate::change::{
 };
 
 pub(super) fn object(kind: &str, spec: &Value) -> Value {
-    let version = [("Deployment", "apps/v1"), ("Release", "example.com/v1")].into_iter().find(|it| it.0 == kind);
+    let version =
+        [("Deployment", "apps/v1"), ("Release", "example.com/v1")].into_iter().find(|(known, _)| *known == kind);
     let metadata = json!({"name": "web", "namespace": "pay"});
-    json!({"apiVersion": version.map_or("v1", |it| it.1), "kind": kind, "metadata": metadata, "spec": spec})
+    json!({"apiVersion": version.map_or("v1", |(_, version)| version), "kind": kind, "metadata": metadata, "spec": spec})
 }
 
 pub(super) fn pod(container: &Value) -> Value {
@@ -123,7 +124,7 @@ fn f37_empty_values_and_null_are_written_and_removed() {
             world.put(live);
             if world.notes.pop().is_some_and(|note| note.contains("removed by hand")) {
                 assert_eq!(
-                    [&world.git["web"], live].map(|it| it["spec"]["values"].to_string()),
+                    [&world.git["web"], live].map(|object| object["spec"]["values"].to_string()),
                     [r#"{"x":null}"#, "{}"]
                 );
                 break;
@@ -282,11 +283,13 @@ fn f62_a_key_with_a_variable_is_no_conflict_and_its_live_name_is_never_written()
 
 #[test]
 fn f62_the_variables_of_a_key_and_of_its_value_are_hidden_like_others() {
-    let (document, live) = (json!({"${ENV}.conf": "${TOKEN}"}), json!({"canary-env.conf": "canary-token"}));
+    let document = json!({"${ENV}.conf": "${TOKEN}"});
+    let live = json!({"canary-env.conf": "canary-token"});
     for (key, value) in
         [("a", "canary-token"), ("a", "canary-env"), ("canary-env.cfg", "a"), ("canary-env.conf", "canary-2")]
     {
-        let (mut world, mut edited) = (World::new(&[map("m", &document)]), live.clone());
+        let mut world = World::new(&[map("m", &document)]);
+        let mut edited = live.clone();
         world.put(&map("m", &live));
         edited[key] = json!(value);
         world.put(&map("m", &edited));

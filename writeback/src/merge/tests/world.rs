@@ -139,8 +139,12 @@ impl World {
     /// Runs a batch while later ones are queued.
     pub(super) fn run_before(&mut self, work: &Work, later: &[Work]) {
         self.fetch();
-        let (folder, key, mut present) = (self.folder(), Key::new(b"key"), Present::default());
-        let (options, prune, now) = (&self.options, self.prune, self.now);
+        let folder = self.folder();
+        let key = Key::new(b"key");
+        let mut present = Present::default();
+        let options = &self.options;
+        let prune = self.prune;
+        let now = self.now;
         for work in [work].into_iter().chain(later) {
             match work {
                 Work::Changes(steps) => steps.iter().for_each(|step| present.change(step)),
@@ -150,7 +154,8 @@ impl World {
         present.window = WINDOW;
         present.namespaces.insert("pay".into(), self.basis.namespace_uid.clone());
         present.autoscaled.insert("pay".into(), self.autoscaled.clone());
-        let (present, basis) = (&present, Arc::new(self.basis.clone()));
+        let present = &present;
+        let basis = Arc::new(self.basis.clone());
         let inputs = Inputs {
             folder: &folder,
             options,
@@ -168,7 +173,7 @@ impl World {
             prepare(&folder, &self.kinds, &folder::Options::default(), Policy::default(), &decided, &AllSealed::new());
         let after = prepared.folder.as_deref().unwrap_or(&folder);
         self.agreed = decided.agreed(&key, after, &prepared.refused.iter().map(|(id, _)| id).collect());
-        self.notes.extend(decided.undone.iter().map(|it| format!("warning: {it}")).chain(decided.notes));
+        self.notes.extend(decided.undone.iter().map(|warning| format!("warning: {warning}")).chain(decided.notes));
         self.refused = prepared.refused.iter().map(|(id, refused)| format!("{id}: {}", refused.message)).collect();
         let documents = after.tree().files().flat_map(|file| after.values(&file.path).unwrap());
         self.git = documents.map(|(_, document)| (id(&document).name.to_string(), document)).collect();

@@ -39,8 +39,12 @@ pub(crate) fn say_whether_it_signs(all: &mut Conditions, fingerprint: Option<&st
         Some(fingerprint) => format!("; commits are signed with the key {fingerprint}"),
         None => "; commits are not signed, because no Secret gives it a signing.key".to_owned(),
     };
-    let is_good = |kind: &str, it: &Assessment| {
-        [conditions::VALIDATED, conditions::READY].contains(&kind) && it.status == Some(true)
+    let is_good = |kind: &str, assessment: &Assessment| {
+        [conditions::VALIDATED, conditions::READY].contains(&kind) && assessment.status == Some(true)
     };
-    all.iter_mut().filter(|(kind, it)| is_good(kind, it)).for_each(|(_, it)| it.message.push_str(&words));
+    for (kind, assessment) in all {
+        if is_good(kind, assessment) {
+            assessment.message.push_str(&words);
+        }
+    }
 }

@@ -74,7 +74,10 @@ fn stopped() -> nsclass_shared::api::Assessment {
 /// watches.
 fn kinds(rule: &RuleEvaluation, progress: impl Fn(&StreamId) -> Progress) -> (RuleCounts, Overall) {
     let mut counts = RuleCounts { kinds: rule.kinds.len(), streaming: 0 };
-    let (mut refused, mut waits, mut broken, mut starting) = (vec![], vec![], None, 0);
+    let mut refused = vec![];
+    let mut waits = vec![];
+    let mut broken = None;
+    let mut starting = 0;
     for (kind, state) in &rule.kinds {
         match state {
             KindState::Refused(fault) => refused.push(fault.clone()),

@@ -48,8 +48,8 @@ pub fn target(
 }
 
 fn streaming(evaluation: &TargetEvaluation, progress: impl Fn(&StreamId) -> Progress) -> Assessment {
-    let (wanted, live) =
-        (evaluation.streams.len(), evaluation.streams.keys().filter(|id| progress(id) == Progress::Live).count());
+    let wanted = evaluation.streams.len();
+    let live = evaluation.streams.keys().filter(|id| progress(id) == Progress::Live).count();
     let all = wanted + evaluation.waiting;
     if evaluation.bound.is_empty() {
         return Explanation::new(WritebackReason::NoRules, "no rule uses this target").with_status(Some(false));

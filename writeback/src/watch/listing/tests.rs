@@ -3,7 +3,7 @@ use nsclass_shared::scope::Selector;
 
 use super::*;
 
-fn listing(selector: &Value) -> Listing {
+fn listing(selector: &Value) -> StreamListing {
     let kind = GroupResource { group: String::new(), resource: "configmaps".to_owned() };
     let id = StreamId { kind, namespace: Some("pay".to_owned()) };
     let resource = ApiResource {
@@ -15,11 +15,11 @@ fn listing(selector: &Value) -> Listing {
     };
     let selector = Selector::compile(&serde_json::from_value(selector.clone()).unwrap()).unwrap();
     let target = TargetKey { namespace: "pay".into(), name: "prod".into() };
-    Listing::new(target, id, resource, Selection(vec![selector]), Alive::default())
+    StreamListing::new(target, id, resource, Selection(vec![selector]), Alive::default())
 }
 
 /// Lists these objects and returns the message to the worker as text.
-fn list(listing: &mut Listing, objects: &[TextObject]) -> String {
+fn list(listing: &mut StreamListing, objects: &[TextObject]) -> String {
     let all = objects.iter().cloned().map(Event::InitApply);
     let events = [Event::Init].into_iter().chain(all).chain([Event::InitDone]);
     events.filter_map(|event| listing.take(event)).map(|message| describe(Some(message))).collect()
@@ -87,8 +87,8 @@ fn f50_an_object_that_is_missing_in_a_complete_list_is_deleted_also_after_a_new_
     assert_eq!(list(&mut listing, &[a.clone(), c.clone()]), "resync [a c]");
     // The next watch has another selector. Objects that it does not select still exist.
     let selector = Selector::compile(&serde_json::from_value(json!({ "matchLabels": { "tier": "y" } })).unwrap());
-    let Listing { target, id, resource, alive, .. } = listing;
-    let mut next = Listing::new(target, id, resource, Selection(vec![selector.unwrap()]), alive);
+    let StreamListing { target, id, resource, alive, .. } = listing;
+    let mut next = StreamListing::new(target, id, resource, Selection(vec![selector.unwrap()]), alive);
     assert_eq!(list(&mut next, &[a, d]), "resync [] unselected [a d] deleted [c]");
     assert_eq!(list(&mut next, &[]), "resync []");
 }
