@@ -1,5 +1,5 @@
-//! Reconciles homes: reads one live, asks [`nsclass_shared::claims`], and writes. One worker has a home at a time, so its limits
-//! need no ledger. No claim is kept in memory.
+//! Reconciles homes: reads one live, asks [`nsclass_shared::claims`], and writes. One worker has a home at a time, so
+//! its limits need no ledger. No claim is kept in memory.
 
 mod read;
 mod write;
@@ -35,7 +35,8 @@ pub(crate) async fn run(context: &Context, shutdown: CancellationToken) -> Resul
     if !context.homes.is_open() {
         return Ok(());
     }
-    let (queue, api) = (&context.homes.queue, Api::<PartialObjectMeta<NamespaceClaim>>::all(context.client.clone()));
+    let queue = &context.homes.queue;
+    let api = Api::<PartialObjectMeta<NamespaceClaim>>::all(context.client.clone());
     let stream =
         watch_namespaced(api, Config::default().timeout(WATCH_SECONDS), context.scope.handle().clone(), |_| {});
     let watch = follow_watch("NamespaceClaim", stream, &context.metrics.watch_errors, shutdown.clone(), |event| {
@@ -78,8 +79,9 @@ async fn reconcile(context: &Context, mut home: Home, memory: &mut Memory) -> Re
     let rules = Rules { catalog: &context.classes, settings: &settings, now: now() };
     let earlier = home.earlier_revisions(rules);
     let revisions = context.classes.with_history(&settings, |history| {
-        let read =
-            earlier.iter().filter_map(|key| Some(history(&key.0, key.1).transpose()?.map(|it| (key.clone(), it))));
+        let read = earlier
+            .iter()
+            .filter_map(|key| Some(history(&key.0, key.1).transpose()?.map(|revision| (key.clone(), revision))));
         read.collect()
     });
     home.revisions = revisions.await?;

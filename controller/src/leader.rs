@@ -7,6 +7,10 @@
 //! ```
 //! A [`Candidate`] runs as a supervised task, and the process exits when it ends. A leader that lost its lease must
 //! restart before it can lead again, so it never acts on outdated state.
+//!
+//! The **renew deadline** is the time until which the leader may write. Each renewal of the lease extends the deadline.
+//! A leader **releases the lease** when it stops, so that another replica can take over at once. A **released
+//! instance** is different: a user has run `nsclass release`, and no replica may lead.
 
 pub(crate) mod connect;
 mod fence;
@@ -21,7 +25,7 @@ use std::sync::Arc;
 
 use anyhow::bail;
 use futures::{Stream, StreamExt, pin_mut};
-use nsclass_shared::lease::{Action, Elector, Lost, Moment, Timing, WriteResult};
+use nsclass_shared::lease::{Action, Elector, Lost, Moment, Timing, Write, WriteResult};
 use nsclass_shared::runtime::Latch;
 use tokio_util::sync::CancellationToken;
 
@@ -50,9 +54,9 @@ pub struct Candidate {
     pub metrics: LeaderMetrics,
 }
 
-/// What to do after a step.
-enum Next {
-    Again,
+/// Whether the election loop continues after a step.
+enum AfterStep {
+    Continue,
     Stop,
 }
 
@@ -63,40 +67,47 @@ impl Candidate {
     /// # Errors
     /// The leadership was lost, so the process must exit.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let at_once = Latch::default();
-        at_once.set();
-        self.run_after(at_once, shutdown).await
+        let may_lead = Latch::default();
+        may_lead.set();
+        self.run_after(may_lead, shutdown).await
     }
 
-    /// The same, but it only watches the Lease until `may_lead` is set. The lease of a dead holder expires meanwhile.
+    /// Like [`Self::run`], but only watches the Lease until `may_lead` is set. The time spent watching counts towards
+    /// the expiry of a dead leader's lease.
     pub(crate) async fn run_after(self, may_lead: Latch, shutdown: CancellationToken) -> anyhow::Result<()> {
         // If this task panics, the lease is no longer renewed, so writes must stop then too.
         let _closed_at_the_end = self.guard.closes_on_drop();
         let mut elector = Elector::new(&self.identity, self.timing);
         let events = self.lease.watch();
         pin_mut!(events);
+
         tracing::info!(lease = %self.lease, identity = self.identity, "started leader election");
         loop {
             self.publish(&elector);
             match self.step(&mut elector, events.as_mut(), &may_lead, &shutdown).await? {
-                Next::Again => {}
-                Next::Stop => break,
+                AfterStep::Continue => {}
+                AfterStep::Stop => break,
             }
         }
         self.stop_leading(elector).await;
         Ok(())
     }
 
+    /// Asks the elector for its next action, and performs that action.
     async fn step(
         &self,
         elector: &mut Elector,
         events: impl Stream<Item = Result<LeaseEvent, LeaseError>> + Unpin,
         may_lead: &Latch,
         shutdown: &CancellationToken,
-    ) -> anyhow::Result<Next> {
+    ) -> anyhow::Result<AfterStep> {
         let now = self.guard.now();
-        match elector.next(now) {
-            _ if shutdown.is_cancelled() => return Ok(Next::Stop),
+        let action = elector.next(now);
+        if shutdown.is_cancelled() {
+            return Ok(AfterStep::Stop);
+        }
+
+        match action {
             Action::Stop(lost @ Lost::Released) => {
                 tracing::warn!(lease = %self.lease, "the instance is released; stopping writes and releasing the lease");
                 self.stop_leading(elector.clone()).await;
@@ -104,43 +115,51 @@ impl Candidate {
             }
             Action::Stop(lost) => {
                 self.guard.close();
-                self.standing.stopping();
+                self.standing.set_stopping();
                 self.metrics.leader.set(0);
                 bail!("leadership is lost: {lost}; exiting, so that another replica can lead");
             }
-            Action::Wait(until) => return self.wait(elector, events, self.guard.sleep_until(until), shutdown).await,
-            Action::Write(_) if !may_lead.is_set() => {
-                return self.wait(elector, events, may_lead.wait(), shutdown).await;
-            }
-            Action::Read => {
-                let read = self.with_timeout(elector, now, self.lease.read());
-                let read = tokio::select! {
-                    () = shutdown.cancelled() => return Ok(Next::Stop),
-                    read = read => read,
-                };
-                match read {
-                    Ok(found) => elector.read(self.guard.now(), found),
-                    Err(error) => {
-                        elector.read_failed(self.guard.now());
-                        self.failed("read", &error);
-                    }
-                }
-            }
-            // Shutdown does not cancel this request. The API server might still execute it, and other replicas would
-            // then have to wait until the lease expires.
+            Action::Wait(until) => self.wait(elector, events, self.guard.sleep_until(until), shutdown).await,
+            Action::Read => Ok(self.read_lease(elector, now, shutdown).await),
+            Action::Write(_) if !may_lead.is_set() => self.wait(elector, events, may_lead.wait(), shutdown).await,
             Action::Write(write) => {
-                let answer = match self.with_timeout(elector, now, self.lease.write(&write)).await {
-                    Ok(record) => WriteResult::Written(record),
-                    Err(LeaseError::Conflict) => WriteResult::Conflict,
-                    Err(error) => {
-                        self.failed("write", &error);
-                        WriteResult::Failed
-                    }
-                };
-                elector.answered(now, self.guard.now(), answer);
+                self.write_lease(elector, now, &write).await;
+                Ok(AfterStep::Continue)
             }
         }
-        Ok(Next::Again)
+    }
+
+    /// Reads the Lease and passes the result to the elector. Shutdown cancels the request.
+    async fn read_lease(&self, elector: &mut Elector, started: Moment, shutdown: &CancellationToken) -> AfterStep {
+        let request = self.with_timeout(elector, started, self.lease.read());
+        let result = tokio::select! {
+            () = shutdown.cancelled() => return AfterStep::Stop,
+            result = request => result,
+        };
+        match result {
+            Ok(record) => elector.read(self.guard.now(), record),
+            Err(error) => {
+                elector.read_failed(self.guard.now());
+                self.report_failure("read", &error);
+            }
+        }
+        AfterStep::Continue
+    }
+
+    /// Writes the Lease and passes the result to the elector.
+    ///
+    /// Shutdown does not cancel the request. The API server might still execute a cancelled write, and other replicas
+    /// would then have to wait until the lease expires.
+    async fn write_lease(&self, elector: &mut Elector, started: Moment, write: &Write) {
+        let result = match self.with_timeout(elector, started, self.lease.write(write)).await {
+            Ok(record) => WriteResult::Written(record),
+            Err(LeaseError::Conflict) => WriteResult::Conflict,
+            Err(error) => {
+                self.report_failure("write", &error);
+                WriteResult::Failed
+            }
+        };
+        elector.answered(started, self.guard.now(), result);
     }
 
     /// Waits for `until`, or for the next event of the watch.
@@ -150,38 +169,41 @@ impl Candidate {
         mut events: impl Stream<Item = Result<LeaseEvent, LeaseError>> + Unpin,
         until: impl Future<Output = ()>,
         shutdown: &CancellationToken,
-    ) -> anyhow::Result<Next> {
+    ) -> anyhow::Result<AfterStep> {
         tokio::select! {
-            () = shutdown.cancelled() => return Ok(Next::Stop),
+            () = shutdown.cancelled() => return Ok(AfterStep::Stop),
             () = until => {}
             event = events.next() => match event {
                 Some(event) => self.observe(elector, event),
                 None => bail!("the watch of the lease ended"),
             },
         }
-        Ok(Next::Again)
+        Ok(AfterStep::Continue)
     }
 
+    /// Passes an event of the watch to the elector.
     fn observe(&self, elector: &mut Elector, event: Result<LeaseEvent, LeaseError>) {
         let now = self.guard.now();
         match event {
-            Ok(LeaseEvent::Is(record)) => elector.observe(now, record, false),
-            Ok(LeaseEvent::Was(record)) => elector.observe(now, record, true),
-            Ok(LeaseEvent::Nothing) => elector.observe_none(),
+            Ok(LeaseEvent::Current(record)) => elector.observe(now, record, false),
+            Ok(LeaseEvent::Deleted(record)) => elector.observe(now, record, true),
+            Ok(LeaseEvent::Absent) => elector.observe_none(),
             Ok(LeaseEvent::Progress) => {}
-            Err(error) => self.failed("watch", &error),
+            Err(error) => self.report_failure("watch", &error),
         }
     }
 
-    /// Runs a request with a timeout. It also stops when the renew deadline passes.
+    /// Waits for a request until its timeout or the renew deadline, whichever comes first.
     async fn with_timeout<T>(
         &self,
         elector: &Elector,
         now: Moment,
         request: impl Future<Output = Result<T, LeaseError>>,
     ) -> Result<T, LeaseError> {
-        let end = now + self.timing.request_timeout;
-        let end = elector.leads_until().map_or(end, |until| until.min(end));
+        let mut end = now + self.timing.request_timeout;
+        if let Some(renew_deadline) = elector.leads_until() {
+            end = end.min(renew_deadline);
+        }
         tokio::select! {
             answer = request => answer,
             () = self.guard.sleep_until(end) => Err(LeaseError::NoAnswer),
@@ -196,15 +218,18 @@ impl Candidate {
         }
         self.metrics.leader.set(i64::from(leads_until.is_some()));
         self.metrics.transitions.set(elector.transitions().into());
+
         let state = match (leads_until, elector.holder()) {
             (Some(_), _) => State::Leading,
             (None, _) if elector.is_released() => State::Released,
             (None, Some(holder)) if holder != self.identity => State::StandingBy(holder.to_owned()),
+            // No leader is known, so the last state stays.
             _ => return,
         };
         if self.standing.is(&state) {
             return;
         }
+
         if state == State::Released {
             tracing::warn!(lease = %self.lease, "the instance is released; nsclass release --undo resumes writes");
         } else if let State::StandingBy(leader) = &state {
@@ -215,22 +240,23 @@ impl Candidate {
         self.standing.set(state);
     }
 
-    fn failed(&self, request: &'static str, error: &LeaseError) {
+    /// Counts and logs a failed request. An error that needs manual action also makes `/readyz` fail.
+    fn report_failure(&self, request: &'static str, error: &LeaseError) {
         self.metrics.failures.with_label_values(&[request]).inc();
         if self.standing.is_troubled_by(error) {
             tracing::debug!(lease = %self.lease, request, %error, "still failing; retrying");
-        } else if error.is_definite() {
+        } else if error.needs_manual_action() {
             tracing::error!(lease = %self.lease, %error, "leader election is failing; retrying");
-            self.standing.trouble(error.to_string());
+            self.standing.set_trouble(error.to_string());
         } else {
             tracing::warn!(lease = %self.lease, request, %error, "lease request failed; retrying");
         }
     }
 
-    /// Stops leading: ends the writes in progress, refuses new ones, then releases the lease. The next leader then
-    /// never overlaps with our writes.
+    /// Stops leading: refuses new writes, waits for the writes in progress, then releases the lease. The next leader
+    /// then never overlaps with our writes.
     async fn stop_leading(&self, mut elector: Elector) {
-        self.standing.stopping();
+        self.standing.set_stopping();
         self.metrics.leader.set(0);
         if let Some(until) = elector.leads_until() {
             tokio::select! {
@@ -241,6 +267,7 @@ impl Candidate {
                 }
             }
         }
+
         self.guard.close();
         match self.release(&mut elector).await {
             Ok(true) => tracing::info!(lease = %self.lease, "lease released"),
@@ -254,14 +281,16 @@ impl Candidate {
         let Some(write) = elector.release() else { return Ok(false) };
         let now = self.guard.now();
         match self.with_timeout(elector, now, self.lease.write(&write)).await {
-            // The lease changed since it was read. Read it again and retry once.
+            Ok(_) => return Ok(true),
             Err(LeaseError::Conflict) => {}
-            answer => return answer.map(|_| true),
+            Err(error) => return Err(error),
         }
-        elector.read(now, self.with_timeout(elector, now, self.lease.read()).await?);
-        match elector.release() {
-            Some(write) => self.with_timeout(elector, now, self.lease.write(&write)).await.map(|_| true),
-            None => Ok(false),
-        }
+
+        // The lease changed since it was read. Read it again and retry once.
+        let record = self.with_timeout(elector, now, self.lease.read()).await?;
+        elector.read(now, record);
+        let Some(write) = elector.release() else { return Ok(false) };
+        self.with_timeout(elector, now, self.lease.write(&write)).await?;
+        Ok(true)
     }
 }

@@ -1,7 +1,8 @@
 //! The controller. It watches namespaces, classes and bindings, and applies to each namespace the objects of its class.
 //!
 //! - The **leader** is the one replica that writes ([`leader`]).
-//! - The **state** is what the watches have seen. Every replica keeps it, so that a standby can take over ([`context`]).
+//! - The **state** is what the watches have seen. Every replica keeps it, so that a standby can take over
+//!   ([`context`]).
 //! - A **queue** has the names of the namespaces or classes that need work ([`queue`]).
 //! - A **reconcile** reads the state, lets `nsclass_shared` decide, and sends the requests.
 //!
@@ -10,7 +11,8 @@
 //!   │                   └──▶ class: finalizer, revisions, status ───────────────────────────────▶ api
 //!   └──▶ state (namespaces, classes, bindings, drift), which both reconciles read
 //! ```
-//! [`run`] connects the parts. The leader also keeps [`certs`], the [`licence`] gate and `claims`, and all replicas serve [`metrics`].
+//! [`run`] connects the parts. The leader also keeps [`certs`], the [`licence`] gate and `claims`, and all replicas
+//! serve [`metrics`].
 
 mod api;
 pub mod certs;

@@ -49,7 +49,8 @@ pub async fn watch(context: Arc<Context>, shutdown: CancellationToken) -> anyhow
 }
 
 async fn watch_until_settings_change(context: &Context) -> anyhow::Result<()> {
-    let (gate, settings) = (&context.licence, context.settings());
+    let gate = &context.licence;
+    let settings = context.settings();
     let mode = settings.config.gate.mode;
     if mode == GateMode::None {
         context.metrics.licence_expiry.set(0);
@@ -66,7 +67,8 @@ async fn watch_until_settings_change(context: &Context) -> anyhow::Result<()> {
     let config = watcher::Config::default().labels(names::LICENCE_LABEL).timeout(WATCH_SECONDS);
     let (store, writer) = reflector::store();
     let mut events = pin!(watch_own(secrets, config).reflect(writer));
-    let (mut last, mut pause) = (None, CHECK_EVERY);
+    let mut last = None;
+    let mut pause = CHECK_EVERY;
     loop {
         tokio::select! {
             () = gate.settings_changed.notified() => return Ok(()),

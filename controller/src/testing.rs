@@ -168,7 +168,8 @@ fn success(object: &Value) -> Response<String> {
 /// A `Status` response for the object at a path.
 pub(crate) fn failure(code: u16, reason: &str, path: &str) -> Response<String> {
     let mut parts = path.rsplit('/');
-    let (name, kind) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let name = parts.next().unwrap_or_default();
+    let kind = parts.next().unwrap_or_default();
     let status = json!({
         "kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "reason": reason, "message": reason,
         "details": { "name": name, "kind": kind },

@@ -52,6 +52,7 @@ pub fn retry_after(error: &kube::Error) -> Option<Duration> {
 
 /// The identity of a namespace's binding.
 pub fn binding_identity(name: &str) -> ObjectIdentity {
-    let (group, kind) = (names::GROUP.into(), "NamespaceClassBinding".into());
+    let group = names::GROUP.into();
+    let kind = "NamespaceClassBinding".into();
     ObjectIdentity { group, kind, namespace: None, name: name.to_owned() }
 }

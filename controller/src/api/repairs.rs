@@ -35,7 +35,8 @@ mod tests {
 
     #[test]
     fn a24_six_repairs_are_immediate_and_then_one_in_ten_seconds() {
-        let (mut repairs, start) = (Repairs::default(), Instant::now());
+        let mut repairs = Repairs::default();
+        let start = Instant::now();
         let mut allowed =
             |second| (0..100).filter(|_| repairs.take(start + Duration::from_secs(second)).is_ok()).count();
         assert_eq!([0, 9, 10, 20, 1000].map(&mut allowed), [6, 0, 1, 1, 6]);

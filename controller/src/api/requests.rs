@@ -31,8 +31,8 @@ impl ReadError {
     }
 }
 
-/// Reads an object, most kinds without their content. Returns `None` only if the API server says that the object does not exist, or does not
-/// serve its kind.
+/// Reads an object, most kinds without their content. Returns `None` only if the API server says that the object does
+/// not exist, or does not serve its kind.
 ///
 /// # Errors
 /// The request failed, so it is unknown whether the object exists.

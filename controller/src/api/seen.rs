@@ -52,7 +52,8 @@ pub struct Seen {
 impl Seen {
     /// The outcome of an apply with this response.
     pub fn applied(self) -> Outcome {
-        let (extended, live) = (!self.live.beside().is_empty(), *self.live);
+        let extended = !self.live.beside().is_empty();
+        let live = *self.live;
         Outcome::Applied { uid: live.uid, fields: live.fields.unwrap_or_default(), extended }
     }
 }
@@ -143,7 +144,9 @@ fn fields(entries: &[Entry]) -> (Option<String>, Tree, Vec<Held>) {
         entry.manager == names::FIELD_MANAGER && entry.operation == "Apply" && entry.subresource.is_empty()
     };
     let own = entries.iter().find(is_ours).and_then(|entry| entry.fields_v1.as_ref());
-    let (mut others, mut unread, mut room) = (Vec::new(), Vec::new(), MAX_FIELDS);
+    let mut others = Vec::new();
+    let mut unread = Vec::new();
+    let mut room = MAX_FIELDS;
     for entry in entries.iter().filter(|entry| !is_ours(entry)) {
         let Some(text) = &entry.fields_v1 else { continue };
         match value(text, &mut room) {

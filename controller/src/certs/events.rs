@@ -9,9 +9,9 @@ use kube::{
 use super::error::CertsError;
 
 /// Writes events. Errors are only logged.
-pub struct Events(Recorder);
+pub struct CertificateEvents(Recorder);
 
-impl Events {
+impl CertificateEvents {
     /// Writes events with this client.
     pub fn new(client: Client) -> Self {
         let reporter = Reporter { controller: "nsclass-controller".into(), instance: None };

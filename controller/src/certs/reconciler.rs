@@ -19,7 +19,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::{
-    Handles, LONGEST_PAUSE, Next, error::CertsError, events::Events, first::Replicas, replicas, secrets,
+    Handles, LONGEST_PAUSE, Next, error::CertsError, events::CertificateEvents, first::Replicas, replicas, secrets,
     secrets::Secrets,
 };
 use crate::{
@@ -33,7 +33,7 @@ const TEMPLATE_KEY: &str = "webhook-configuration.yaml";
 /// Reconciles on the leader. Its state only saves time; after a restart, a step may happen later.
 pub struct Reconciler {
     pub(super) process: Handles,
-    events: Events,
+    events: CertificateEvents,
     keeper: Keeper,
     following: Following,
     /// The authorities that each webhook of the configuration trusts, and since when.
@@ -54,7 +54,7 @@ impl Reconciler {
     /// A reconciler without state.
     pub fn new(process: Handles) -> Self {
         Self {
-            events: Events::new(process.client.clone()),
+            events: CertificateEvents::new(process.client.clone()),
             keeper: Keeper::new(process.client.clone()),
             process,
             following: Following::default(),
@@ -125,8 +125,10 @@ impl Reconciler {
         template: &Template,
         live: Option<&Live>,
     ) -> Result<Next, CertsError> {
-        let (certificates, namespace) = (&config.certificates, &config.operator_namespace);
-        let (client, metrics) = (self.process.client.clone(), self.process.metrics.clone());
+        let certificates = &config.certificates;
+        let namespace = &config.operator_namespace;
+        let client = self.process.client.clone();
+        let metrics = self.process.metrics.clone();
         let secrets = Secrets::read(client.clone(), namespace, certificates).await?;
         let names = certificates.names(namespace);
         let material = secrets.material(&names);
@@ -189,7 +191,8 @@ impl Reconciler {
         if self.replicas == Replicas::Serving {
             return;
         }
-        let (certificates, namespace) = (&config.certificates, &config.operator_namespace);
+        let certificates = &config.certificates;
+        let namespace = &config.operator_namespace;
         let leaf = material.leaf.as_ref();
         let is_served = match leaf {
             Some(leaf) => replicas::is_served(&self.process.client, namespace, certificates, host, leaf.id).await,

@@ -19,7 +19,8 @@ use crate::api::requests::is_definitely_absent;
 const CURRENT: [&str; 2] = ["current.crt", "current.key"];
 const NEXT: [&str; 2] = ["next.crt", "next.key"];
 
-/// What cert-manager keeps about the certificate in a `Secret`: its issuer's certificate, and annotations with this prefix.
+/// What cert-manager keeps about the certificate in a `Secret`: its issuer's certificate, and annotations with this
+/// prefix.
 const ISSUER_FILE: &str = "ca.crt";
 const CERT_MANAGER: &str = "cert-manager.io/";
 
@@ -43,14 +44,18 @@ impl Secrets {
     /// A request failed, or an authority cannot be read.
     pub async fn read(client: Client, namespace: &str, config: &CertificatesConfig) -> Result<Self, CertsError> {
         let api: Api<Secret> = Unscoped::OwnNamespace.api(client, namespace);
-        let (serving_name, authority_name) = (config.serving_secret(), config.authority_secret());
+        let serving_name = config.serving_secret();
+        let authority_name = config.authority_secret();
         let serving = get(&api, &serving_name).await?;
         let authority = get(&api, &authority_name).await?;
-        let (mut current, mut next) = (None, None);
+        let mut current = None;
+        let mut next = None;
         if let Some(secret) = authority.as_ref().filter(|secret| !is_of_other_source(secret)) {
             current = Some(read(secret, &authority_name, CURRENT)?);
             let is_there = NEXT.iter().any(|key| secret.data.as_ref().is_some_and(|data| data.contains_key(*key)));
-            next = is_there.then(|| read(secret, &authority_name, NEXT)).transpose()?;
+            if is_there {
+                next = Some(read(secret, &authority_name, NEXT)?);
+            }
         }
         Ok(Self { api, serving_name, authority_name, serving, authority, current, next })
     }
@@ -75,8 +80,8 @@ impl Secrets {
         self.authorities().map(Authority::pem).collect()
     }
 
-    /// Creates the `Secret` of the authority, or adds the authority to that of another source. Fails if that has changed since it was
-    /// read.
+    /// Creates the `Secret` of the authority, or adds the authority to that of another source. Fails if that has
+    /// changed since it was read.
     ///
     /// # Errors
     /// The request failed.
@@ -154,8 +159,8 @@ async fn get(api: &Api<Secret>, name: &str) -> Result<Option<Secret>, CertsError
     }
 }
 
-/// Whether the `Secret` has only the files of others. With `CertManager`, the chart has a CA in a `Secret` of the same name, and that
-/// outlasts the installation. Its files are never changed.
+/// Whether the `Secret` has only the files of others. With `CertManager`, the chart has a CA in a `Secret` of the same
+/// name, and that outlasts the installation. Its files are never changed.
 fn is_of_other_source(secret: &Secret) -> bool {
     let is_ours = |key: &String| CURRENT.iter().chain(&NEXT).any(|ours| ours == key);
     secret.data.as_ref().is_some_and(|data| !data.is_empty() && !data.keys().any(is_ours))
@@ -167,7 +172,8 @@ fn read(secret: &Secret, name: &str, keys: [&'static str; 2]) -> Result<Authorit
         let found = found.ok_or_else(|| CertsError::NoAuthority { secret: name.to_owned(), key })?;
         Ok(String::from_utf8_lossy(&found.0).into_owned())
     };
-    let (certificate, key) = (value(keys[0])?, value(keys[1])?);
+    let certificate = value(keys[0])?;
+    let key = value(keys[1])?;
     Authority::read(&certificate, &key).map_err(|why| CertsError::Authority {
         secret: name.to_owned(),
         key: keys[0],

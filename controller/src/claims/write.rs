@@ -42,7 +42,8 @@ pub(super) async fn carry_out(context: &Context, home: &mut Home, memory: &mut M
 }
 
 async fn send(context: &Context, home: &mut Home, name: &str, write: Write) -> Result<()> {
-    let (api, field_manager) = (Api::<Namespace>::all(context.client.clone()), Some(FIELD_MANAGER.to_owned()));
+    let api = Api::<Namespace>::all(context.client.clone());
+    let field_manager = Some(FIELD_MANAGER.to_owned());
     if matches!(write, Write::Expire | Write::Forget) {
         context.scope.timeline().settled().await?;
     }
@@ -102,7 +103,8 @@ fn claims(context: &Context, home: &Home) -> Api<NamespaceClaim> {
 
 /// Writes the statuses and marks that changed, and the use of the home. One that fails does not hold back the others.
 pub(super) async fn statuses(context: &Context, home: &Home, decision: &Decision) -> Result<()> {
-    let (api, mut result) = (claims(context, home), Ok(()));
+    let api = claims(context, home);
+    let mut result = Ok(());
     let own = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
     for (name, status) in &decision.statuses {
         let claim = &home.claims[name];
@@ -145,8 +147,8 @@ fn settled(answer: kube::Result<()>) -> kube::Result<()> {
 
 /// Queues an event for a namespace and for its claim.
 pub(super) fn announce(context: &Context, home: &Home, name: &str, reason: &str, note: &str) {
-    let (namespace, claim) =
-        (home.members.get(name).map(|it| it.object_ref(&())), home.claims.get(name).map(|it| it.object_ref(&())));
+    let namespace = home.members.get(name).map(|member| member.object_ref(&()));
+    let claim = home.claims.get(name).map(|claim| claim.object_ref(&()));
     for about in claim.into_iter().chain(namespace) {
         context.events.record(about, reason, true, note.to_owned());
     }

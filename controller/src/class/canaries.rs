@@ -27,7 +27,8 @@ pub(super) async fn unhealthy(context: &Context, awaited: &[Awaited]) -> Vec<Unh
 
 async fn read(context: &Context, Awaited { namespace, object, .. }: &Awaited) -> Result<Value, String> {
     let resource = context.kinds.resource_in_any_version(&object.gvk()).await.map_err(|error| sentence(&error))?;
-    let (client, resource) = (context.scoped().for_objects_of(namespace), resource.ok_or("its kind is not served")?);
+    let client = context.scoped().for_objects_of(namespace);
+    let resource = resource.ok_or("its kind is not served")?;
     match requests::read_whole(&client, &object.identity, &resource).await.map_err(|error| sentence(&error))? {
         Scoped::InScope((_, whole)) => Ok(whole),
         Scoped::OutOfScope | Scoped::Unknown => Err("its namespace is no longer managed".to_owned()),

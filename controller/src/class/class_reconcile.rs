@@ -1,5 +1,5 @@
-//! Reconciles classes: sends the writes of a [`ClassPass`], and limits how often. The reconcile of namespaces applies their
-//! objects.
+//! Reconciles classes: sends the writes of a [`ClassPass`], and limits how often. The reconcile of namespaces applies
+//! their objects.
 
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
@@ -36,7 +36,8 @@ use crate::{
     state::retry_state, state::worker,
 };
 
-/// The minimum time between two writes of a class's status, and between two counts of its bindings, unless it is edited.
+/// The minimum time between two writes of a class's status, and between two counts of its bindings, unless it is
+/// edited.
 const STATUS_EVERY: Duration = Duration::from_secs(5);
 
 /// How often a class at rest is compared with the caches. That takes no request.
@@ -72,7 +73,8 @@ pub async fn work(context: Arc<Context>, shutdown: CancellationToken) -> anyhow:
     let written = Written::default();
     let again = |name: &str| context.class_queue.add_at(name, Instant::now() + written.pause(name));
     let handle = |name: String| {
-        let (context, written) = (&context, &written);
+        let context = &context;
+        let written = &written;
         async move {
             match reconcile(context, written, &name).await {
                 Ok(()) => written.succeeded(&name),
@@ -127,14 +129,17 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
     };
     let deleting = class.metadata.deletion_timestamp.is_some();
     written.note_included(name, included_versions(context, name));
-    let next = written.next_count(name).filter(|_| !deleting && classes::is_protected(&class));
-    if let Some(next) = next {
+    if let Some(next) = written.next_count(name)
+        && !deleting
+        && classes::is_protected(&class)
+    {
         // After an edit of the class, each of its bindings enqueues it again. Counting all bindings each time would
         // take quadratic time, also if the result stays the same.
         context.class_queue.add_at(name, next);
         return Ok(());
     }
-    let (settings, scope) = (context.settings(), context.scope.handle().load_full());
+    let settings = context.settings();
+    let scope = context.scope.handle().load_full();
     // A revision must be stored with the specs that it is the hash of, also if a class changes meanwhile.
     let basis = Basis::of_class(&context.classes, class.clone());
     let caches = Caches { catalog: &basis.over(&context.classes), scope: &scope, settings: &settings };
@@ -156,7 +161,8 @@ async fn reconcile(context: &Context, written: &Written, name: &str) -> Result<(
         FinalizerChange::Release => drop(lock(&written.finalizers).remove(name)),
         FinalizerChange::Keep => {}
     }
-    // Namespaces wait only for the finalizer, so that of the next class comes before the rest. The watch enqueues this one again.
+    // Namespaces wait only for the finalizer, so that of the next class comes before the rest. The watch enqueues this
+    // one again.
     if !change_finalizer(context, &class, change).await? || change == FinalizerChange::Protect {
         return Ok(());
     }
@@ -317,7 +323,8 @@ fn reason_word(binding: &NamespaceClassBinding) -> &'static str {
 }
 
 impl Written {
-    /// Allows a write at once after an edit, also of an included class. Otherwise the next edit could come before this revision is stored.
+    /// Allows a write at once after an edit, also of an included class. Otherwise the next edit could come before this
+    /// revision is stored.
     fn note_included(&self, name: &str, versions: Versions) {
         let mut included = lock(&self.included);
         if included.get(name) != Some(&versions) {

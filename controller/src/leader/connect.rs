@@ -1,5 +1,7 @@
-//! Creates the clients of the controller. No other file may create one, because these clients check the leadership
-//! before each write. Only the client of the lease does not.
+//! Creates the Kubernetes clients of the controller.
+//!
+//! The **gated** client checks before each write that this replica leads. The client for the lease has no such check,
+//! because its writes decide who leads. No other file may create a client, so that no write can bypass the check.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "this is where clients are made")]
 
@@ -10,8 +12,10 @@ use tower::Layer;
 
 use crate::leader::{Fence, LeaderGuard, RequireLeader};
 
-const ONE: HeaderValue = HeaderValue::from_static("application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1");
-const LIST: HeaderValue = HeaderValue::from_static("application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1");
+const OBJECT_METADATA: HeaderValue =
+    HeaderValue::from_static("application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1");
+const LIST_METADATA: HeaderValue =
+    HeaderValue::from_static("application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1");
 
 /// The clients of the process.
 pub struct Clients {
@@ -39,14 +43,15 @@ fn gated(config: Config, guard: &LeaderGuard) -> anyhow::Result<Client> {
     Ok(Client::new(RequireLeader(guard.clone()).layer(service), config.default_namespace))
 }
 
-/// A client with the same connections and checks that requests only metadata, including `managedFields`.
-/// [`crate::api::seen::Seen`] is decoded from that.
+/// Wraps `client` for lists and watches that return only metadata, including `managedFields`. The wrapper has the same
+/// connections and checks. Decode its objects as [`crate::api::seen::Seen`].
 pub fn metadata_only(client: &Client) -> Client {
     let namespace = client.default_namespace().to_owned();
     let client = client.clone();
     let service = tower::service_fn(move |mut request: Request<Body>| {
         let is_watch = request.uri().query().is_some_and(|query| query.split('&').any(|pair| pair == "watch=true"));
-        request.headers_mut().insert(ACCEPT, if is_watch { ONE } else { LIST });
+        // A watch returns one object per event.
+        request.headers_mut().insert(ACCEPT, if is_watch { OBJECT_METADATA } else { LIST_METADATA });
         request.extensions_mut().insert(KeepManagedFields);
         let client = client.clone();
         async move { client.send(request).await }

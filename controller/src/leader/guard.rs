@@ -1,4 +1,9 @@
-//! Knows whether this replica leads now: an atomic deadline on the monotonic clock, which expires by itself.
+//! Decides whether this replica may write now.
+//!
+//! The leader may write until its **renew deadline**, which each renewal of the lease extends. The guard compares the
+//! deadline with the monotonic clock on every check, so the right to write expires even if the lease task hangs.
+//!
+//! A **series** is a group of writes that belong together. A leader that shuts down lets each series finish first.
 
 use std::{
     sync::{
@@ -19,31 +24,32 @@ pub struct NotLeading;
 
 /// Checked before every write. Clones share their state.
 ///
-/// It refuses writes after the renew deadline, also if no task of this process could run until then. It refuses them
-/// for good when the process stops or the lease task ends.
+/// The guard refuses writes before the election and after the renew deadline. When the process stops or the lease task
+/// ends, the guard is closed, and refuses writes permanently.
 #[derive(Clone, Debug)]
 pub struct LeaderGuard(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
+    /// When the guard was created. A [`Moment`] is the time since then.
     origin: Instant,
     /// The renew deadline in nanoseconds since `origin`, or 0 before the election.
-    until: AtomicU64,
-    /// The writes in progress. After it is closed, no write may begin.
+    deadline: AtomicU64,
+    /// The writes in progress. After this tracker is closed, no write may begin.
     writes: TaskTracker,
-    /// The series of writes in progress. It is closed before `writes`.
+    /// The series of writes in progress. This tracker is closed before `writes`.
     series: TaskTracker,
     elected: Latch,
 }
 
-/// Counts a write in progress until it is dropped.
+/// Counts a write as in progress until this permit is dropped.
 #[derive(Debug)]
 pub struct Permit {
     guard: LeaderGuard,
     _counted: TaskTrackerToken,
 }
 
-/// Closes the guard when it is dropped.
+/// Closes the guard when this value is dropped.
 #[derive(Debug)]
 pub struct ClosesOnDrop(LeaderGuard);
 
@@ -52,7 +58,7 @@ impl Default for LeaderGuard {
     fn default() -> Self {
         Self(Arc::new(Inner {
             origin: Instant::now(),
-            until: AtomicU64::new(0),
+            deadline: AtomicU64::new(0),
             writes: TaskTracker::new(),
             series: TaskTracker::new(),
             elected: Latch::default(),
@@ -66,21 +72,23 @@ impl LeaderGuard {
         !self.0.writes.is_closed() && self.is_in_time()
     }
 
-    /// Begins a write. A leader that stops waits for it before it releases the lease.
+    /// Begins a write. A leader that stops waits for the write before it releases the lease.
     ///
     /// # Errors
     /// This replica does not lead.
     pub fn begin_write(&self) -> Result<Permit, NotLeading> {
-        // Count the write first. If the guard is closed meanwhile, then either `close` counts this write, or this check
-        // fails.
+        // Count the write before the check. If the guard is closed meanwhile, then either `end_writes` waits for this
+        // write, or the check fails.
         let counted = self.0.writes.token();
         if self.may_write() { Ok(Permit { guard: self.clone(), _counted: counted }) } else { Err(NotLeading) }
     }
 
-    /// Begins writes that belong together, such as a push and the record of it. A leader that stops allows writes until they have ended.
+    /// Begins a series, such as a Git push and the write that records the push. The series lasts until the token is
+    /// dropped. Returns `None` if this replica does not lead or is stopping.
     pub(crate) fn begin_series(&self) -> Option<TaskTrackerToken> {
         let counted = self.0.series.token();
-        (!self.0.series.is_closed() && self.may_write()).then_some(counted)
+        let may_begin = !self.0.series.is_closed() && self.may_write();
+        may_begin.then_some(counted)
     }
 
     /// Set when this replica is elected, which happens at most once in a process.
@@ -102,13 +110,13 @@ impl LeaderGuard {
         tokio::time::sleep_until((self.0.origin + moment.0).into()).await;
     }
 
-    /// Sets the renew deadline.
+    /// Sets the renew deadline, and marks this replica as elected.
     pub(super) fn extend(&self, until: Moment) {
-        self.0.until.store(nanos(until.0), Ordering::SeqCst);
+        self.0.deadline.store(nanos(until.0), Ordering::SeqCst);
         self.0.elected.set();
     }
 
-    /// Refuses new writes for good. Writes in progress may continue until the deadline.
+    /// Refuses new writes permanently. Writes in progress may continue until the deadline.
     pub(super) fn close(&self) {
         self.0.writes.close();
     }
@@ -117,7 +125,7 @@ impl LeaderGuard {
         ClosesOnDrop(self.clone())
     }
 
-    /// Lets the series in progress end, then refuses new writes, and waits for those in progress.
+    /// Lets the series in progress end, then refuses new writes, and waits for the writes in progress.
     pub(super) async fn end_writes(&self) {
         self.0.series.close();
         self.0.series.wait().await;
@@ -127,11 +135,12 @@ impl LeaderGuard {
 
     /// Whether this replica was the leader and its deadline has passed.
     pub(super) fn has_lapsed(&self) -> bool {
-        self.0.until.load(Ordering::SeqCst) != 0 && !self.is_in_time()
+        let was_elected = self.0.deadline.load(Ordering::SeqCst) != 0;
+        was_elected && !self.is_in_time()
     }
 
     fn is_in_time(&self) -> bool {
-        nanos(self.now().0) < self.0.until.load(Ordering::SeqCst)
+        nanos(self.now().0) < self.0.deadline.load(Ordering::SeqCst)
     }
 
     /// A guard that allows all writes, for tests.

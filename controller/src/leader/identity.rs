@@ -2,11 +2,13 @@
 
 use std::hash::{BuildHasher, RandomState};
 
-/// The host name, which in a pod is the pod's name, and a random number.
+/// The host name (in a pod, the pod's name) and a random number, so that a restarted process has a new identity.
 pub fn identity() -> String {
-    let host = rustix::system::uname();
-    let host = host.nodename().to_str().unwrap_or("unknown-host");
-    format!("{host}_{:016x}", RandomState::new().hash_one(std::process::id()))
+    let system = rustix::system::uname();
+    let host = system.nodename().to_str().unwrap_or("unknown-host");
+    // `RandomState` has a random seed, so the hash is random too.
+    let random = RandomState::new().hash_one(std::process::id());
+    format!("{host}_{random:016x}")
 }
 
 #[cfg(test)]
@@ -15,7 +17,8 @@ mod tests {
 
     #[test]
     fn s41_two_processes_on_one_host_have_different_identities() {
-        let (a, b) = (identity(), identity());
+        let a = identity();
+        let b = identity();
         assert_ne!(a, b);
         assert_eq!(a.rsplit_once('_').map(|(host, _)| host), b.rsplit_once('_').map(|(host, _)| host));
     }

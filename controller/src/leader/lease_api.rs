@@ -1,4 +1,6 @@
-//! Reads, writes and watches the Lease. Each write is one request, and fails if the Lease changed since it was read.
+//! Reads, writes and watches the Lease that the replicas use to elect their leader.
+//!
+//! Each write is one request, and fails if the Lease changed since it was read.
 
 use std::{fmt, sync::Arc, time::Duration};
 
@@ -23,7 +25,7 @@ use thiserror::Error;
 
 use crate::api::requests::is_definitely_absent;
 
-/// The clock for the times in the Lease. They are informational; no decision depends on them.
+/// The clock for the times in the Lease. These times are informational; no decision depends on them.
 pub type WallClock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 
 /// The API of one Lease.
@@ -59,18 +61,18 @@ pub enum LeaseError {
 #[derive(Debug)]
 pub enum LeaseEvent {
     /// The current state of the Lease.
-    Is(Record),
+    Current(Record),
     /// The last state of a deleted Lease.
-    Was(Record),
+    Deleted(Record),
     /// The Lease does not exist.
-    Nothing,
+    Absent,
     /// An event without information about the Lease.
     Progress,
 }
 
 impl LeaseError {
     /// Whether the error needs manual action, so that a retry does not help.
-    pub fn is_definite(&self) -> bool {
+    pub fn needs_manual_action(&self) -> bool {
         matches!(self, Self::NoNamespace(_) | Self::Forbidden(_))
     }
 }
@@ -104,7 +106,7 @@ impl LeaseApi {
         match self.api.get(&self.name).await {
             Ok(lease) => Ok(Some(record(&lease))),
             Err(kube::Error::Api(status)) if is_definitely_absent(&status, &self.name) => Ok(None),
-            Err(error) => Err(self.refused(&error)),
+            Err(error) => Err(self.classify(&error)),
         }
     }
 
@@ -128,6 +130,8 @@ impl LeaseApi {
             lease_transitions: Some(write.transitions),
             ..LeaseSpec::default()
         };
+
+        // `over` is the resourceVersion to overwrite, or `None` if the Lease must be created.
         let written = match &write.over {
             None => {
                 let metadata = ObjectMeta { name: Some(self.name.clone()), ..ObjectMeta::default() };
@@ -139,18 +143,20 @@ impl LeaseApi {
             Some(version) => {
                 let mut patch = json!({ "metadata": { "resourceVersion": version }, "spec": spec });
                 if write.holder.is_none() {
+                    // A merge patch removes a field only if its value is an explicit `null`.
                     patch["spec"]["holderIdentity"] = serde_json::Value::Null;
                 }
                 let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
                 self.api.patch(&self.name, &params, &Patch::Merge(&patch)).await
             }
         };
+
         match written {
             Ok(lease) => Ok(record(&lease)),
             Err(kube::Error::Api(status)) if status.code == 409 || is_definitely_absent(&status, &self.name) => {
                 Err(LeaseError::Conflict)
             }
-            Err(error) => Err(self.refused(&error)),
+            Err(error) => Err(self.classify(&error)),
         }
     }
 
@@ -158,28 +164,29 @@ impl LeaseApi {
     /// lease.
     pub(super) fn watch(&self) -> impl Stream<Item = Result<LeaseEvent, LeaseError>> + Send + use<> {
         let config = watcher::Config::default().fields(&format!("metadata.name={}", self.name)).timeout(WATCH_SECONDS);
-        let mut listed = false;
-        let lease = self.clone();
+        // The watch begins with a list, from `Init` to `InitDone`. If that list is empty, the Lease does not exist.
+        let mut was_listed = false;
+        let lease_api = self.clone();
         watch_own(self.api.clone(), config).map(move |event| match event {
-            Ok(Event::Apply(lease)) => Ok(LeaseEvent::Is(record(&lease))),
-            Ok(Event::Delete(lease)) => Ok(LeaseEvent::Was(record(&lease))),
+            Ok(Event::Apply(lease)) => Ok(LeaseEvent::Current(record(&lease))),
+            Ok(Event::Delete(lease)) => Ok(LeaseEvent::Deleted(record(&lease))),
             Ok(Event::InitApply(lease)) => {
-                listed = true;
-                Ok(LeaseEvent::Is(record(&lease)))
+                was_listed = true;
+                Ok(LeaseEvent::Current(record(&lease)))
             }
             Ok(Event::Init) => {
-                listed = false;
+                was_listed = false;
                 Ok(LeaseEvent::Progress)
             }
-            Ok(Event::InitDone) => Ok(if listed { LeaseEvent::Progress } else { LeaseEvent::Nothing }),
+            Ok(Event::InitDone) => Ok(if was_listed { LeaseEvent::Progress } else { LeaseEvent::Absent }),
             Err(watcher::Error::InitialListFailed(error) | watcher::Error::WatchStartFailed(error)) => {
-                Err(lease.refused(&error))
+                Err(lease_api.classify(&error))
             }
             Err(error) => Err(LeaseError::Other(error.to_string())),
         })
     }
 
-    fn refused(&self, error: &kube::Error) -> LeaseError {
+    fn classify(&self, error: &kube::Error) -> LeaseError {
         match error {
             kube::Error::Api(status) if is_definitely_absent(status, &self.namespace) => {
                 LeaseError::NoNamespace(self.namespace.clone())
@@ -190,6 +197,7 @@ impl LeaseApi {
     }
 }
 
+/// Extracts the fields of a Lease that leader election needs.
 fn record(lease: &Lease) -> Record {
     let spec = lease.spec.clone().unwrap_or_default();
     let seconds = spec.lease_duration_seconds.and_then(|seconds| u64::try_from(seconds).ok());

@@ -17,7 +17,7 @@ impl LeaderMetrics {
     /// Creates the metrics and registers them.
     ///
     /// # Errors
-    /// They are already registered.
+    /// The metrics are already registered.
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let metrics = Self {
             leader: IntGauge::new("nsclass_leader", "1 while this replica is the leader.")?,
@@ -30,7 +30,7 @@ impl LeaderMetrics {
         metrics.registered(registry)
     }
 
-    /// Those of the Lease of write-back.
+    /// Like [`Self::new`], for the separate election of the process that writes changes back to Git.
     pub(crate) fn of_writeback(registry: &Registry) -> prometheus::Result<Self> {
         let metrics = Self {
             leader: IntGauge::new("nsclass_writeback_leader", "1 while this process is the one that writes back.")?,
@@ -50,6 +50,7 @@ impl LeaderMetrics {
     }
 
     fn registered(self, registry: &Registry) -> prometheus::Result<Self> {
+        // Create each counter now, so that it is exported as 0 before the first failure.
         for request in ["read", "write", "watch"] {
             self.failures.with_label_values(&[request]);
         }

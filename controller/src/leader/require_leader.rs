@@ -1,7 +1,7 @@
 //! Refuses requests that can change something while this replica does not lead.
 //!
-//! The check is part of the client, so that no write can bypass it. [`crate::leader::connect`] creates the only clients, and
-//! `clippy.toml` forbids creating others.
+//! The check is part of the client, so that no write can bypass it. [`crate::leader::connect`] creates the only
+//! clients, and `clippy.toml` forbids creating others.
 
 use std::{
     future::{Future, poll_fn, ready},
@@ -15,11 +15,11 @@ use tower::{BoxError, Layer, Service};
 
 use super::{LeaderGuard, NotLeading};
 
-/// Adds the check to the service of a client.
+/// Adds the leadership check to the service of a client.
 #[derive(Clone, Debug)]
 pub struct RequireLeader(pub LeaderGuard);
 
-/// A service with the check.
+/// A service that always passes reads on, and passes writes on only while this replica leads.
 #[derive(Clone, Debug)]
 pub struct LeaderOnly<S> {
     inner: S,
@@ -53,16 +53,17 @@ where
         if is_read(request.method()) {
             return self.inner.call(request).map_err(Into::into).boxed();
         }
+
         let permit = match self.guard.begin_write() {
             Ok(permit) => permit,
             Err(refused) => return ready(Err(refused.into())).boxed(),
         };
-        let mut answer = Box::pin(self.inner.call(request));
+        let mut response = Box::pin(self.inner.call(request));
         async move {
             // Check again before each poll, because the process may have been paused before the request was sent.
             poll_fn(|cx| {
                 if permit.is_in_time() {
-                    Pin::as_mut(&mut answer).poll(cx).map_err(Into::into)
+                    Pin::as_mut(&mut response).poll(cx).map_err(Into::into)
                 } else {
                     Poll::Ready(Err(NotLeading.into()))
                 }

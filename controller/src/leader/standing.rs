@@ -22,7 +22,7 @@ pub enum State {
     StandingBy(String),
     /// This replica leads.
     Leading,
-    /// No replica may lead, because a user released the instance.
+    /// No replica may lead, because a user released the instance with `nsclass release`.
     Released,
     /// The process is about to exit.
     Stopping,
@@ -34,12 +34,16 @@ impl Standing {
     /// # Errors
     /// Why it cannot, in one sentence.
     pub fn ready(&self) -> Result<(), String> {
-        match (self.trouble.load().as_ref(), &**self.state.load()) {
-            (Some(trouble), _) => Err(trouble.clone()),
-            (None, State::Unknown) => Err("the lease has not been read yet".to_owned()),
-            // Otherwise tools would call the installation healthy while it does nothing.
-            (None, State::Released) => Err(self.note()),
-            _ => Ok(()),
+        let trouble = self.trouble.load();
+        let state = self.state.load();
+        if let Some(trouble) = &**trouble {
+            return Err(trouble.clone());
+        }
+        match &**state {
+            State::Unknown => Err("the lease has not been read yet".to_owned()),
+            // A released instance does nothing, so tools must not report it as healthy.
+            State::Released => Err(self.note()),
+            State::StandingBy(_) | State::Leading | State::Stopping => Ok(()),
         }
     }
 
@@ -54,24 +58,31 @@ impl Standing {
         }
     }
 
+    /// Whether this is the current state and no error is recorded.
     pub(super) fn is(&self, state: &State) -> bool {
         **self.state.load() == *state && self.trouble.load().is_none()
     }
 
+    /// Sets the state, and clears the recorded error.
     pub(super) fn set(&self, state: State) {
         self.state.store(state.into());
         self.trouble.store(None.into());
     }
 
-    pub(super) fn stopping(&self) {
+    pub(super) fn set_stopping(&self) {
         self.state.store(State::Stopping.into());
     }
 
+    /// Whether this error is already recorded.
     pub(super) fn is_troubled_by(&self, error: &LeaseError) -> bool {
-        self.trouble.load().as_ref().as_ref().is_some_and(|trouble| *trouble == error.to_string())
+        match &**self.trouble.load() {
+            Some(trouble) => *trouble == error.to_string(),
+            None => false,
+        }
     }
 
-    pub(super) fn trouble(&self, why: String) {
+    /// Records an error that needs manual action. The replica is not ready until [`Self::set`] clears the error.
+    pub(super) fn set_trouble(&self, why: String) {
         self.trouble.store(Some(why).into());
     }
 }

@@ -76,7 +76,8 @@ pub async fn report(context: Arc<Context>, shutdown: CancellationToken) -> anyho
 /// Writes one report.
 async fn write(context: &Context) -> Result<(), Skipped> {
     let config = &context.settings().config;
-    let (client, name) = (context.client.clone(), names::usage_report(&config.instance));
+    let client = context.client.clone();
+    let name = names::usage_report(&config.instance);
     let map = OwnConfigMap::read(client, &config.operator_namespace, name).await.map_err(Skipped::Read)?;
     let age = context.scope.age();
     if age > OLDEST {

@@ -51,7 +51,8 @@ impl HomeMetrics {
     /// Replaces the series of a home.
     pub(crate) fn replace(&self, home: &str, old: &mut Series, new: Series) {
         for key @ (gauge, rest) in old.keys().chain(new.keys()) {
-            let (gauge, labels) = (&self.gauges[*gauge as usize], [&[home.to_owned()], &rest[..]].concat());
+            let gauge = &self.gauges[*gauge as usize];
+            let labels = [&[home.to_owned()], &rest[..]].concat();
             match new.get(key) {
                 Some(value) => gauge.with_label_values(&labels).set(*value),
                 None => drop(gauge.remove_label_values(&labels)),

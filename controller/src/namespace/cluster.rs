@@ -1,4 +1,6 @@
-//! The API server and the pace of removals, as one reconcile of a namespace sees them.
+//! Connects the plan to the real API server during one reconcile of a namespace.
+//!
+//! The plan does no I/O. It calls the trait [`Cluster`] for each request, and [`RealCluster`] implements that trait.
 
 use std::time::Duration;
 
@@ -11,49 +13,54 @@ use nsclass_shared::{
 
 use super::{
     confirm,
-    execute::execute_by,
+    execute::execute_with_worker,
     observe::{self, ObserveError, observe},
     roles, volume_claims,
     workers::Worker,
 };
 use crate::state::{context::Context, drift::PossibleDrift};
 
-/// How often a step is retried if the API server is busy, before the reconcile continues without it.
-const MAX_PUSHBACKS: u32 = 3;
-/// The longest Retry-After that a worker waits for. If it is longer, the namespace goes back into the queue.
+/// How often a step is retried if the API server is busy, before the reconcile continues without the step.
+const MAX_BUSY_RETRIES: u32 = 3;
+/// The longest Retry-After that a worker waits for. With a longer Retry-After, the namespace goes back into the queue.
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) struct RealCluster<'a> {
     pub(super) context: &'a Context,
+    /// The name of the namespace.
     pub(super) name: &'a str,
     pub(super) worker: &'a mut Worker,
     /// What the caches said when the reconcile began.
     pub(super) cached: &'a Basis,
+    /// The facts that were collected from `cached`.
     pub(super) situation: &'a Situation,
     /// Whether all objects are compared, or only those in `drift`.
     pub(super) check_all: bool,
     pub(super) drift: PossibleDrift,
-    /// The longest Retry-After of the API server.
+    /// The longest Retry-After that the API server has sent during this reconcile.
     pub(super) retry_after: Duration,
-    /// Why the situation could not be confirmed.
+    /// Set if `confirm` could not read from the API server.
     pub(super) error: Option<ObserveError>,
 }
 
 impl Cluster for RealCluster<'_> {
     async fn send(&mut self, step: &Step) -> Outcome {
+        // A locked object from an included class is annotated with the name of that class.
         let with_item_class = self.situation.with_item_class(step);
         let step = with_item_class.as_ref().unwrap_or(step);
-        let mut outcome = execute_by(self.worker, self.context, self.name, step).await;
+
+        let mut outcome = execute_with_worker(self.worker, self.context, self.name, step).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.
-        for _ in 0..MAX_PUSHBACKS {
+        for _ in 0..MAX_BUSY_RETRIES {
             let Outcome::Busy { after, .. } = &outcome else { break };
             self.retry_after = self.retry_after.max(*after);
             if *after > LONGEST_WAIT {
                 break;
             }
+            // The jitter subtracts up to 10%, so the factor 10/9 keeps the pause at or above the Retry-After.
             tokio::time::sleep(jittered(*after * 10 / 9, 10, random())).await;
-            outcome = execute_by(self.worker, self.context, self.name, step).await;
+            outcome = execute_with_worker(self.worker, self.context, self.name, step).await;
         }
         outcome
     }
@@ -71,20 +78,29 @@ impl Cluster for RealCluster<'_> {
     }
 
     async fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> Confirmation {
-        let Self { context, name, cached, check_all, .. } = *self;
-        let drift = self.drift.clone();
-        let read = async {
-            let live = confirm::read(context, name, Some(cached)).await?;
-            if cached.holds(&live, binding) {
-                return Ok(Confirmation::Confirmed);
+        match self.compare_with_live(binding).await {
+            Ok(confirmation) => confirmation,
+            Err(error) => {
+                self.error = Some(error);
+                Confirmation::Unknown
             }
-            tracing::debug!(namespace = name, "the caches are behind; planning again");
-            let verdict = observe::verdict(context, name, &live);
-            Ok(Confirmation::Changed(observe(context, name, (&live, verdict), check_all, drift).await?.into()))
-        };
-        read.await.unwrap_or_else(|error| {
-            self.error = Some(error);
-            Confirmation::Unknown
-        })
+        }
+    }
+}
+
+impl RealCluster<'_> {
+    /// Checks that the cached inputs of the plan still match the API server, and collects the facts again if they do
+    /// not. `binding` is the last binding that the plan has written.
+    async fn compare_with_live(&self, binding: Option<&NamespaceClassBinding>) -> Result<Confirmation, ObserveError> {
+        let Self { context, name, cached, check_all, .. } = *self;
+        let live = confirm::read(context, name, Some(cached)).await?;
+        if cached.holds(&live, binding) {
+            return Ok(Confirmation::Confirmed);
+        }
+
+        tracing::debug!(namespace = name, "the caches are behind; planning again");
+        let verdict = observe::verdict(context, name, &live);
+        let situation = observe(context, name, &live, verdict, check_all, self.drift.clone()).await?;
+        Ok(Confirmation::Changed(situation.into()))
     }
 }

@@ -1,4 +1,6 @@
-//! Reads what a plan rests on from the API server, before anything is taken away (class.md C53).
+//! Reads a namespace, its binding and its classes (together a [`Basis`]) directly from the API server.
+//!
+//! Caches can be outdated, so a reconcile confirms its inputs this way before it removes anything (class.md C53).
 
 use std::sync::Arc;
 
@@ -11,24 +13,40 @@ use nsclass_shared::{api::v1alpha1::NamespaceClass, wanted::Basis};
 use super::observe::{ObserveError, live_namespace};
 use crate::state::{classes, context::Context};
 
-/// The namespace, its binding and its classes as they are, and the classes of the basis that a plan has `used`.
+/// Reads the live basis of the namespace `name`. If a plan has `used` a cached basis, the classes of that basis are
+/// read too, so that the caller can compare them.
 pub(super) async fn read(context: &Context, name: &str, used: Option<&Basis>) -> Result<Basis, ObserveError> {
-    // Reads prove nothing while the cluster may have gone back in time (scope.md S12). That doubt can also begin during them.
+    // After a restore of etcd, the API server can return an older state than before. Do not rely on reads while such a
+    // restore is suspected (scope.md S12).
     context.scope.timeline().settled().await?;
-    let binding = context.bindings.refresh(&context.client, name);
-    let (namespace, ()) = tokio::try_join!(live_namespace(context, name), binding)?;
+
+    let refresh_binding = context.bindings.refresh(&context.client, name);
+    let (namespace, ()) = tokio::try_join!(live_namespace(context, name), refresh_binding)?;
     let mut live = Basis::new(namespace, context.bindings.get(name)?);
-    let api = Api::<DynamicObject>::all_with(context.client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
-    while let Some(name) = live.missing_class(used) {
-        // The controller may list classes, but not get them.
-        let mut class = match api.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await {
-            // Without its CRD a class is absent too, and that deletes nothing (class.md C03).
-            Err(kube::Error::Api(status)) if status.code == 404 => None,
-            listed => listed?.items.pop(),
-        };
-        class.iter_mut().for_each(classes::slim);
-        live.add_class(name, class.map(Arc::new));
+    // A class can include other classes, so each read can reveal more classes to read.
+    while let Some(class_name) = live.missing_class(used) {
+        let class = live_class(context, &class_name).await?;
+        live.add_class(class_name, class);
     }
+
+    // Check again, because etcd may have been restored during the reads.
     context.scope.timeline().settled().await?;
     Ok(live)
+}
+
+/// Reads a class, and keeps the same fields as the cache does. Returns `None` if the class does not exist.
+async fn live_class(context: &Context, name: &str) -> Result<Option<Arc<DynamicObject>>, kube::Error> {
+    let api = Api::<DynamicObject>::all_with(context.client.clone(), &ApiResource::erase::<NamespaceClass>(&()));
+    // The controller may list classes, but not get them.
+    let by_name = ListParams::default().fields(&format!("metadata.name={name}"));
+    let mut list = match api.list(&by_name).await {
+        Ok(list) => list,
+        // The CRD is missing, so the class is absent. An absent class causes no deletions (class.md C03).
+        Err(kube::Error::Api(status)) if status.code == 404 => return Ok(None),
+        Err(error) => return Err(error),
+    };
+
+    let Some(mut class) = list.items.pop() else { return Ok(None) };
+    classes::slim(&mut class);
+    Ok(Some(Arc::new(class)))
 }

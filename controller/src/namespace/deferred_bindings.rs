@@ -1,4 +1,8 @@
-//! Writes the bindings that were deferred while many namespaces waited (class.md C31).
+//! Writes deferred bindings in the background (class.md C31).
+//!
+//! When many namespaces wait for the same change, a reconcile that succeeds keeps its updated binding in memory and
+//! **defers** the write, so that the change reaches all namespaces sooner. This task writes such a binding when the
+//! work queue is idle, or when the binding has waited too long.
 
 use std::{sync::Arc, time::Duration};
 
@@ -11,9 +15,9 @@ use crate::{namespace::execute::execute, state::context::Context};
 /// How often to look for bindings to write.
 const INTERVAL: Duration = Duration::from_millis(250);
 /// How long to wait if the API server does not respond.
-const UNREACHABLE: Duration = Duration::from_secs(5);
+const PAUSE_IF_UNREACHABLE: Duration = Duration::from_secs(5);
 
-/// Writes bindings until shutdown. Those that are left then are written by the next leader, after it has checked the objects.
+/// Writes bindings until shutdown. The next leader writes the remaining bindings after checking their objects.
 ///
 /// # Errors
 /// None; the signature is that of a supervised task.
@@ -22,11 +26,14 @@ pub async fn write(context: Arc<Context>, shutdown: CancellationToken) -> anyhow
     let write_all = async {
         loop {
             tokio::time::sleep(INTERVAL).await;
-            // Writes must not slow down the last reconciles, so look again as soon as there is another one.
+
+            // While the queue is busy, only the bindings that have waited too long are due. End the batch as soon as
+            // the queue becomes busy or idle, so that these writes do not slow down reconciles.
             let is_busy = || context.namespace_queue.is_busy();
-            let before = is_busy();
-            let due = stream::iter(context.bindings.due(before)).take_while(|_| ready(is_busy() == before));
-            due.for_each_concurrent(workers, |namespace| write_one(&context, namespace)).await;
+            let was_busy = is_busy();
+            let due = context.bindings.due(was_busy);
+            let batch = stream::iter(due).take_while(|_| ready(is_busy() == was_busy));
+            batch.for_each_concurrent(workers, |namespace| write_one(&context, namespace)).await;
         }
     };
     tokio::select! {
@@ -36,18 +43,21 @@ pub async fn write(context: Arc<Context>, shutdown: CancellationToken) -> anyhow
 }
 
 async fn write_one(context: &Context, namespace: String) {
-    // A reconcile of the namespace replaces its binding.
-    if !context.namespace_queue.begin(&namespace) {
+    // Reserve the namespace in the queue, because a concurrent reconcile would replace the binding.
+    let is_reserved = context.namespace_queue.begin(&namespace);
+    if !is_reserved {
         return;
     }
+
     if let Some(binding) = context.bindings.deferred(&namespace) {
         let step = Step::WriteBinding(binding);
         match execute(context, &namespace, &step).await {
             Outcome::BindingWritten(_) => {}
             Outcome::Busy { after, .. } => tokio::time::sleep(after).await,
+            // The write failed. Read the stored binding, and let a reconcile start again from there.
             _ => match context.bindings.refresh(&context.client, &namespace).await {
                 Ok(()) => context.namespace_queue.add(&namespace),
-                Err(_) => tokio::time::sleep(UNREACHABLE).await,
+                Err(_) => tokio::time::sleep(PAUSE_IF_UNREACHABLE).await,
             },
         }
     }

@@ -1,4 +1,8 @@
-//! Executes the steps of a plan. Each step is a request to the API server, and each response becomes an outcome.
+//! Executes the steps of a plan. The plan decides what to do and does no I/O. This module turns each [`Step`] into
+//! requests to the API server, and turns the response into an [`Outcome`] for the plan.
+//!
+//! Two outcomes occur throughout: `Stale` means that the facts of the plan are outdated, so the reconcile must start
+//! again. `Read(None)` means that the object does not exist, also in response to a deletion or a patch.
 
 mod calico;
 mod content;
@@ -30,15 +34,19 @@ use crate::{api::api_errors, api::requests, namespace::workers::Worker, state::c
 
 /// Executes one step for the namespace `name`, and logs and counts it.
 pub async fn execute(context: &Context, name: &str, step: &Step) -> Outcome {
-    concluded(context, name, step, send(context, name, step).await)
+    let outcome = send(context, name, step).await;
+    finish_step(context, name, step, outcome)
 }
 
-/// The same in a reconcile, which gives up its permit while the answer is overdue.
-pub(super) async fn execute_by(worker: &mut Worker, context: &Context, name: &str, step: &Step) -> Outcome {
-    concluded(context, name, step, worker.send(step, send(context, name, step)).await)
+/// Like [`execute`], but through the [`Worker`] of a reconcile, which keeps slow requests from blocking other
+/// namespaces.
+pub(super) async fn execute_with_worker(worker: &mut Worker, context: &Context, name: &str, step: &Step) -> Outcome {
+    let outcome = worker.send(step, send(context, name, step)).await;
+    finish_step(context, name, step, outcome)
 }
 
-fn concluded(context: &Context, name: &str, step: &Step, mut outcome: Outcome) -> Outcome {
+/// Removes the data of Secrets from the outcome, and logs and counts the step.
+fn finish_step(context: &Context, name: &str, step: &Step, mut outcome: Outcome) -> Outcome {
     secrets::conceal(step, &mut outcome);
     tracing::debug!(namespace = name, step = step.word(), outcome = outcome.word(), "step");
     context.metrics.requests.with_label_values(&[step.word(), outcome.word()]).inc();
@@ -53,6 +61,7 @@ async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
     if let Some((object, patch)) = step.as_patch() {
         return merge(context, object, Value::clone(patch), Action::Update).await;
     }
+
     match step {
         Step::AskPace { class } => ask_pace(context, name, class),
         Step::WriteBinding(binding) => record::write(context, binding).await,
@@ -61,29 +70,12 @@ async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
         Step::HoldNamespace { uid } => set_finalizer(context, name, uid, true).await,
         Step::FreeNamespace { uid } => set_finalizer(context, name, uid, false).await,
         Step::MarkProtected { uid, protected } => {
+            // `None` becomes `null`, which removes the label.
             let value = protected.then_some("true");
             let patch = json!({ "metadata": { "uid": uid, "labels": { names::PROTECTED_LABEL: value } } });
             patch_namespace(context, name, patch).await
         }
-        Step::Read(object) => {
-            match requests::read(&context.scoped().for_objects_of(name), &context.kinds, object).await {
-                // The namespace left the scope or was deleted after this reconcile began.
-                Ok(Scoped::OutOfScope | Scoped::Unknown) => Outcome::Stale,
-                Ok(Scoped::InScope(found)) => {
-                    if found.is_none() {
-                        // The watch misses a deletion while it is down.
-                        context.drift.unrecorded.remove(name, &object.identity);
-                    }
-                    Outcome::Read(found.map(Box::new))
-                }
-                Err(error) => match context.kinds.resource(&object.gvk()) {
-                    Some((resource, _)) => {
-                        api_errors::outcome(error.source(), Action::Read, &object.identity, &resource)
-                    }
-                    None => api_errors::unknown_kind(error.source(), Action::Read),
-                },
-            }
-        }
+        Step::Read(object) => read(context, name, object).await,
         Step::Inspect { object, manifest, exact, marks } => {
             content::inspect(context, name, object, manifest, *exact, *marks).await
         }
@@ -92,34 +84,52 @@ async fn send(context: &Context, name: &str, step: &Step) -> Outcome {
         }
         Step::Replace { object, uid, manifest } => content::replace(context, name, object, uid, manifest).await,
         Step::Revoke { object, uid } => {
-            merge(
-                context,
-                object,
-                json!({ "metadata": { "uid": uid }, "subjects": null, "rules": null }),
-                Action::Delete,
-            )
-            .await
+            let without_access = json!({ "metadata": { "uid": uid }, "subjects": null, "rules": null });
+            merge(context, object, without_access, Action::Delete).await
         }
         Step::Delete { object, uid } => delete(context, object, uid).await,
         Step::Disown { object, uid } => merge(context, object, without_marks(uid), Action::Delete).await,
     }
 }
 
-/// Asks whether this namespace may lose the objects of a class now. If it must wait, the status of the class shows
-/// that.
+async fn read(context: &Context, namespace: &str, object: &ObjectRef) -> Outcome {
+    match requests::read(&context.scoped().for_objects_of(namespace), &context.kinds, object).await {
+        Ok(Scoped::InScope(Some(live))) => Outcome::Read(Some(Box::new(live))),
+        Ok(Scoped::InScope(None)) => {
+            // Forget the object here too, because the drift watch misses a deletion while the watch is down.
+            context.drift.unrecorded.remove(namespace, &object.identity);
+            Outcome::Read(None)
+        }
+        // The namespace left the scope or was deleted after this reconcile began.
+        Ok(Scoped::OutOfScope | Scoped::Unknown) => Outcome::Stale,
+        Err(error) => match context.kinds.resource(&object.gvk()) {
+            Some((resource, _)) => api_errors::outcome(error.source(), Action::Read, &object.identity, &resource),
+            None => api_errors::unknown_kind(error.source(), Action::Read),
+        },
+    }
+}
+
+/// Asks whether this namespace may lose the objects of a class now. Only a percentage of the namespaces of a class may
+/// lose objects at a time. If the namespace must wait, the class is enqueued, so that its status shows the wait.
 fn ask_pace(context: &Context, namespace: &str, class: &str) -> Outcome {
-    let having = || {
+    let count_namespaces = || {
         let mut count = 0;
-        context.bindings.visit(|binding| count += usize::from(binding.has_objects_of(class)));
+        context.bindings.visit(|binding| {
+            if binding.has_objects_of(class) {
+                count += 1;
+            }
+        });
         count
     };
     let percent = context.settings().config.removals.pace_percent;
-    let Some(turn) = context.removals.ask(namespace, class, having, percent) else { return Outcome::Done };
+    let Some(turn) = context.removals.ask(namespace, class, count_namespaces, percent) else { return Outcome::Done };
+
     tracing::debug!(namespace, class, %turn, "many namespaces are losing objects of this class; waiting");
     context.class_queue.add(class);
     Outcome::Wait(turn)
 }
 
+/// Creates or updates an object of the namespace `owner` with server-side apply.
 async fn apply(
     context: &Context,
     owner: &str,
@@ -132,21 +142,11 @@ async fn apply(
         let message = format!("the API server does not serve {}", object.gvk());
         return Outcome::Refused(Refusal { reason: Reason::KindNotFound, message });
     };
-    let depends_on_live = has_pull_secrets(&object.identity) || pod_account::can_stay(&object.identity, manifest);
-    let mut body = match precondition {
-        Precondition::Absent if has_pull_secrets(&object.identity) => with_pull_secrets(manifest, None),
-        Precondition::Uid(_) if depends_on_live => match content::read(context, owner, object).await {
-            Ok(found) => found.manifest_for_update(object, manifest),
-            Err(Outcome::Read(None)) => return Outcome::PreconditionFailed,
-            Err(outcome) => return outcome,
-        },
-        _ => Value::clone(manifest),
+    let body = match apply_body(context, owner, object, manifest, precondition).await {
+        Ok(body) => body,
+        Err(outcome) => return outcome,
     };
-    match precondition {
-        // With a resourceVersion, an apply creates the object, and fails with a conflict if it exists, also if forced.
-        Precondition::Absent => body["metadata"]["resourceVersion"] = json!("1"),
-        Precondition::Uid(uid) => body["metadata"]["uid"] = json!(uid),
-    }
+
     let params = PatchParams {
         field_manager: Some(names::FIELD_MANAGER.into()),
         force,
@@ -158,25 +158,58 @@ async fn apply(
     };
     let api = requests::api(&context.client, &object.identity, &resource);
     let request = |body: &Value| apply_request(api.resource_url(), &object.identity.url_name(), &params, body);
-    let edited = matches!(precondition, Precondition::Uid(_)).then_some(&resource);
-    let mut written = content::write(context, object, manifest, request(&body), edited).await;
+    let action = match precondition {
+        Precondition::Absent => Action::Create,
+        Precondition::Uid(_) => Action::Update,
+    };
+    let updated_resource = if action == Action::Update { Some(&resource) } else { None };
+
+    let mut written = content::write(context, object, manifest, request(&body), updated_resource).await;
     if written.as_ref().is_err_and(|error| calico::refuses_version(&object.identity, error)) {
-        written = content::write(context, object, manifest, request(manifest), edited).await;
+        // Send the plain manifest, which has no resourceVersion.
+        written = content::write(context, object, manifest, request(manifest), updated_resource).await;
     }
+
     match written {
         Ok(outcome) => outcome,
         Err(error) => {
-            let action = match precondition {
-                Precondition::Absent => Action::Create,
-                Precondition::Uid(_) => Action::Update,
-            };
             let outcome = api_errors::outcome(&error, action, &object.identity, &resource);
             if matches!(&outcome, Outcome::Refused(refusal) if refusal.reason == Reason::KindNotFound) {
+                // The cached discovery of this API group is outdated.
                 context.kinds.forget_group(&object.identity.group);
             }
             outcome
         }
     }
+}
+
+/// The body of an apply: the manifest with its precondition. Some updates of service accounts and workloads depend on
+/// the live object. If that object cannot be read, the error is the outcome of the step.
+async fn apply_body(
+    context: &Context,
+    owner: &str,
+    object: &ObjectRef,
+    manifest: &Value,
+    precondition: &Precondition,
+) -> Result<Value, Outcome> {
+    let depends_on_live = has_pull_secrets(&object.identity) || pod_account::can_stay(&object.identity, manifest);
+    let mut body = match precondition {
+        Precondition::Absent if has_pull_secrets(&object.identity) => with_pull_secrets(manifest, None),
+        Precondition::Uid(_) if depends_on_live => match content::read(context, owner, object).await {
+            Ok(stored) => stored.manifest_for_update(object, manifest),
+            Err(Outcome::Read(None)) => return Err(Outcome::PreconditionFailed),
+            Err(outcome) => return Err(outcome),
+        },
+        _ => Value::clone(manifest),
+    };
+
+    match precondition {
+        // An apply with an outdated resourceVersion can only create. If the object exists, even a forced apply
+        // conflicts.
+        Precondition::Absent => body["metadata"]["resourceVersion"] = json!("1"),
+        Precondition::Uid(uid) => body["metadata"]["uid"] = json!(uid),
+    }
+    Ok(body)
 }
 
 /// Requests a response with only the metadata. Aggregated API servers that do not support that return the whole object.
@@ -206,10 +239,11 @@ async fn delete(context: &Context, object: &ObjectRef, uid: &str) -> Outcome {
         propagation_policy: Some(PropagationPolicy::Background),
         ..DeleteParams::default()
     };
-    match requests::api(&context.client, &object.identity, &resource).delete(&object.identity.url_name(), &params).await
-    {
-        // A `Status` means that the object was deleted. Some kinds return the deleted object instead, so only a read
-        // can tell.
+
+    let api = requests::api(&context.client, &object.identity, &resource);
+    match api.delete(&object.identity.url_name(), &params).await {
+        // The response is either the object (left) or a `Status` (right). A `Status` means that the object is gone.
+        // Otherwise only a later read can tell.
         Ok(answer) if answer.is_right() => Outcome::Read(None),
         Ok(_) => Outcome::DeleteAccepted,
         Err(error) => api_errors::outcome(&error, Action::Delete, &object.identity, &resource),
@@ -218,12 +252,12 @@ async fn delete(context: &Context, object: &ObjectRef, uid: &str) -> Outcome {
 
 /// A patch that removes our labels and annotations from the object with this UID.
 fn without_marks(uid: &str) -> Value {
-    let none =
+    let nulls =
         |keys: &[&str]| keys.iter().map(|key| ((*key).to_owned(), Value::Null)).collect::<serde_json::Map<_, _>>();
     json!({ "metadata": {
         "uid": uid,
-        "labels": none(&[names::MANAGED_LABEL, names::OBJECT_CLASS_LABEL, names::OBJECT_NAMESPACE_LABEL]),
-        "annotations": none(&[
+        "labels": nulls(&[names::MANAGED_LABEL, names::OBJECT_CLASS_LABEL, names::OBJECT_NAMESPACE_LABEL]),
+        "annotations": nulls(&[
             names::OBJECT_ANNOTATION,
             names::OWNER_UID_ANNOTATION,
             names::DRIFT_ANNOTATION,
@@ -246,9 +280,13 @@ async fn merge(context: &Context, object: &ObjectRef, patch: Value, action: Acti
     };
     let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };
     let api = requests::api(&context.client, &object.identity, &resource);
-    let (name, patch) = (&object.identity.url_name(), Patch::Merge(patch));
-    let outcome = if action == Action::Update && Host::of(&object.identity).is_some() {
-        // The pass looks whether admission has changed its fields.
+    let name = &object.identity.url_name();
+    let patch = Patch::Merge(patch);
+
+    let is_host_update = action == Action::Update && Host::of(&object.identity).is_some();
+    let outcome = if is_host_update {
+        // A host is an existing object on which a class only sets some fields. Return the whole object, so that the
+        // plan can check whether admission has changed these fields.
         let stored = |whole| Outcome::Read(Some(LiveObject { whole: json!(whole), ..LiveObject::default() }.into()));
         api.patch(name, &params, &patch).await.map(stored)
     } else {
@@ -258,7 +296,7 @@ async fn merge(context: &Context, object: &ObjectRef, patch: Value, action: Acti
 }
 
 /// Adds or removes our finalizer on the namespace with this UID. Other finalizers are kept.
-async fn set_finalizer(context: &Context, name: &str, uid: &str, on: bool) -> Outcome {
+async fn set_finalizer(context: &Context, name: &str, uid: &str, is_wanted: bool) -> Outcome {
     let api: Api<Namespace> = Api::all(context.client.clone());
     let live = match api.get_metadata(name).await {
         Ok(live) if live.uid().as_deref() == Some(uid) => live,
@@ -266,25 +304,28 @@ async fn set_finalizer(context: &Context, name: &str, uid: &str, on: bool) -> Ou
         Err(kube::Error::Api(status)) if requests::is_definitely_absent(&status, name) => return Outcome::Stale,
         Err(error) => return api_errors::no_response(&error, Action::Record),
     };
+
     let mut finalizers = live.finalizers().to_vec();
-    let there = finalizers.iter().any(|f| f == names::FINALIZER);
-    if there == on {
+    let is_present = finalizers.iter().any(|finalizer| finalizer == names::FINALIZER);
+    if is_present == is_wanted {
         return Outcome::Done;
     }
-    if on && live.metadata.deletion_timestamp.is_some() {
+    // Kubernetes accepts no new finalizer on an object that is being deleted.
+    if is_wanted && live.metadata.deletion_timestamp.is_some() {
         return Outcome::Stale;
     }
-    if on {
+
+    if is_wanted {
         finalizers.push(names::FINALIZER.to_owned());
     } else {
-        finalizers.retain(|f| f != names::FINALIZER);
+        finalizers.retain(|finalizer| finalizer != names::FINALIZER);
     }
     let patch =
         json!({ "metadata": { "uid": uid, "resourceVersion": live.resource_version(), "finalizers": finalizers } });
     patch_namespace(context, name, patch).await
 }
 
-/// Sends a merge patch for the namespace, with its UID as precondition.
+/// Sends a merge patch for the namespace. The caller puts the UID into the patch as a precondition.
 async fn patch_namespace(context: &Context, name: &str, patch: Value) -> Outcome {
     let api: Api<Namespace> = Api::all(context.client.clone());
     let params = PatchParams { field_manager: Some(names::FIELD_MANAGER.into()), ..PatchParams::default() };

@@ -1,5 +1,8 @@
-//! Collects the facts that a reconcile of a namespace decides on. They come from caches. Requests are sent only if a
-//! cache cannot prove something.
+//! Collects the facts that a reconcile of a namespace decides on. The facts come from caches. Requests are sent only if
+//! a cache cannot prove something.
+//!
+//! [`cached`] returns the [`Basis`]: the namespace, its binding and its classes. [`observe`] turns a basis into a
+//! [`Situation`], which adds the rendered objects and the **suspects**: the objects that may have drifted.
 
 use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
 use k8s_openapi::api::core::v1::Namespace;
@@ -48,56 +51,84 @@ pub(super) async fn cached(context: &Context, snapshot: &Snapshot, name: &str) -
     Ok(Basis::cached(&context.classes, namespace, binding))
 }
 
-/// The verdict for a namespace that was read from the API server.
+/// Whether a namespace is in scope, judged by the labels that were read from the API server.
 pub(super) fn verdict(context: &Context, name: &str, live: &Basis) -> Verdict {
     let snapshot = context.scope.handle().load();
-    live.namespace.as_ref().map_or(snapshot.verdict(name), |it| snapshot.rule().judge(name, it.labels()))
+    match &live.namespace {
+        Some(namespace) => snapshot.rule().judge(name, namespace.labels()),
+        None => snapshot.verdict(name),
+    }
 }
 
-/// Collects the other facts about a namespace. If `check_all` is set, the reconcile checks all objects of the inventory,
-/// otherwise only those that may have drifted.
+/// Collects the other facts about a namespace. If `check_all` is set, the reconcile checks all objects of the
+/// inventory, otherwise only those that may have drifted.
 ///
 /// # Errors
 /// A fact could not be determined.
 pub(super) async fn observe(
     context: &Context,
     name: &str,
-    (basis, scope): (&Basis, Verdict),
+    basis: &Basis,
+    scope: Verdict,
     check_all: bool,
     mut drift: PossibleDrift,
 ) -> Result<Situation, ObserveError> {
-    let (settings, Basis { namespace, binding, .. }) = (context.settings(), basis);
-    let inventory = binding.as_deref().and_then(|b| b.status.as_ref()).map_or(&[][..], |status| &status.inventory);
-    for entry in inventory.iter().filter(|entry| check_all && entry.has_uid()) {
-        drift.suspects.entry(entry.identity()).or_default();
+    let Basis { namespace, binding, .. } = basis;
+    let status = binding.as_deref().and_then(|binding| binding.status.as_ref());
+    let inventory = status.map_or(&[][..], |status| &status.inventory);
+    if check_all {
+        // Every object that was created becomes a suspect.
+        for entry in inventory.iter().filter(|entry| entry.has_uid()) {
+            drift.suspects.entry(entry.identity()).or_default();
+        }
     }
-    let (classes, has_suspects) = (&context.classes, !drift.suspects.is_empty());
+
+    // Find out which classes the namespace should have, and in which revisions.
+    let settings = context.settings();
+    let classes = &context.classes;
+    let has_suspects = !drift.suspects.is_empty();
     let subject = Subject { name, namespace: namespace.as_ref(), scope, binding: binding.as_ref(), has_suspects };
+    // The catalog looks for a class in the basis first, and takes all other classes from the cache.
     let catalog = basis.over(classes);
     let wanted = classes.with_history(&settings, |history| Wanted::of(&catalog, history, &settings, subject)).await?;
-    let rendered: Vec<_> = wanted.classes().collect();
-    let found = classes
-        .look_up((&rendered, wanted.reads_annotations()), wanted.has_deleted_class(), name, &context.kinds)
+
+    // Look up the inputs that these classes need, and render their objects.
+    let to_render: Vec<_> = wanted.classes().collect();
+    let inputs = classes
+        .look_up((&to_render, wanted.reads_annotations()), wanted.has_deleted_class(), name, &context.kinds)
         .await?;
     let mut situation = {
-        let kinds = Refusing(found.lookups().kinds, context.retry_state.ranges(name));
-        wanted.with_labels(&found.labels).situation(&Lookups { kinds: &kinds, ..found.lookups() }, now())
+        // Rendering must know which IP ranges the API server has refused in earlier reconciles.
+        let kinds = Refusing(inputs.lookups().kinds, context.retry_state.ranges(name));
+        wanted.with_labels(&inputs.labels).situation(&Lookups { kinds: &kinds, ..inputs.lookups() }, now())
     };
 
+    // Add what the controller knows about the licence, lost objects and drift.
     situation.unrecorded = context.drift.unrecorded.of(name, inventory);
     let observed = &mut situation.observed;
-    // A namespace out of scope needs no licence.
-    observed.unlicensed =
-        namespace.as_ref().filter(|_| scope == Verdict::InScope && !observed.reserved).and_then(|namespace| {
-            let has_class = binding.as_deref().is_some_and(|binding| !binding.spec.class_name.is_empty());
-            context.licence.why_waiting(namespace.creation_timestamp().map(|time| time.0), has_class)
-        });
-    if binding.as_deref().and_then(damage).is_some() || context.retry_state.is_search_due(name) {
+    let needs_licence = scope == Verdict::InScope && !observed.reserved;
+    observed.unlicensed = if needs_licence { why_unlicensed(context, basis) } else { None };
+
+    // If the inventory is damaged or may be incomplete, search for the objects of the namespace by their labels.
+    // `is_search_due` returns whether an earlier reconcile has requested a search, and clears that request. It is not
+    // called if the inventory is damaged, so the request then stays.
+    let is_inventory_damaged = binding.as_deref().and_then(damage).is_some();
+    if is_inventory_damaged || context.retry_state.is_search_due(name) {
         observed.search = Some(recover::search(context, name, namespace.is_none()).await);
     }
-    (observed.suspects, observed.contested) = (drift.suspects, drift.contested);
+
+    observed.suspects = drift.suspects;
+    observed.contested = drift.contested;
     observed.coverage = context.drift.coverage(inventory);
     Ok(situation)
+}
+
+/// Why the namespace must wait for a licence, or `None` if it does not have to wait.
+fn why_unlicensed(context: &Context, basis: &Basis) -> Option<String> {
+    let namespace = basis.namespace.as_ref()?;
+    let created = namespace.creation_timestamp().map(|time| time.0);
+    let has_class = basis.binding.as_deref().is_some_and(|binding| !binding.spec.class_name.is_empty());
+    context.licence.why_waiting(created, has_class)
 }
 
 /// The current time in whole seconds, because the API server stores no fractions.
@@ -106,6 +137,7 @@ pub fn now() -> Timestamp {
     now.round(TimestampRound::new().smallest(Unit::Second).mode(RoundMode::Trunc)).unwrap_or(now)
 }
 
+/// Reads the metadata of a namespace from the API server. Returns `None` if the namespace does not exist.
 pub(super) async fn live_namespace(context: &Context, name: &str) -> Result<Option<WatchedNamespace>, kube::Error> {
     let api: Api<Namespace> = Api::all(context.client.clone());
     requests::found(api.get_metadata(name).await, name)

@@ -1,4 +1,7 @@
-//! Reconciles one namespace: observes it, runs [`plan::reconcile`], and says when to do that again.
+//! Takes namespaces from the queue and reconciles them.
+//!
+//! A reconcile observes the namespace, runs a **pass** ([`plan::reconcile`], which decides on the requests), and
+//! concludes: it reports the result in metrics, events and the log, and schedules the next reconcile.
 
 use std::{borrow::Cow, collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -29,23 +32,27 @@ use crate::{
 /// Reconciles namespaces until shutdown, with this many workers. Reconciles in progress are completed.
 ///
 /// # Errors
-/// The handling of a panic has panicked.
+/// A task panicked outside of its reconcile. A panic inside a reconcile only causes a retry.
 pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationToken) -> anyhow::Result<()> {
     let enqueue = {
         let context = context.clone();
         move |name: &str| context.namespace_queue.add_to("a slow kind", name)
     };
-    let (workers, mut running) = (Workers::new(workers.into(), enqueue), JoinSet::new());
+    let workers = Workers::new(workers.into(), enqueue);
     let next = async || {
         let name = context.namespace_queue.next().await;
-        (workers.next(&name, context.namespace_queue.is_urgent(&name)).await, name)
+        let is_urgent = context.namespace_queue.is_urgent(&name);
+        let worker = workers.next(&name, is_urgent).await;
+        (worker, name)
     };
+
+    let mut running = JoinSet::new();
     while let Some((worker, name)) = shutdown.run_until_cancelled(next()).await {
         let context = context.clone();
         running.spawn(async move {
-            let panicked = |name: &str| retry(&context, name, "panic");
+            let on_panic = |name: &str| retry(&context, name, "panic");
             let reconcile = Box::pin(reconcile(&context, &name, worker));
-            worker::handle_one(&context.namespace_queue, &context.metrics.panics, &name, reconcile, panicked).await;
+            worker::handle_one(&context.namespace_queue, &context.metrics.panics, &name, reconcile, on_panic).await;
         });
         while let Some(ended) = running.try_join_next() {
             ended?;
@@ -57,6 +64,7 @@ pub async fn work(context: Arc<Context>, workers: u16, shutdown: CancellationTok
 
 async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     let timer = context.metrics.pass_seconds.start_timer();
+
     // Take labels and verdict from the same snapshot. A namespace that leaves its class and the scope at the same time
     // must keep its objects.
     let scope = context.scope.handle().load_full();
@@ -65,170 +73,274 @@ async fn reconcile(context: &Context, name: &str, mut worker: Worker) {
     if verdict == Verdict::OutOfScope {
         context.metrics.out_of_scope.inc();
     }
-    // Read before the label is chosen, so that a class that lets the namespace go in between is not applied (class.md C66).
+
+    // Read the classes before choosing the class label. If a class stops selecting the namespace between the two steps,
+    // its new version must not be applied to the namespace (class.md C66).
     let cached = observe::cached(context, &scope, name).await;
-    if context.guard.may_write() && selection::assign(context, &scope, name, &mut worker).await {
-        return;
+    if context.guard.may_write() {
+        let is_cache_outdated = selection::assign(context, &scope, name, &mut worker).await;
+        if is_cache_outdated {
+            // The watch enqueues the namespace again when it delivers the new version.
+            return;
+        }
     }
     drop(scope);
+
+    // The periodic check compares all objects. `is_check_due` also schedules the next check.
     let check_all = verdict == Verdict::InScope && context.retry_state.is_check_due(name, Instant::now());
     let possible_drift = context.drift.pass_begins(name);
-    let ran =
-        async { observe_and_run(context, name, &mut worker, (cached?, verdict), check_all, possible_drift).await };
-    match ran.await {
-        Ok(ran) => conclude(context, name, &worker, &ran),
-        Err(why) => {
-            let end = |binding: &NamespaceClassBinding| context.drift.pass_ended(name, None, binding.status.as_ref());
-            context.bindings.read(name, end);
-            context.metrics.passes.with_label_values(&["error"]).inc();
-            let is_damaged = matches!(why, ObserveError::Damaged(_));
-            let cause = if is_damaged { "unreadable binding" } else { "unknown state" };
-            retry(context, name, cause);
-            let is_news = context.retry_state.is_news(name, cause);
-            if is_news && is_damaged {
-                tracing::error!(namespace = name, %why, "reconcile skipped: could not read the binding; retrying");
-            } else if is_news {
-                tracing::warn!(namespace = name, %why, "reconcile skipped: could not read the cluster state; retrying");
-            }
-        }
+    let result = match cached {
+        Ok(cached) => observe_and_run(context, name, &mut worker, &cached, verdict, check_all, possible_drift).await,
+        Err(why) => Err(why),
+    };
+    match result {
+        Ok(finished) => conclude(context, name, &worker, &finished),
+        Err(why) => skip_and_retry(context, name, &why),
     }
     timer.observe_duration();
 }
 
-/// A reconcile that is over.
-struct Ran {
+/// A pass that ran to its end or was aborted.
+struct FinishedPass {
     pass: Progress,
+    /// The reason of the binding's `Ready` condition before the pass.
     reason_before: Option<String>,
-    /// The longest Retry-After of the API server.
+    /// The longest Retry-After that the API server sent during the pass.
     retry_after: Duration,
 }
 
-/// Begins from the caches.
+/// Collects the facts about the namespace, starting from the caches, and runs a pass on these facts.
 async fn observe_and_run(
     context: &Context,
     name: &str,
     worker: &mut Worker,
-    (cached, verdict): (Basis, Verdict),
+    cached: &Basis,
+    verdict: Verdict,
     check_all: bool,
     drift: PossibleDrift,
-) -> Result<Ran, ObserveError> {
-    let situation = observe(context, name, (&cached, verdict), check_all, drift.clone()).await?;
-    let (reason_before, retry_after) = (ready_reason(cached.binding.as_deref()), Duration::ZERO);
+) -> Result<FinishedPass, ObserveError> {
+    let situation = observe(context, name, cached, verdict, check_all, drift.clone()).await?;
+    let reason_before = ready_reason(cached.binding.as_deref());
+
     let mut cluster = RealCluster {
         context,
         name,
         worker,
-        cached: &cached,
+        cached,
         situation: &situation,
         check_all,
         drift,
-        retry_after,
+        retry_after: Duration::ZERO,
         error: None,
     };
     let pass = Box::pin(plan::reconcile(&mut cluster, &situation)).await;
-    if let Some(class) = context.removals.reconciled(name, &pass) {
+
+    // Large removals are rate-limited, and the status of a class shows that its namespaces wait. Update that status
+    // when this namespace no longer waits.
+    let changed_class = context.removals.reconciled(name, &pass);
+    if let Some(class) = changed_class {
         context.class_queue.add(&class);
     }
-    let [before, after] = [cached.binding.as_ref(), pass.binding()].map(|it| it?.status.as_ref()?.remaining_access());
-    if let (None, Some(message)) = (before, after) {
+    warn_of_remaining_access(context, name, cached, &pass);
+    if let Some((reason, note)) = situation.notice_for_tenants(&pass) {
+        context.events.tell_tenants(name, reason, note);
+    }
+
+    match cluster.error {
+        Some(error) => Err(error),
+        None => Ok(FinishedPass { pass, reason_before, retry_after: cluster.retry_after }),
+    }
+}
+
+/// Records warning events if the pass has left access to the namespace in place.
+fn warn_of_remaining_access(context: &Context, name: &str, cached: &Basis, pass: &Progress) {
+    let before = cached.binding.as_ref().and_then(|binding| binding.status.as_ref()?.remaining_access());
+    let after = binding_status(pass).and_then(BindingStatus::remaining_access);
+    if before.is_none()
+        && let Some(message) = after
+    {
         context.events.warn_of_namespace(name, conditions::ACCESS_REMAINS, message);
     }
     if let Some(note) = pass.grants_left_behind() {
         context.events.warn_of_namespace(name, "GrantsLeftBehind", &note);
     }
-    if let Some((reason, note)) = situation.notice_for_tenants(&pass) {
-        context.events.tell_tenants(name, reason, note);
-    }
-    cluster.error.map_or(Ok(Ran { pass, reason_before, retry_after: cluster.retry_after }), Err)
 }
 
-fn conclude(context: &Context, name: &str, worker: &Worker, Ran { pass, reason_before, retry_after }: &Ran) {
+/// Reports the result of a pass, and schedules the next reconcile.
+fn conclude(context: &Context, name: &str, worker: &Worker, finished: &FinishedPass) {
+    let pass = &finished.pass;
     let mut report = pass.report();
+
+    count_failures_by_reason(context, &report);
+    let failures_in_a_row = context.retry_state.count_failures(name, report.requeue == Requeue::Backoff);
+    let all_unsent = drop_unsent_failures(worker, &mut report);
+    let has_new_reasons = remember_reasons(context, name, pass, &report, all_unsent);
+
+    record_event(context, name, finished, &report, has_new_reasons);
+    report_changes(context, name, pass, &report);
+    if has_new_reasons {
+        log_failures(name, pass, &report);
+    }
+
+    remember_what_to_watch(context, name, pass);
+    let next_drift_check = context.drift.pass_ended(name, Some(&report), binding_status(pass));
+    if report.lost {
+        schedule_search(context, name);
+    }
+    schedule_next_reconcile(context, name, finished, report.requeue, failures_in_a_row);
+    if let Some(check) = next_drift_check {
+        check.enqueue(&context.namespace_queue, name);
+    }
+    count_pass(context, report.requeue);
+}
+
+fn count_failures_by_reason(context: &Context, report: &Report) {
     for failure in &report.failures {
         context.metrics.failures.with_label_values(&[failure.reason.as_str()]).inc();
     }
-    // A request that was not sent has no cause of its own. Only the slow ones that it waits for get events and lines in the log.
-    let only_waits = report.failures.extract_if(.., |failure| worker.has_held_back(failure)).count() > 0
-        && report.failures.is_empty();
-    let retried = report.requeue == Requeue::Backoff;
-    let failures = context.retry_state.count_failures(name, retried);
-    let is_news = pass.has_ended() && !only_waits && has_new_reasons(context, name, pass, &report);
-    // The next pass does not know what this one has deleted.
-    if pass.has_ended() || !report.deleted.is_empty() {
-        let class = pass.binding().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
-        let class = class.map(|class| (class, context.classes.get(class).and_then(|class| class.uid())));
-        // A binding that cannot be written never gets the reason.
-        let repeated = report.failures.first().filter(|_| !is_news).map(|failure| failure.reason.as_str());
-        let (reason_before, depth) = (repeated.or(reason_before.as_deref()), context.namespace_queue.depth());
-        let mut announced = Cow::Borrowed(&report);
-        if let Some((failure, wait)) = report.failures.first().zip(pass.wait_for_first_grants()) {
-            // A long event is cut at its end, so the failure gives way.
-            announced.to_mut().failures[0].message = format!("{:.600}; {wait}", failure.message);
-        }
-        context.events.record_reconcile(name, class, pass.intent(), &announced, reason_before, depth);
+}
+
+/// Drops the failures of requests that the worker did not send because similar requests are slow. Only the slow
+/// requests get events and log lines. Returns whether there were failures and all were dropped.
+fn drop_unsent_failures(worker: &Worker, report: &mut Report) -> bool {
+    let had_failures = !report.failures.is_empty();
+    report.failures.retain(|failure| !worker.has_held_back(failure));
+    had_failures && report.failures.is_empty()
+}
+
+/// Remembers why the namespace fails or waits, and returns whether these reasons have changed. Events and the log
+/// report only such changes, and not every retry.
+fn remember_reasons(context: &Context, name: &str, pass: &Progress, report: &Report, all_unsent: bool) -> bool {
+    // An aborted pass or an unsent request does not show whether the earlier reasons still apply.
+    if !pass.has_ended() || all_unsent {
+        return false;
     }
-    log_changes(context, name, pass, &report);
-    if is_news {
-        log_failures(name, pass, &report);
+    let mut reasons: BTreeSet<&str> = report.failures.iter().map(|failure| failure.reason.as_str()).collect();
+    if pass.waits_for_turn() {
+        reasons.insert(conditions::REMOVALS_WAITING);
     }
+    context.retry_state.is_news(name, &Vec::from_iter(reasons).join(","))
+}
+
+/// Queues the Kubernetes event that summarizes the pass.
+fn record_event(context: &Context, name: &str, finished: &FinishedPass, report: &Report, has_new_reasons: bool) {
+    let pass = &finished.pass;
+    // An aborted pass gets an event only if it deleted objects, because the next pass will not know of the deletions.
+    if !pass.has_ended() && report.deleted.is_empty() {
+        return;
+    }
+
+    let class_name = pass.binding().map(|binding| binding.spec.class_name.as_str()).filter(|class| !class.is_empty());
+    let class_and_uid = class_name.map(|class| (class, context.classes.get(class).and_then(|object| object.uid())));
+    let reason_before = match report.failures.first() {
+        // The failure is a repeat. The binding may not show its reason, because writing the binding can fail too.
+        Some(failure) if !has_new_reasons => Some(failure.reason.as_str()),
+        _ => finished.reason_before.as_deref(),
+    };
+    let queue_depth = context.namespace_queue.depth();
+
+    let mut announced = Cow::Borrowed(report);
+    if let Some(failure) = report.failures.first()
+        && let Some(why_grants_wait) = pass.wait_for_first_grants()
+    {
+        // A long event is cut at its end. Shorten the failure, so that the sentence about the grants fits.
+        announced.to_mut().failures[0].message = format!("{:.600}; {why_grants_wait}", failure.message);
+    }
+    context.events.record_reconcile(name, class_and_uid, pass.intent(), &announced, reason_before, queue_depth);
+}
+
+/// Records the API groups that the namespace waits for, and whether service accounts must be watched for drift.
+fn remember_what_to_watch(context: &Context, name: &str, pass: &Progress) {
     context.retry_state.waits_for(name, groups_waited_for(pass));
-    let status = pass.binding().and_then(|binding| binding.status.as_ref());
-    if status.is_some_and(BindingStatus::has_account_fields) {
+    if binding_status(pass).is_some_and(BindingStatus::has_account_fields) {
         context.drift.accounts_in_use.set();
     }
-    let suspicion = context.drift.pass_ended(name, Some(&report), status);
-    if report.lost {
-        tracing::warn!(
-            namespace = name,
-            "the binding was lost; searching for the objects of this namespace by their labels"
-        );
-        context.retry_state.search(name);
-        context.namespace_queue.add(name);
-    }
-    let end = match report.requeue {
-        Requeue::Rest => {
-            if pass.binding().is_some() && is_periodic(pass.intent()) {
-                if let Some(at) = context.retry_state.next_check(name) {
-                    context.namespace_queue.add_at(name, at);
-                }
-            } else {
-                if pass.binding().is_none() {
-                    context.drift.forget(name);
-                }
-                scope::forget(context, name);
-            }
-            "rest"
-        }
-        Requeue::Now => {
-            context.namespace_queue.add(name);
-            "again"
-        }
+}
+
+/// Enqueues a reconcile that rebuilds the inventory from the labels of the objects.
+fn schedule_search(context: &Context, name: &str) {
+    tracing::warn!(
+        namespace = name,
+        "the binding was lost; searching for the objects of this namespace by their labels"
+    );
+    context.retry_state.search(name);
+    context.namespace_queue.add(name);
+}
+
+fn schedule_next_reconcile(
+    context: &Context,
+    name: &str,
+    finished: &FinishedPass,
+    requeue: Requeue,
+    failures_in_a_row: u32,
+) {
+    match requeue {
+        Requeue::Rest => schedule_check_or_forget(context, name, &finished.pass),
+        Requeue::Now => context.namespace_queue.add(name),
         Requeue::Backoff => {
-            let pause = retry_state::pause(failures, random()).max((*retry_after).min(retry_state::LONGEST_PAUSE));
-            context.namespace_queue.add_at(name, Instant::now() + pause);
-            "retry"
+            let backoff = retry_state::pause(failures_in_a_row, random());
+            let retry_after = finished.retry_after.min(retry_state::LONGEST_PAUSE);
+            context.namespace_queue.add_at(name, Instant::now() + backoff.max(retry_after));
         }
         Requeue::At(at) => {
             let wait = at.duration_since(jiff::Timestamp::now()).max(jiff::SignedDuration::ZERO).unsigned_abs();
             // Add a second, because the plan uses a clock of whole seconds.
             context.namespace_queue.add_at(name, Instant::now() + wait + Duration::from_secs(1));
-            "wait"
         }
-    };
-    if let Some(wake) = suspicion {
-        wake.enqueue(&context.namespace_queue, name);
     }
-    context.metrics.passes.with_label_values(&[end]).inc();
 }
 
+/// Schedules the periodic check of a managed namespace. For any other namespace, drops the state that is kept in
+/// memory.
+fn schedule_check_or_forget(context: &Context, name: &str, pass: &Progress) {
+    if pass.binding().is_none() {
+        context.drift.forget(name);
+        scope::forget(context, name);
+    } else if !is_periodic(pass.intent()) {
+        scope::forget(context, name);
+    } else if let Some(at) = context.retry_state.next_check(name) {
+        context.namespace_queue.add_at(name, at);
+    }
+}
+
+fn count_pass(context: &Context, requeue: Requeue) {
+    let result = match requeue {
+        Requeue::Rest => "rest",
+        Requeue::Now => "again",
+        Requeue::Backoff => "retry",
+        Requeue::At(_) => "wait",
+    };
+    context.metrics.passes.with_label_values(&[result]).inc();
+}
+
+/// Ends a reconcile whose facts could not be read. A repeated cause is logged only once.
+fn skip_and_retry(context: &Context, name: &str, why: &ObserveError) {
+    context.bindings.read(name, |binding| context.drift.pass_ended(name, None, binding.status.as_ref()));
+    context.metrics.passes.with_label_values(&["error"]).inc();
+
+    let is_damaged = matches!(why, ObserveError::Damaged(_));
+    let cause = if is_damaged { "unreadable binding" } else { "unknown state" };
+    retry(context, name, cause);
+
+    let is_new_cause = context.retry_state.is_news(name, cause);
+    if is_new_cause && is_damaged {
+        tracing::error!(namespace = name, %why, "reconcile skipped: could not read the binding; retrying");
+    } else if is_new_cause {
+        tracing::warn!(namespace = name, %why, "reconcile skipped: could not read the cluster state; retrying");
+    }
+}
+
+/// Counts a failure, and enqueues the namespace with exponential backoff.
 fn retry(context: &Context, name: &str, why: &str) {
-    let failures = context.retry_state.count_failures(name, true);
-    let pause = retry_state::pause(failures, random());
+    let failures_in_a_row = context.retry_state.count_failures(name, true);
+    let pause = retry_state::pause(failures_in_a_row, random());
     tracing::debug!(namespace = name, why, ?pause, "retrying later");
     context.namespace_queue.add_at(name, Instant::now() + pause);
 }
 
-fn log_changes(context: &Context, name: &str, pass: &Progress, report: &Report) {
+/// Logs removed inventory entries, and logs and counts repairs. If another instance manages the namespace, logs a
+/// warning and enqueues the class to update its status.
+fn report_changes(context: &Context, name: &str, pass: &Progress, report: &Report) {
     if let Intent::OtherInstance(instance) = pass.intent() {
         tracing::warn!(namespace = name, instance, "another operator instance manages this namespace; skipping it");
         if let Some(binding) = pass.binding() {
@@ -244,22 +356,22 @@ fn log_changes(context: &Context, name: &str, pass: &Progress, report: &Report) 
     }
 }
 
-/// Events and the log tell when the reasons change, and not of each object and retry.
-fn has_new_reasons(context: &Context, name: &str, pass: &Progress, report: &Report) -> bool {
-    let mut reasons: BTreeSet<&str> = report.failures.iter().map(|failure| failure.reason.as_str()).collect();
-    reasons.extend(pass.waits_for_turn().then_some(conditions::REMOVALS_WAITING));
-    context.retry_state.is_news(name, &Vec::from_iter(reasons).join(","))
-}
-
 fn log_failures(name: &str, pass: &Progress, report: &Report) {
     if let Some(first) = report.failures.first() {
-        let (object, reason, why) = (first.object.as_ref().map(ToString::to_string), first.reason, &first.message);
+        let object = first.object.as_ref().map(ToString::to_string);
+        let reason = first.reason;
+        let why = &first.message;
         tracing::warn!(namespace = name, object, %reason, why, failures = report.failures.len(), "reconcile failed");
     } else if pass.waits_for_turn() {
         tracing::info!(namespace = name, "many namespaces are losing objects of their class; waiting");
     } else {
         tracing::info!(namespace = name, "nothing fails or waits any more");
     }
+}
+
+/// The status of the binding after the pass.
+fn binding_status(pass: &Progress) -> Option<&BindingStatus> {
+    pass.binding()?.status.as_ref()
 }
 
 fn ready_reason(binding: Option<&NamespaceClassBinding>) -> Option<String> {
@@ -272,6 +384,7 @@ fn is_periodic(intent: &Intent) -> bool {
     !matches!(intent, Intent::Nothing | Intent::OutOfScope(_) | Intent::OtherInstance(_))
 }
 
+/// The API groups of the kinds that the class needs and the API server does not serve yet.
 fn groups_waited_for(pass: &Progress) -> BTreeSet<String> {
     match pass.intent() {
         Intent::Converge(goal) => goal.rendering.waiting.iter().map(|waiting| waiting.kind.group.clone()).collect(),

@@ -1,5 +1,7 @@
-//! Searches for the objects of a namespace by label after its inventory was lost or damaged (class.md C45). This lists
-//! every kind in use, so it is done only then.
+//! Searches for the objects of a namespace by label (class.md C45).
+//!
+//! Normally the **inventory** in the binding lists these objects. A search lists every kind in use, which is expensive,
+//! so it runs only after the inventory was lost or damaged.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +12,7 @@ use nsclass_shared::{
     identity::{Gvk, ObjectIdentity},
     kinds::Scope,
     names,
-    plan::{ObjectRef, Search},
+    plan::{LiveObject, ObjectRef, Search},
     runtime::{PAGE, Scoped, ScopedClient},
     wanted::Catalog,
 };
@@ -20,56 +22,70 @@ use crate::{api::seen::Seen, leader::connect::metadata_only, state::context::Con
 /// All objects with our labels for this namespace, of every kind that a class or an inventory names. Others can copy
 /// these labels, so the plan then checks who owns each object.
 ///
-/// If the namespace `is_gone`, this finds its objects outside it for the clean-up, which does not depend on the scope
-/// (class.md C42).
+/// If the namespace `is_gone`, this finds the objects that were created for it in other namespaces or cluster-wide.
+/// These objects are cleaned up regardless of the scope (class.md C42).
 pub async fn search(context: &Context, namespace: &str, is_gone: bool) -> Search {
     let mut found = Vec::new();
     for gvk in kinds_in_use(context) {
-        let listed = list(context, namespace, is_gone, &gvk, &mut found).await;
-        if matches!(listed, Ok(Scoped::OutOfScope | Scoped::Unknown)) {
-            context.retry_state.search(namespace);
-            return Search::Incomplete("the namespace is not in scope".to_owned());
-        }
-        if let Err(kube::Error::Api(status)) = &listed {
-            // Continue with the other kinds. The next reconcile searches again.
-            let why = &status.message;
-            tracing::warn!(namespace, %gvk, why, "could not list objects of this kind; the next reconcile tries again");
-            context.retry_state.search(namespace);
-        } else if let Err(error) = listed {
-            let why = format!("could not list {gvk}: {error}");
-            tracing::error!(
-                namespace,
-                why,
-                "the inventory is corrupted and cannot be rebuilt yet; skipping this namespace"
-            );
-            return Search::Incomplete(why);
+        match list_kind(context, namespace, is_gone, &gvk, &mut found).await {
+            Ok(Scoped::InScope(())) => {}
+            Ok(Scoped::OutOfScope | Scoped::Unknown) => {
+                context.retry_state.search(namespace);
+                return Search::Incomplete("the namespace is not in scope".to_owned());
+            }
+            // The API server refused this kind. Continue with the other kinds, and search again in the next reconcile.
+            Err(kube::Error::Api(status)) => {
+                let why = &status.message;
+                tracing::warn!(
+                    namespace,
+                    %gvk,
+                    why,
+                    "could not list objects of this kind; the next reconcile tries again"
+                );
+                context.retry_state.search(namespace);
+            }
+            Err(error) => {
+                let why = format!("could not list {gvk}: {error}");
+                tracing::error!(
+                    namespace,
+                    why,
+                    "the inventory is corrupted and cannot be rebuilt yet; skipping this namespace"
+                );
+                return Search::Incomplete(why);
+            }
         }
     }
     tracing::warn!(namespace, objects = found.len(), "searched for managed objects by label");
     Search::Found(found)
 }
 
-async fn list(
+/// Adds the labelled objects of one kind to `found`.
+async fn list_kind(
     context: &Context,
     namespace: &str,
     is_gone: bool,
     gvk: &Gvk,
-    found: &mut Vec<(ObjectRef, nsclass_shared::plan::LiveObject)>,
+    found: &mut Vec<(ObjectRef, LiveObject)>,
 ) -> Result<Scoped<()>, kube::Error> {
     // If a kind is not served, its objects no longer exist.
     if context.kinds.resource_in_any_version(gvk).await?.is_none() {
         return Ok(Scoped::InScope(()));
     }
     let Some((resource, scope)) = context.kinds.resource(gvk) else { return Ok(Scoped::InScope(())) };
-    let mut places = BTreeSet::from([None]);
-    if scope == Scope::Namespaced {
-        places = targets(context, gvk)
-            .into_iter()
-            .chain([namespace.to_owned()])
-            .filter(|it| !is_gone || it != namespace)
-            .map(Some)
-            .collect();
-    }
+
+    // A place is a namespace to list, or `None` for a cluster-scoped kind.
+    let places: Vec<Option<String>> = if scope == Scope::Namespaced {
+        let mut namespaces = target_namespaces(context, gvk);
+        if is_gone {
+            namespaces.remove(namespace);
+        } else {
+            namespaces.insert(namespace.to_owned());
+        }
+        namespaces.into_iter().map(Some).collect()
+    } else {
+        vec![None]
+    };
+
     let client =
         ScopedClient::new(metadata_only(&context.client), context.scope.handle().clone()).for_objects_of(namespace);
     let selector = format!("{}=true,{}={namespace}", names::MANAGED_LABEL, names::OBJECT_NAMESPACE_LABEL);
@@ -78,7 +94,7 @@ async fn list(
         loop {
             let list = match client.list::<Seen>(&resource, place, &page).await? {
                 Scoped::InScope(list) => list,
-                outside => return Ok(outside.map(drop)),
+                not_in_scope => return Ok(not_in_scope.map(|_| ())),
             };
             for object in list.items {
                 let identity = ObjectIdentity::new(&gvk.group_kind(), place, &object.name_any());
@@ -93,9 +109,11 @@ async fn list(
     Ok(Scoped::InScope(()))
 }
 
-/// The namespaces that can have objects of this kind for others: by a permit, or by an item whose permit was withdrawn.
-fn targets(context: &Context, gvk: &Gvk) -> Vec<String> {
-    let mut targets: Vec<String> = context.settings().policy.targets(gvk).map(str::to_owned).collect();
+/// The namespaces in which a class can have created objects of this kind on behalf of another namespace. These are the
+/// target namespaces that the policy permits. The targets that classes name count too, because the policy may have
+/// permitted them earlier.
+fn target_namespaces(context: &Context, gvk: &Gvk) -> BTreeSet<String> {
+    let mut targets: BTreeSet<String> = context.settings().policy.targets(gvk).map(str::to_owned).collect();
     for class in context.classes.all().iter().flat_map(|class| context.classes.parsed(class).compiled) {
         let items = class.items().iter().filter(|item| item.gvk().group_kind() == gvk.group_kind());
         targets.extend(items.filter_map(CompiledItem::target).filter(|target| context.namespace(target).is_some()));
@@ -107,12 +125,22 @@ fn targets(context: &Context, gvk: &Gvk) -> Vec<String> {
 fn kinds_in_use(context: &Context) -> Vec<Gvk> {
     let mut kinds: BTreeSet<Gvk> = BTreeSet::new();
     context.bindings.visit(|binding| {
-        kinds.extend(binding.status.iter().flat_map(|status| status.inventory.iter().map(InventoryEntry::gvk)));
+        if let Some(status) = &binding.status {
+            kinds.extend(status.inventory.iter().map(InventoryEntry::gvk));
+        }
     });
     for class in context.classes.watched().state() {
         kinds.extend(context.classes.gvks(&class));
     }
+    kinds.retain(|gvk| !gvk.kind.is_empty() && !gvk.version.is_empty());
+
     let mut seen = BTreeSet::new();
-    kinds.retain(|gvk| !gvk.kind.is_empty() && !gvk.version.is_empty() && seen.insert(gvk.group_kind()));
-    kinds.into_iter().collect()
+    let mut one_version_each = Vec::new();
+    for gvk in kinds {
+        let is_first_version = seen.insert(gvk.group_kind());
+        if is_first_version {
+            one_version_each.push(gvk);
+        }
+    }
+    one_version_each
 }

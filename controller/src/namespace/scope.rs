@@ -1,4 +1,5 @@
-//! Handles changes of namespaces and of the scope.
+//! Enqueues a namespace when it changes, or enters or leaves the **scope**: the set of namespaces that this instance of
+//! the operator manages. Also updates the metrics about the scope.
 
 use std::collections::HashMap;
 
@@ -14,32 +15,36 @@ use prometheus::IntGaugeVec;
 
 use crate::state::context::{Context, class_of};
 
-/// The flow of namespaces after a change of the scope or a new list. There may be thousands, so they are not urgent.
-const MANY: &str = "scope";
+/// The flow (a lane of the work queue) for namespaces that are enqueued because the scope changed or the watch listed
+/// all namespaces again. There may be thousands, so they are not urgent.
+const BULK_FLOW: &str = "scope";
 
-/// Enqueues a changed namespace if it has or requests a class, and also that class, which may need its finalizer now.
+/// Enqueues a changed namespace if it is gone or [`is_affected`]. Also enqueues the class in its label, because that
+/// class may need its finalizer now.
 pub fn on_change(context: &Context, change: &Change) {
     let namespace = context.namespace(&change.namespace);
     context.homes.on_change(&change.namespace, namespace.as_deref());
+
     if namespace.as_ref().is_none_or(|namespace| is_affected(context, namespace)) {
         if change.is_urgent {
             context.namespace_queue.add(&change.namespace);
         } else {
-            context.namespace_queue.add_to(MANY, &change.namespace);
+            context.namespace_queue.add_to(BULK_FLOW, &change.namespace);
         }
     }
+
     let class = namespace.as_ref().map_or("", |namespace| class_of(namespace));
     if !class.is_empty() {
         context.class_queue.add(class);
     }
 }
 
-/// Whether a namespace requests a class, is selected by one, has a binding, or has our finalizer.
+/// Whether a namespace requests a class, is selected by a class, has a binding (readable or not), or has our finalizer.
 pub fn is_affected(context: &Context, namespace: &WatchedNamespace) -> bool {
-    let held = namespace.finalizers().iter().any(|f| f == names::FINALIZER);
-    let labelled = namespace.labels().contains_key(names::CLASS_LABEL);
-    labelled
-        || held
+    let has_finalizer = namespace.finalizers().iter().any(|finalizer| finalizer == names::FINALIZER);
+    let has_class_label = namespace.labels().contains_key(names::CLASS_LABEL);
+    has_class_label
+        || has_finalizer
         || context.selections.select(namespace.labels())
         || !matches!(context.bindings.get(&namespace.name_any()), Ok(None))
 }
@@ -57,28 +62,39 @@ pub fn log_empty_selector(settings: &Settings) {
     }
 }
 
-/// Updates the gauge of the bindings that this instance manages, and of those that have left its scope within a day (scope.md S36). The
-/// bindings have that time, so a restart changes nothing.
+/// Updates the gauge with the number of namespaces that this instance manages, and the number that left its scope in
+/// the last 24 hours (scope.md S36). The bindings record when a namespace left, so the numbers survive a restart.
 pub(crate) fn count_managed_and_left(context: &Context, gauge: &IntGaugeVec) {
-    let (settings, since) = (context.settings(), Timestamp::now() - SignedDuration::from_hours(24));
-    let (instance, mut managed, mut left) = (&settings.config.instance, 0, 0);
+    let settings = context.settings();
+    let instance = &settings.config.instance;
+    let a_day_ago = Timestamp::now() - SignedDuration::from_hours(24);
+
+    let mut managed = 0;
+    let mut left = 0;
     context.bindings.visit(|binding| {
-        managed += i64::from(binding.spec.instance == *instance);
-        left += i64::from(binding.left_scope_at(instance).is_some_and(|at| at > since));
+        if binding.spec.instance == *instance {
+            managed += 1;
+        }
+        if binding.left_scope_at(instance).is_some_and(|at| at > a_day_ago) {
+            left += 1;
+        }
     });
+
     gauge.with_label_values(&["managed"]).set(managed);
     gauge.with_label_values(&["left"]).set(left);
 }
 
 /// Updates the gauge of namespaces in our scope that another instance manages (scope.md S35).
 pub fn count_other_instances(context: &Context) {
-    let (scope, settings) = (context.scope.handle().load_full(), context.settings());
+    let scope = context.scope.handle().load_full();
+    let settings = context.settings();
     let mut counts = HashMap::<String, i64>::new();
     context.bindings.visit(|binding| {
         if let Some(other) = other_instance(&scope, &settings, binding) {
             *counts.entry(other.to_owned()).or_default() += 1;
         }
     });
+
     context.metrics.other_instance.reset();
     for (instance, count) in counts {
         context.metrics.other_instance.with_label_values(&[&instance]).set(count);

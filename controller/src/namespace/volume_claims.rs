@@ -1,4 +1,5 @@
-//! Finds the volume claims that would be deleted together with their owner (class.md C48).
+//! Finds the `PersistentVolumeClaims` that Kubernetes would delete together with their owner (class.md C48). The plan
+//! asks for these claims before it deletes the owner, so that no data is lost.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::Resource;
@@ -11,9 +12,9 @@ use serde::Deserialize;
 
 use crate::state::context::Context;
 
-const PAGE: u32 = 50;
+const PAGE_SIZE: u32 = 50;
 
-/// Tenants write claims, so all other fields are skipped, whatever they contain.
+/// The fields of a claim that are needed here. Tenants write claims, so no other field is decoded.
 #[derive(Clone, Deserialize)]
 struct Claim {
     metadata: Metadata,
@@ -32,18 +33,20 @@ struct Owner {
     uid: String,
 }
 
-/// The names of the claims that an object of the namespace `home` owns. No cache counts, because a deletion follows.
+/// The names of the claims that belong to `owner`, which has this `uid` and is managed for the namespace `managed_for`.
+/// The claims are read from the API server, because a deletion must not depend on a cache.
 pub(super) async fn owned_by(
     context: &Context,
-    home: &str,
+    managed_for: &str,
     owner: &ObjectIdentity,
     uid: &str,
 ) -> Result<Vec<String>, Refusal> {
     let refusal = |message: String| Refusal { reason: Reason::ApplyFailed, message };
-    let client = context.scoped().for_objects_of(home);
+    let client = context.scoped().for_objects_of(managed_for);
     let namespace = owner.namespace.as_deref();
     let claims = Request::new(PersistentVolumeClaim::url_path(&(), namespace));
-    let mut params = ListParams::default().limit(PAGE);
+
+    let mut params = ListParams::default().limit(PAGE_SIZE);
     let mut names = Vec::new();
     loop {
         let request = claims.list_metadata(&params).map_err(|error| refusal(sentence(&error)))?;
@@ -55,10 +58,11 @@ pub(super) async fn owned_by(
             Err(error) => return Err(refusal(sentence(&error))),
         };
         for Claim { metadata } in page.items {
-            if metadata.owner_references.iter().any(|owner| owner.uid == uid) {
+            if metadata.owner_references.iter().any(|reference| reference.uid == uid) {
                 names.push(metadata.name);
             }
         }
+
         params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
         if params.continue_token.is_none() {
             return Ok(names);

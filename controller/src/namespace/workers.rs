@@ -1,9 +1,12 @@
-//! Keeps a slow kind from occupying all workers (class.md C36).
+//! Keeps a slow kind, such as a kind with a hanging admission webhook, from occupying all workers (class.md C36).
 //!
-//! A reconcile needs one of `controller.workers` permits. If the answer to one of its requests is overdue, it gives its
-//! permit to another namespace, and takes a permit again when the answer has come. Only so many requests with the same kind and verb
-//! can be overdue. Further ones are not sent, so their reconciles continue with the other items. These namespaces are
-//! enqueued again in their order as answers come.
+//! A reconcile needs a **permit** to run, and there are `controller.workers` permits. A request is **overdue** if it
+//! takes much longer than usual. A reconcile gives up its permit while its request is overdue, so that another
+//! namespace can be reconciled.
+//!
+//! The number of overdue requests with the same kind and verb is limited. Further requests are **held back**: they fail
+//! without being sent, and their reconciles continue with the other objects. As responses arrive, the namespaces of
+//! these requests are enqueued again, oldest first.
 
 use std::{
     collections::{HashMap, HashSet, VecDeque},
@@ -23,44 +26,90 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-/// The message for a request that waits in a queue.
+/// The message for a request that was held back.
 const NOT_SENT: &str = "not sent yet, because the same request for other namespaces is very slow";
-/// The shortest and the longest time after which an answer is overdue.
+/// The shortest and the longest time after which a request is overdue.
 const TIMEOUT_RANGE: [Duration; 2] = [Duration::from_millis(400), Duration::from_secs(5)];
 
-/// Group, kind and [word](Step::word) of a request. A webhook that delays creates must not hold back deletions.
-type RequestKey = (String, String, &'static str);
+/// Requests with the same key share a limit.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct RequestKey {
+    group: String,
+    kind: String,
+    /// Usually [`Step::word`]. Each verb has its own limit, so that slow creates do not hold back deletions.
+    verb: &'static str,
+}
 
-/// The requests with one key.
+impl RequestKey {
+    /// Returns `None` for steps that are never held back, because every namespace needs them, such as writing a
+    /// binding.
+    fn of_step(step: &Step) -> Option<Self> {
+        match step {
+            Step::HoldNamespace { .. } | Step::FreeNamespace { .. } | Step::MarkProtected { .. } => {
+                Some(Self::of_namespace(step.word()))
+            }
+            _ => step.object().map(|object| Self::of_object(&object.identity, step.word())),
+        }
+    }
+
+    fn of_object(object: &ObjectIdentity, verb: &'static str) -> Self {
+        Self { group: object.group.clone(), kind: object.kind.clone(), verb }
+    }
+
+    fn of_namespace(verb: &'static str) -> Self {
+        Self { group: String::new(), kind: "Namespace".to_owned(), verb }
+    }
+}
+
+/// The overdue and held-back requests with one key.
 #[derive(Default)]
 struct Queue {
+    /// The number of requests that are overdue now.
     overdue: usize,
-    /// The namespaces whose requests were not sent, each once.
+    /// The namespaces whose requests were held back, oldest first.
     waiting: VecDeque<String>,
+    /// The same namespaces as a set, to keep duplicates out of `waiting`.
     is_waiting: HashSet<String>,
+}
+
+impl Queue {
+    fn add_waiting(&mut self, namespace: &str) {
+        let is_new = self.is_waiting.insert(namespace.to_owned());
+        if is_new {
+            self.waiting.push_back(namespace.to_owned());
+        }
+    }
 }
 
 /// The permits of all reconciles.
 pub(super) struct Workers {
+    /// The number of permits, and also the normal limit of overdue requests per key.
     count: usize,
     permits: Arc<Semaphore>,
     queues: Mutex<HashMap<RequestKey, Queue>>,
+    /// Adds a namespace to the work queue of the controller.
     enqueue: Box<dyn Fn(&str) + Send + Sync>,
-    /// The moving average of the time to write a binding. If that is long too, the whole API server is slow, and more
+    /// The moving average of the time to write a binding. If this time is long, the whole API server is slow, and more
     /// requests at the same time would only make it slower.
-    usual: Mutex<Duration>,
+    usual_latency: Mutex<Duration>,
 }
 
 impl Workers {
     pub(super) fn new(count: usize, enqueue: impl Fn(&str) + Send + Sync + 'static) -> Arc<Self> {
         let permits = Arc::new(Semaphore::new(count));
-        Arc::new(Self { count, permits, queues: Mutex::default(), enqueue: Box::new(enqueue), usual: Mutex::default() })
+        Arc::new(Self {
+            count,
+            permits,
+            queues: Mutex::default(),
+            enqueue: Box::new(enqueue),
+            usual_latency: Mutex::default(),
+        })
     }
 
     /// Waits for a permit. `is_urgent` is set for a change of a single namespace.
     pub(super) async fn next(self: &Arc<Self>, namespace: &str, is_urgent: bool) -> Worker {
         Worker {
-            all: self.clone(),
+            pool: self.clone(),
             permit: self.permit().await,
             namespace: namespace.to_owned(),
             is_urgent,
@@ -72,119 +121,139 @@ impl Workers {
         self.permits.clone().acquire_owned().await.ok()
     }
 
-    /// Enqueues the namespaces that have waited longest, if there is room for their requests.
-    fn wake(&self, key: &RequestKey, most: usize) {
+    /// Enqueues up to `at_most` of the namespaces that have waited longest, unless too many requests are still overdue.
+    fn wake(&self, key: &RequestKey, at_most: usize) {
         let mut queues = lock(&self.queues);
-        let Some(queue) = queues.get_mut(key).filter(|queue| queue.overdue < self.count) else { return };
-        for namespace in queue.waiting.drain(..most.min(queue.waiting.len())) {
+        let Some(queue) = queues.get_mut(key) else { return };
+        if queue.overdue >= self.count {
+            return;
+        }
+
+        let woken = at_most.min(queue.waiting.len());
+        for namespace in queue.waiting.drain(..woken) {
             queue.is_waiting.remove(&namespace);
             (self.enqueue)(&namespace);
         }
     }
 
+    /// The time after which a request is overdue.
     fn timeout(&self) -> Duration {
-        (*lock(&self.usual) * 2).clamp(TIMEOUT_RANGE[0], TIMEOUT_RANGE[1])
+        let [shortest, longest] = TIMEOUT_RANGE;
+        (*lock(&self.usual_latency) * 2).clamp(shortest, longest)
+    }
+
+    /// Adds the time since `start` to the moving average.
+    fn record_latency(&self, start: Instant) {
+        let mut average = lock(&self.usual_latency);
+        *average = (*average * 7 + start.elapsed()) / 8;
     }
 }
 
-/// The permit of one reconcile.
+/// Holds the permit of one reconcile, and sends its requests.
 pub(super) struct Worker {
-    all: Arc<Workers>,
+    pool: Arc<Workers>,
+    /// `None` while a request is overdue.
     permit: Option<OwnedSemaphorePermit>,
     namespace: String,
     is_urgent: bool,
-    /// The objects for which a request was not sent.
+    /// The objects for which a request was held back.
     held_back: Vec<ObjectIdentity>,
 }
 
 impl Worker {
-    /// Waits for `request`, which executes `step`. It is dropped unsent if too many like it are overdue.
+    /// Sends `request`, which executes `step`. If the request is held back, the outcome is a refusal.
     pub(super) async fn send(&mut self, step: &Step, request: impl Future<Output = Outcome>) -> Outcome {
-        let Some(key) = key_of(step) else {
-            let (start, outcome) = (Instant::now(), request.await);
+        let Some(key) = RequestKey::of_step(step) else {
+            let start = Instant::now();
+            let outcome = request.await;
             if matches!(outcome, Outcome::BindingWritten(_)) {
-                let mut usual = lock(&self.all.usual);
-                *usual = (*usual * 7 + start.elapsed()) / 8;
+                self.pool.record_latency(start);
             }
             return outcome;
         };
-        self.ask(key, request).await.unwrap_or_else(|| self.hold_back(step.object().map(|object| &object.identity)))
+        match self.send_within_limit(key, request).await {
+            Some(outcome) => outcome,
+            None => self.hold_back(step.object().map(|object| &object.identity)),
+        }
     }
 
-    /// The same for the trial of a role binding.
+    /// Like [`Self::send`], for the dry run of a role binding.
     pub(super) async fn trial(&mut self, object: &ObjectIdentity, request: impl Future<Output = Trial>) -> Trial {
-        let key = (object.group.clone(), object.kind.clone(), "trial");
-        self.ask(key, request).await.unwrap_or_else(|| self.hold_back(Some(object)).into())
+        let key = RequestKey::of_object(object, "trial");
+        match self.send_within_limit(key, request).await {
+            Some(trial) => trial,
+            None => self.hold_back(Some(object)).into(),
+        }
     }
 
+    /// Sends the request that sets the class label. Returns `None` if the request is held back.
+    pub(super) async fn label<T>(&mut self, request: impl Future<Output = T>) -> Option<T> {
+        self.send_within_limit(RequestKey::of_namespace("label"), request).await
+    }
+
+    /// Remembers that the request for `object` was held back, and returns the refusal.
     fn hold_back(&mut self, object: Option<&ObjectIdentity>) -> Outcome {
-        self.held_back.extend(object.cloned());
+        if let Some(object) = object {
+            self.held_back.push(object.clone());
+        }
         Outcome::Refused(Refusal { reason: Reason::KindUnreachable, message: NOT_SENT.to_owned() })
     }
 
-    /// Whether an object has failed only because its request was not sent.
+    /// Whether an object has failed only because its request was held back.
     pub(super) fn has_held_back(&self, failure: &Failure) -> bool {
         failure.reason == Reason::KindUnreachable
-            && failure.object.as_ref().is_some_and(|it| self.held_back.contains(it))
+            && failure.object.as_ref().is_some_and(|object| self.held_back.contains(object))
     }
 
-    /// The same for the request that sets the class label. `None` if it was not sent.
-    pub(super) async fn label<T>(&mut self, request: impl Future<Output = T>) -> Option<T> {
-        self.ask(of_namespace("label"), request).await
-    }
-
-    async fn ask<T>(&mut self, key: RequestKey, request: impl Future<Output = T>) -> Option<T> {
-        // Retries and edits of a class leave room, so that a new namespace does not wait for thousands of them.
-        let most = self.all.count * if self.is_urgent { 3 } else { 1 };
-        if let Some(queue) = lock(&self.all.queues).get_mut(&key).filter(|queue| queue.overdue >= most) {
-            if queue.is_waiting.insert(self.namespace.clone()) {
-                queue.waiting.push_back(self.namespace.clone());
-            }
+    /// Returns the response, or `None` without sending the request if too many requests with this key are overdue.
+    async fn send_within_limit<T>(&mut self, key: RequestKey, request: impl Future<Output = T>) -> Option<T> {
+        // Urgent reconciles have a higher limit, so that a new namespace does not wait behind thousands of namespaces
+        // that were enqueued by retries or by an edit of their class.
+        let limit = if self.is_urgent { self.pool.count * 3 } else { self.pool.count };
+        if let Some(queue) = lock(&self.pool.queues).get_mut(&key)
+            && queue.overdue >= limit
+        {
+            queue.add_waiting(&self.namespace);
             return None;
         }
+
         let mut request = pin!(request);
-        if let Ok(answer) = timeout(self.all.timeout(), &mut request).await {
-            // The queue gets shorter faster and faster once the kind answers again.
-            self.all.wake(&key, 2);
-            return Some(answer);
+        if let Ok(response) = timeout(self.pool.timeout(), &mut request).await {
+            // Each timely response wakes two namespaces, so the queue empties quickly once the kind has recovered.
+            self.pool.wake(&key, 2);
+            return Some(response);
         }
-        let overdue = Overdue::begin(&self.all, key.clone());
+
+        // The request is overdue. Keep waiting for the response, but without the permit.
+        let overdue = Overdue::begin(&self.pool, key.clone());
         self.permit = None;
-        let answer = request.await;
+        let response = request.await;
         drop(overdue);
-        self.all.wake(&key, 1);
-        self.permit = self.all.permit().await;
-        Some(answer)
+
+        self.pool.wake(&key, 1);
+        self.permit = self.pool.permit().await;
+        Some(response)
     }
 }
 
-/// Counts a request as overdue until it is dropped, also by a panic.
-struct Overdue<'w>(&'w Workers, RequestKey);
+/// Counts a request as overdue until this guard is dropped, also by a panic.
+struct Overdue<'w> {
+    workers: &'w Workers,
+    key: RequestKey,
+}
 
 impl<'w> Overdue<'w> {
     fn begin(workers: &'w Workers, key: RequestKey) -> Self {
         lock(&workers.queues).entry(key.clone()).or_default().overdue += 1;
-        Self(workers, key)
+        Self { workers, key }
     }
 }
 
 impl Drop for Overdue<'_> {
     fn drop(&mut self) {
-        lock(&self.0.queues).entry(self.1.clone()).and_modify(|queue| queue.overdue -= 1);
-    }
-}
-
-fn of_namespace(word: &'static str) -> RequestKey {
-    (String::new(), "Namespace".to_owned(), word)
-}
-
-/// `None` for the steps without which no namespace gets anywhere.
-fn key_of(step: &Step) -> Option<RequestKey> {
-    match step {
-        Step::HoldNamespace { .. } | Step::FreeNamespace { .. } | Step::MarkProtected { .. } => {
-            Some(of_namespace(step.word()))
+        if let Some(queue) = lock(&self.workers.queues).get_mut(&self.key) {
+            queue.overdue -= 1;
         }
-        _ => step.object().map(|object| (object.identity.group.clone(), object.identity.kind.clone(), step.word())),
     }
 }
 
@@ -239,7 +308,8 @@ mod tests {
 
     #[tokio::test]
     async fn fault10_nothing_is_overdue_that_takes_as_long_as_the_write_of_a_binding() {
-        let (workers, takes) = (Workers::new(32, |_| ()), TIMEOUT_RANGE[0] * 2);
+        let workers = Workers::new(32, |_| ());
+        let takes = TIMEOUT_RANGE[0] * 2;
         let binding = Arc::new(NamespaceClassBinding::new("pay", BindingSpec::default()));
         let write = async |_| {
             let answer = tokio::time::sleep(takes).map(|()| Outcome::BindingWritten(binding.clone()));

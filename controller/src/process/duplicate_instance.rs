@@ -69,8 +69,10 @@ pub async fn ensure_none(context: &Context) -> Result<(), DuplicateInstance> {
 /// installations that start together, at least one detects the other.
 async fn duplicate_of(context: &Context) -> Result<Option<DuplicateInstance>, kube::Error> {
     let settings = context.settings();
-    let (instance, home) = (&settings.config.instance, &settings.config.operator_namespace);
-    let (mark, lease) = (installation_label(instance), controller_lease(instance));
+    let instance = &settings.config.instance;
+    let home = &settings.config.operator_namespace;
+    let mark = installation_label(instance);
+    let lease = controller_lease(instance);
     let namespaces: Api<Namespace> = Api::all(context.client.clone());
     if !context.namespace(home).is_some_and(|home| home.labels().contains_key(&mark)) {
         let patch = Patch::Merge(json!({ "metadata": { "labels": { &mark: "" } } }));

@@ -1,8 +1,8 @@
 //! How the controller hands write-back over to a process of its own (folders.md F68).
 //!
-//! An earlier release writes back without the Lease of write-back, and so does a controller that lacks the right for it. So the writer
-//! starts only after the leader has said on its own Lease that it does not write back. By then, the key of the agreed states exists, and
-//! no other installation of this instance leads.
+//! An earlier release writes back without the Lease of write-back, and so does a controller that lacks the right for
+//! it. So the writer starts only after the leader has said on its own Lease that it does not write back. By then, the
+//! key of the agreed states exists, and no other installation of this instance leads.
 
 use std::time::Duration;
 
@@ -35,7 +35,8 @@ pub(super) async fn offer(client: &Client, config: &Config, identity: &str, lead
 
 async fn offer_once(client: &Client, config: &Config, identity: &str) -> anyhow::Result<()> {
     nsclass_writeback::ensure_key(client.clone(), config).await?;
-    let (api, name) = (leases(client, config), controller_lease(&config.instance));
+    let api = leases(client, config);
+    let name = controller_lease(&config.instance);
     if !is_offered(&api.get(&name).await?) {
         let patch = Patch::Merge(json!({ "metadata": { "annotations": { WITHOUT_WRITEBACK_ANNOTATION: identity } } }));
         api.patch(&name, &PatchParams { field_manager: Some(FIELD_MANAGER.into()), ..PatchParams::default() }, &patch)

@@ -98,9 +98,11 @@ async fn start(
     definitions::ensure(&client, settings.config.claims).await?;
     let address = settings.config.controller.admin_address;
     let listener = listen(address).await.with_context(|| format!("controller.adminAddress {address}"))?;
-    let (workers, config) = (settings.config.controller.workers, &settings.config);
+    let workers = settings.config.controller.workers;
+    let config = &settings.config;
     let lease = LeaseApi::new(clients.lease, &config.operator_namespace, &names::controller_lease(&config.instance));
-    let (timing, standing) = (settings.config.leader_election.timing(), Arc::new(Standing::default()));
+    let timing = settings.config.leader_election.timing();
+    let standing = Arc::new(Standing::default());
 
     let class_writer = Writer::<DynamicObject>::new(ApiResource::erase::<NamespaceClass>(&()));
     let metrics = Metrics::new()?;
@@ -134,14 +136,16 @@ async fn start(
     tracing::info!(address = %listener.local_addr()?, workers, "starting");
 
     tasks.spawn("signals", stop_on_signal(shutdown.clone()));
-    let (identity, leads) = (identity(), Latch::default());
+    let identity = identity();
+    let leads = Latch::default();
     // This can fail, so it comes before the process can lead or be ready.
     match role {
         _ if !context.settings().config.writeback.enabled => {}
         Role::All => writeback::start_inside(&context, identity.clone(), leads.clone(), tasks, shutdown).await?,
         _ => writeback::leave_to_writer(&context, identity.clone(), leads.clone(), tasks, shutdown)?,
     }
-    let (readiness, registry) = (Arc::new(Ready(context.clone())), context.metrics.registry.clone());
+    let readiness = Arc::new(Ready(context.clone()));
+    let registry = context.metrics.registry.clone();
     tasks.spawn("admin", serve_admin(listener, readiness, registry, managed.routes(), shutdown.clone()));
     let candidate = Candidate { lease, identity, timing, guard, standing, metrics: context.metrics.leader.clone() };
     tasks.spawn("lease", candidate.run(shutdown.clone()));
@@ -152,7 +156,8 @@ async fn start(
     tasks.spawn("watch namespaces", scope_task.run(client, shutdown.clone()));
     let timelines = watch_own_kinds(&context, class_writer, tasks, shutdown);
     tasks.spawn("follow configuration", {
-        let (config, metrics) = (context.settings().config.clone(), context.metrics.reloads.clone());
+        let config = context.settings().config.clone();
+        let metrics = context.metrics.reloads.clone();
         let context = context.clone();
         follow_config(args, config, metrics, move |settings| reload::take(&context, settings), shutdown.clone())
     });
@@ -290,7 +295,7 @@ async fn count(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Re
         let mut remaining = 0;
         context.bindings.visit(|binding| {
             let is_ours = binding.spec.instance == context.settings.load().config.instance;
-            remaining += i64::from(is_ours && binding.status.iter().any(|it| it.remaining_access().is_some()));
+            remaining += i64::from(is_ours && binding.status.iter().any(|status| status.remaining_access().is_some()));
         });
         access_remains.set(remaining);
         let gauges = &context.metrics.queue_depth;

@@ -13,15 +13,16 @@ use crate::state::context::Context;
 /// The pause before a retry.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Waits until the API server has answered. In an ordinary failover that takes four small requests, and the caches stay.
+/// Waits until the API server has answered. In an ordinary failover that takes four small requests, and the caches
+/// stay.
 pub(super) async fn ensure_present(context: &Context, timelines: &[Timeline]) -> Result<(), WentBack> {
     for timeline in timelines.iter().chain([context.scope.timeline()]) {
         while !timeline.check(&context.client).await? {
             tokio::time::sleep(PAUSE).await;
         }
     }
-    // After a restore with a revision bump, the watches list again within seconds. That is time enough to apply an edit of a
-    // class that the restore has undone.
+    // After a restore with a revision bump, the watches list again within seconds. That is time enough to apply an edit
+    // of a class that the restore has undone.
     let cached = context.classes.watched().state();
     let api = Api::<NamespaceClass>::all(context.client.clone());
     let look = || async {

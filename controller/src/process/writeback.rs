@@ -12,7 +12,8 @@ use crate::leader::connect::connect;
 use crate::leader::{Candidate, LeaderGuard, LeaderMetrics, LeaseApi};
 use crate::state::context::Context;
 
-/// Starts write-back with the shared state of this process. Once the controller `leads`, it takes the Lease of write-back too.
+/// Starts write-back with the shared state of this process. Once the controller `leads`, it takes the Lease of
+/// write-back too.
 ///
 /// # Errors
 /// The cluster does not respond, the port of the audit webhook cannot be opened, or its token cannot be read.
@@ -23,12 +24,15 @@ pub(super) async fn start_inside(
     tasks: &mut Supervisor,
     shutdown: &CancellationToken,
 ) -> anyhow::Result<()> {
-    let (config, guard) = (context.settings().config.clone(), LeaderGuard::default());
-    let (clients, metrics) = (connect(&guard).await?, LeaderMetrics::of_writeback(&context.metrics.registry)?);
+    let config = context.settings().config.clone();
+    let guard = LeaderGuard::default();
+    let clients = connect(&guard).await?;
+    let metrics = LeaderMetrics::of_writeback(&context.metrics.registry)?;
     let lease = LeaseApi::new(clients.lease, &config.operator_namespace, &writeback_lease(&config.instance));
     let (client, guard) = if lease.is_forbidden().await? {
         tracing::warn!(%lease, "the controller may not use this Lease; writing back without it");
-        let (leads, shutdown) = (leads.clone(), shutdown.clone());
+        let leads = leads.clone();
+        let shutdown = shutdown.clone();
         tasks.spawn("metric of write-back", async move {
             metrics.leader.set(shutdown.run_until_cancelled(leads.wait()).await.is_some().into());
             shutdown.cancelled().await;
@@ -41,7 +45,8 @@ pub(super) async fn start_inside(
         tasks.spawn("lease of write-back", candidate.run_after(leads.clone(), shutdown.clone()));
         (clients.gated, guard)
     };
-    let (settings, events) = (context.clone(), context.clone());
+    let settings = context.clone();
+    let events = context.clone();
     let process = Process {
         client,
         scope: context.scope.clone(),
@@ -68,7 +73,9 @@ pub(super) fn leave_to_writer(
 ) -> anyhow::Result<()> {
     // The gauge stays zero here, so that the alert fires if no writer runs at all.
     LeaderMetrics::of_writeback(&context.metrics.registry)?;
-    let (client, config, shutdown) = (context.client.clone(), context.settings().config.clone(), shutdown.clone());
+    let client = context.client.clone();
+    let config = context.settings().config.clone();
+    let shutdown = shutdown.clone();
     tasks.spawn("hand write-back over", async move {
         shutdown.run_until_cancelled(handover::offer(&client, &config, &identity, &leads)).await;
         Ok(())

@@ -26,20 +26,25 @@ pub(super) async fn start(
     tasks: &mut Supervisor,
     shutdown: &CancellationToken,
 ) -> anyhow::Result<()> {
-    let (config, guard) = (settings.config.clone(), LeaderGuard::default());
+    let config = settings.config.clone();
+    let guard = LeaderGuard::default();
     ensure!(config.writeback.enabled, "--role writeback needs writeback.enabled in the configuration");
-    let (clients, address) = (connect(&guard).await?, config.controller.admin_address);
+    let clients = connect(&guard).await?;
+    let address = config.controller.admin_address;
     let listener = listen(address).await.with_context(|| format!("controller.adminAddress {address}"))?;
     tracing::info!(address = %listener.local_addr()?, "starting");
 
     // The other metrics of the controller are not served, because they would hide that no controller runs.
-    let (Metrics { events, watch_errors, .. }, registry) = (Metrics::new()?, Registry::new());
+    let Metrics { events, watch_errors, .. } = Metrics::new()?;
+    let registry = Registry::new();
     registry.register(Box::new(events.clone()))?;
     registry.register(Box::new(watch_errors.clone()))?;
     let (scope, scope_task) = Scope::new(settings.scope.clone(), None, &registry)?;
-    let (client, events) = (clients.gated, Arc::new(Events::new(scope.handle().clone(), events)));
-    let (settings, reloads) = (Arc::new(ArcSwap::from_pointee(settings)), ReloadMetrics::new(&registry)?);
-    let ready = Arc::new(Ready {
+    let client = clients.gated;
+    let events = Arc::new(Events::new(scope.handle().clone(), events));
+    let settings = Arc::new(ArcSwap::from_pointee(settings));
+    let reloads = ReloadMetrics::new(&registry)?;
+    let ready = Arc::new(WriterReadiness {
         namespaces: scope.seeded().clone(),
         offered: Latch::default(),
         standing: Arc::default(),
@@ -62,12 +67,15 @@ pub(super) async fn start(
     tasks.spawn("lease", candidate.run_after(ready.offered.clone(), shutdown.clone()));
     tasks.spawn("watch namespaces", scope_task.run(client.clone(), shutdown.clone()));
     tasks.spawn("events", {
-        let (events, client, instance, shutdown) =
-            (events.clone(), client.clone(), config.instance.clone(), shutdown.clone());
+        let events = events.clone();
+        let client = client.clone();
+        let instance = config.instance.clone();
+        let shutdown = shutdown.clone();
         async move { events.write(client, instance, || 0, shutdown).await }
     });
     tasks.spawn("follow configuration", {
-        let (settings, scope) = (settings.clone(), scope.clone());
+        let settings = settings.clone();
+        let scope = scope.clone();
         follow_config(
             args,
             config,
@@ -91,14 +99,14 @@ pub(super) async fn start(
 }
 
 /// The parts that `/readyz` checks.
-struct Ready {
+struct WriterReadiness {
     namespaces: Latch,
     offered: Latch,
     standing: Arc<Standing>,
     reloads: ReloadMetrics,
 }
 
-impl Readiness for Ready {
+impl Readiness for WriterReadiness {
     fn parts(&self) -> Vec<(&'static str, Result<(), String>)> {
         let unless = |latch: &Latch, why: &str| if latch.is_set() { Ok(()) } else { Err(why.to_owned()) };
         vec![

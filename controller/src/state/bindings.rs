@@ -32,7 +32,7 @@ pub struct Bindings(Mutex<All>);
 
 #[derive(Debug, Default)]
 struct All {
-    known: HashMap<String, Known>,
+    known: HashMap<String, CachedBinding>,
     /// Namespaces whose binding is being written. The watch may report the write before the response arrives.
     writing: HashSet<String>,
     /// The resourceVersions that were known when the current list began.
@@ -41,7 +41,7 @@ struct All {
 
 /// The newest version of a binding.
 #[derive(Debug)]
-struct Known {
+struct CachedBinding {
     /// Its resourceVersion, or that of the last write if it is deferred.
     revision: u64,
     content: Content,
@@ -57,7 +57,7 @@ enum Content {
     Deleted(Option<String>),
 }
 
-impl Known {
+impl CachedBinding {
     fn of(binding: Arc<NamespaceClassBinding>) -> Self {
         Self { revision: revision(&binding.metadata), content: Content::Readable(binding), deferred: None }
     }
@@ -107,12 +107,12 @@ impl Bindings {
     /// Calls `inspect` with the binding of a namespace, without a copy. Returns `None` if there is no readable binding.
     /// `inspect` must not call methods of `Bindings`, because that would deadlock.
     pub fn read<R>(&self, namespace: &str, inspect: impl FnOnce(&NamespaceClassBinding) -> R) -> Option<R> {
-        self.all().known.get(namespace).and_then(Known::binding).map(|binding| inspect(binding))
+        self.all().known.get(namespace).and_then(CachedBinding::binding).map(|binding| inspect(binding))
     }
 
     /// Calls `inspect` with each readable binding. `inspect` must not call methods of `Bindings`.
     pub fn visit(&self, mut inspect: impl FnMut(&NamespaceClassBinding)) {
-        self.all().known.values().filter_map(Known::binding).for_each(|binding| inspect(binding));
+        self.all().known.values().filter_map(CachedBinding::binding).for_each(|binding| inspect(binding));
     }
 
     /// The namespaces whose binding cannot be decoded.
@@ -125,12 +125,15 @@ impl Bindings {
     /// Takes a version that the watch reports. Returns whether another client wrote it, so that the namespace must be
     /// reconciled. While we write the binding that is unknown, and [`Self::wrote`] reports newer changes instead.
     pub fn observe(&self, seen: Guarded) -> bool {
-        let (mut all, namespace, seen) = (self.all(), seen.name_any(), Known::seen(seen));
+        let mut all = self.all();
+        let namespace = seen.name_any();
+        let seen = CachedBinding::seen(seen);
         let known = all.known.get(&namespace);
         if known.is_some_and(|known| seen.revision <= known.revision) {
             return false;
         }
-        let is_deleted = |known: &Known| matches!(known.content, Content::Deleted(_)) && known.uid() == seen.uid();
+        let is_deleted =
+            |known: &CachedBinding| matches!(known.content, Content::Deleted(_)) && known.uid() == seen.uid();
         if !known.is_some_and(is_deleted) {
             all.known.insert(namespace.clone(), seen);
         }
@@ -143,10 +146,11 @@ impl Bindings {
         all.before_list = all.known.iter().map(|(namespace, known)| (namespace.clone(), known.revision)).collect();
     }
 
-    /// As [`Self::observe`], for a binding of that list. It replaces what was known before the list began, also if that has a
-    /// higher resourceVersion, as after a restore of etcd (scope.md S12).
+    /// As [`Self::observe`], for a binding of that list. It replaces what was known before the list began, also if that
+    /// has a higher resourceVersion, as after a restore of etcd (scope.md S12).
     pub(crate) fn observe_listed(&self, seen: Guarded) -> bool {
-        let (mut all, namespace) = (self.all(), seen.name_any());
+        let mut all = self.all();
+        let namespace = seen.name_any();
         let before = all.before_list.remove(&namespace);
         if before.is_some_and(|before| revision(kube::Resource::meta(&seen)) < before)
             && all.known.get(&namespace).map(|known| known.revision) == before
@@ -159,14 +163,15 @@ impl Bindings {
 
     /// Handles the deletion of a binding. A binding that we created since then is kept.
     pub fn observe_deleted(&self, gone: &Guarded) {
-        let (mut all, namespace) = (self.all(), gone.name_any());
+        let mut all = self.all();
+        let namespace = gone.name_any();
         if all.known.get(&namespace).is_some_and(|known| known.uid() == gone.uid().as_deref()) {
             all.known.remove(&namespace);
         }
     }
 
-    /// Drops the bindings that are missing in a new list, and returns their namespaces. They were deleted, or are so new
-    /// that the next write detects it.
+    /// Drops the bindings that are missing in a new list, and returns their namespaces. They were deleted, or are so
+    /// new that the next write detects it.
     pub fn relisted(&self, listed: &HashSet<String>) -> Vec<String> {
         self.all().before_list = HashMap::new();
         self.all()
@@ -183,7 +188,9 @@ impl Bindings {
 
     /// Records our write. Returns whether the watch already reported a newer change by another client.
     pub fn wrote(&self, binding: Arc<NamespaceClassBinding>) -> bool {
-        let (mut all, namespace, ours) = (self.all(), binding.name_any(), Known::of(binding));
+        let mut all = self.all();
+        let namespace = binding.name_any();
+        let ours = CachedBinding::of(binding);
         all.writing.remove(&namespace);
         let is_changed = all.known.get(&namespace).is_some_and(|known| known.revision > ours.revision);
         if !is_changed {
@@ -197,10 +204,11 @@ impl Bindings {
         self.all().writing.remove(namespace);
     }
 
-    /// Keeps a binding that is to be written later. Returns `false` if it must be written now: one of this namespace has
-    /// waited too long already, or another client changed it.
+    /// Keeps a binding that is to be written later. Returns `false` if it must be written now: one of this namespace
+    /// has waited too long already, or another client changed it.
     pub fn defer(&self, binding: &Arc<NamespaceClassBinding>) -> bool {
-        let (mut all, mut later) = (self.all(), Known::of(binding.clone()));
+        let mut all = self.all();
+        let mut later = CachedBinding::of(binding.clone());
         let Some(known) = all.known.get_mut(&binding.name_any()) else { return false };
         let since = known.deferred.unwrap_or_else(Instant::now);
         let waits = known.revision == later.revision && since.elapsed() < LONGEST_DEFERRAL;
@@ -221,7 +229,12 @@ impl Bindings {
 
     /// The binding of a namespace, if it waits to be written.
     pub fn deferred(&self, namespace: &str) -> Option<Arc<NamespaceClassBinding>> {
-        self.all().known.get(namespace).filter(|known| known.deferred.is_some()).and_then(Known::binding).cloned()
+        self.all()
+            .known
+            .get(namespace)
+            .filter(|known| known.deferred.is_some())
+            .and_then(CachedBinding::binding)
+            .cloned()
     }
 
     /// Records that we deleted a binding.
@@ -232,13 +245,14 @@ impl Bindings {
         }
     }
 
-    /// Reads the binding from the API server. That replaces what was known before, also if it has a higher resourceVersion.
+    /// Reads the binding from the API server. That replaces what was known before, also if it has a higher
+    /// resourceVersion.
     ///
     /// # Errors
     /// The request failed.
     pub async fn refresh(&self, client: &Client, namespace: &str) -> Result<(), kube::Error> {
         let before = self.all().known.get(namespace).map(|known| known.revision);
-        let live = Api::<Guarded>::all(client.clone()).get_opt(namespace).await?.map(Known::seen);
+        let live = Api::<Guarded>::all(client.clone()).get_opt(namespace).await?.map(CachedBinding::seen);
         let mut all = self.all();
         match (all.known.get_mut(namespace), live) {
             (Some(known), Some(live)) if known.revision > live.revision && before != Some(known.revision) => {}

@@ -137,7 +137,8 @@ impl Catalog for Classes {
     }
 
     fn parsed(&self, object: &DynamicObject) -> ParsedClass {
-        let (name, uid) = (object.name_any(), object.uid().unwrap_or_default());
+        let name = object.name_any();
+        let uid = object.uid().unwrap_or_default();
         let generation = object.metadata.generation.unwrap_or_default();
         let mut read = lock(&self.read);
         if let Some(known) = read.get(&name).filter(|known| known.uid == uid && known.generation == generation) {
@@ -184,7 +185,8 @@ pub fn slim(class: &mut DynamicObject) {
     // Valid values are shorter than that.
     let annotations = metadata.annotations.get_or_insert_default();
     annotations.retain(|key, value| used.contains(&key.as_str()) && value.len() <= UndoMark::MAX_LENGTH);
-    (metadata.labels, metadata.owner_references) = (None, None);
+    metadata.labels = None;
+    metadata.owner_references = None;
 }
 
 fn gvks<'c>(compiled: &'c CompiledClass<'_>) -> impl Iterator<Item = Gvk> + 'c {

@@ -1,11 +1,11 @@
 //! Writes Kubernetes events about created, deleted, refused and repaired objects, on the namespace and on its class
 //! (class.md C38).
 //!
-//! A reconcile queues at most one event and never waits: [`Events::record_reconcile`] drops it if the queue is full. One
-//! task writes the events with a pause after each. kube's recorder combines repeated events into a series, so a class gets
-//! each reason at most once a minute. Warnings are written before other events. While many namespaces are queued, other
-//! events are written more slowly, and none only says that objects were created. Events that cannot be written are
-//! counted and dropped. Tenants cannot read these events, and get their own in their namespace.
+//! A reconcile queues at most one event and never waits: [`Events::record_reconcile`] drops it if the queue is full.
+//! One task writes the events with a pause after each. kube's recorder combines repeated events into a series, so a
+//! class gets each reason at most once a minute. Warnings are written before other events. While many namespaces are
+//! queued, other events are written more slowly, and none only says that objects were created. Events that cannot be
+//! written are counted and dropped. Tenants cannot read these events, and get their own in their namespace.
 
 use std::{collections::HashMap, sync::Mutex, time::Duration};
 
@@ -43,7 +43,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 const PAUSE_AMID_MANY: Duration = Duration::from_secs(1);
 /// The number of queued namespaces from which on events are written more slowly.
 const MANY: usize = 100;
-/// The shortest time between two events with the same reason on a class. A repetition only raises the count of the first.
+/// The shortest time between two events with the same reason on a class. A repetition only raises the count of the
+/// first.
 const CLASS_PAUSE: Duration = Duration::from_secs(60);
 /// The maximum length of a note. The API server accepts 1,024 bytes.
 const LONGEST_NOTE: usize = 1000;
@@ -100,15 +101,16 @@ impl Waiting {
 impl Events {
     /// Creates empty queues.
     pub fn new(scope: ScopeHandle, counts: IntCounterVec) -> Self {
-        let ((warnings, warned), (others, pending)) = (channel(WAITING), channel(WAITING));
+        let (warnings, warned) = channel(WAITING);
+        let (others, pending) = channel(WAITING);
         let (tenants, for_tenants) = channel(WAITING_FOR_TENANTS);
         let waiting = Mutex::new(Some(Waiting { warnings: warned, tenants: for_tenants, others: pending }));
         Self { warnings, tenants, others, waiting, scope, counts }
     }
 
     /// Queues the event of a reconcile, if it has one. Never waits. `class` is the name and UID of the class that the
-    /// namespace has. `reason_before` is the reason of the binding's `Ready` condition before the reconcile, and `depth`
-    /// the number of queued namespaces.
+    /// namespace has. `reason_before` is the reason of the binding's `Ready` condition before the reconcile, and
+    /// `depth` the number of queued namespaces.
     pub fn record_reconcile(
         &self,
         namespace: &str,
@@ -173,7 +175,8 @@ impl Events {
         let mut waiting = taken.ok_or_else(|| anyhow::anyhow!("another task writes events already"))?;
         let reporter = Reporter { controller: names::REPORTING_CONTROLLER.to_owned(), instance: Some(instance) };
         let new_recorder = || Recorder::new(client.clone(), reporter.clone());
-        let (for_classes, mut last) = (new_recorder(), LastEvents::default());
+        let for_classes = new_recorder();
+        let mut last = LastEvents::default();
         // A recorder ignores the text when it combines events, and keeps that of the first.
         let mut by_note: HashMap<String, Recorder> = HashMap::new();
         loop {
@@ -223,13 +226,15 @@ impl Events {
         self.count(if written.is_ok() { "written" } else { "failed" });
     }
 
-    /// Whether the event is for tenants, or about one of our own objects, in a namespace that is no longer in scope. Nothing is written
-    /// there.
+    /// Whether the event is for tenants, or about one of our own objects, in a namespace that is no longer in scope.
+    /// Nothing is written there.
     fn is_out_of_scope(&self, about: &ObjectReference) -> bool {
         let is_of_ours =
             about.api_version.as_deref().is_some_and(|version| version.split('/').next() == Some(names::GROUP));
-        let namespace = about.namespace.as_deref().filter(|_| is_of_ours || about.kind.as_deref() == Some("Namespace"));
-        namespace.is_some_and(|namespace| self.scope.verdict(namespace) != Verdict::InScope)
+        if !is_of_ours && about.kind.as_deref() != Some("Namespace") {
+            return false;
+        }
+        about.namespace.as_deref().is_some_and(|namespace| self.scope.verdict(namespace) != Verdict::InScope)
     }
 
     fn count(&self, result: &str) {
@@ -245,7 +250,8 @@ impl LastEvents {
     /// Whether the class gets this event. It is assumed to get it then.
     fn is_due(&mut self, class: &ObjectReference, reason: &str, now: Instant) -> bool {
         self.0.retain(|_, at| now < *at + CLASS_PAUSE);
-        let (key, before) = ([class.name.clone(), class.uid.clone(), Some(reason.to_owned())], self.0.len());
+        let key = [class.name.clone(), class.uid.clone(), Some(reason.to_owned())];
+        let before = self.0.len();
         self.0.entry(key).or_insert(now);
         self.0.len() > before
     }
@@ -287,8 +293,12 @@ fn summary(report: &Report, reason_before: Option<&str>) -> Option<Summary> {
         let objects = named(repairs.iter().map(|repair| &repair.object));
         return Some(summary_of("Repaired", "Repair", true, format!("{deleted}repaired {objects}: {}", first.what)));
     }
-    let gone: Vec<String> = grants.into_iter().chain((!others.is_empty()).then(|| named(others))).collect();
-    let (made, gone) = (&report.created, gone.join(", "));
+    let mut gone = grants;
+    if !others.is_empty() {
+        gone.push(named(others));
+    }
+    let made = &report.created;
+    let gone = gone.join(", ");
     match (made.is_empty(), gone.is_empty()) {
         (true, true) => None,
         (false, true) => Some(summary_of("Created", "Apply", false, format!("created {}", named(made)))),

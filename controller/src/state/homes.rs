@@ -55,7 +55,9 @@ impl Homes {
         if namespace.is_some_and(is_home) || lock(&self.known).contains_key(by_name) {
             self.queue.add(by_name);
         }
-        if let Some(home) = namespace.and_then(|it| it.labels().get(HOME_LABEL)).filter(|home| !home.is_empty()) {
+        if let Some(home) =
+            namespace.and_then(|namespace| namespace.labels().get(HOME_LABEL)).filter(|home| !home.is_empty())
+        {
             self.queue.add(home);
         }
     }

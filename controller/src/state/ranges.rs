@@ -22,8 +22,10 @@ pub(crate) fn refused(policy: &ObjectIdentity, error: &kube::Error) -> Ranges {
 
 fn range(cause: &StatusCause) -> Option<String> {
     let field = cause.field.rsplit('.').next()?.split('[').next()?;
-    let value =
-        cause.message.strip_prefix("Invalid value: ").filter(|_| ["cidr", "fromCIDR", "toCIDR"].contains(&field))?;
+    if !["cidr", "fromCIDR", "toCIDR"].contains(&field) {
+        return None;
+    }
+    let value = cause.message.strip_prefix("Invalid value: ")?;
     serde_json::Deserializer::from_str(value).into_iter().next()?.ok()
 }
 
@@ -36,6 +38,6 @@ impl Kinds for Refusing<'_> {
     }
 
     fn refuses_range(&self, kind: &Gvk, name: &str, range: &str) -> bool {
-        self.1.iter().any(|it| *it == [&*kind.group, name, range])
+        self.1.iter().any(|refused| *refused == [&*kind.group, name, range])
     }
 }

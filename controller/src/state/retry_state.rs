@@ -27,7 +27,7 @@ pub fn pause(failures: u32, random: u64) -> Duration {
 
 /// The state of one namespace.
 #[derive(Debug)]
-struct Entry {
+struct NamespaceState {
     /// The number of failed reconciles in a row.
     failures: u32,
     /// When all its live objects are checked next.
@@ -48,7 +48,7 @@ struct Entry {
 #[derive(Debug)]
 pub struct RetryState {
     period: Duration,
-    entries: Mutex<HashMap<String, Entry>>,
+    entries: Mutex<HashMap<String, NamespaceState>>,
 }
 
 impl RetryState {
@@ -66,7 +66,7 @@ impl RetryState {
             let half = self.period / 2;
             let millis = u64::try_from(half.as_millis()).unwrap_or(u64::MAX).max(1);
             let next_check = now + half + Duration::from_millis(random() % millis);
-            entries.insert(namespace.to_owned(), Entry::new(next_check));
+            entries.insert(namespace.to_owned(), NamespaceState::new(next_check));
             return false;
         };
         let due = entry.next_check <= now;
@@ -79,7 +79,7 @@ impl RetryState {
     /// Makes the periodic check due now.
     pub fn check_now(&self, namespace: &str) {
         let now = Instant::now();
-        self.entries().entry(namespace.to_owned()).or_insert_with(|| Entry::new(now)).next_check = now;
+        self.entries().entry(namespace.to_owned()).or_insert_with(|| NamespaceState::new(now)).next_check = now;
     }
 
     /// When the next periodic check is due.
@@ -90,14 +90,17 @@ impl RetryState {
     /// Records the end of a reconcile. Returns the number of failures in a row.
     pub fn count_failures(&self, namespace: &str, retry: bool) -> u32 {
         let mut entries = self.entries();
-        let entry = entries.entry(namespace.to_owned()).or_insert_with(|| Entry::new(Instant::now() + self.period));
+        let entry =
+            entries.entry(namespace.to_owned()).or_insert_with(|| NamespaceState::new(Instant::now() + self.period));
         entry.failures = if retry { entry.failures.saturating_add(1) } else { 0 };
         entry.failures
     }
 
     /// Records that the namespace must be reconciled when this `ClusterRole` comes or goes.
     pub(crate) fn note_role(&self, namespace: &str, role: &str) {
-        if let Some(entry) = self.entries().get_mut(namespace).filter(|it| it.roles.iter().all(|known| known != role)) {
+        if let Some(entry) =
+            self.entries().get_mut(namespace).filter(|entry| entry.roles.iter().all(|known| known != role))
+        {
             entry.roles.push(role.to_owned());
         }
     }
@@ -105,8 +108,12 @@ impl RetryState {
     /// Records ranges that the API server has refused. Returns whether one is new.
     pub(crate) fn note_ranges(&self, namespace: &str, mut ranges: Ranges) -> bool {
         let mut entries = self.entries();
-        let entry = entries.get_mut(namespace).filter(|entry| !ranges.is_subset(&entry.ranges));
-        entry.map(|entry| entry.ranges.append(&mut ranges)).is_some()
+        let Some(entry) = entries.get_mut(namespace) else { return false };
+        if ranges.is_subset(&entry.ranges) {
+            return false;
+        }
+        entry.ranges.append(&mut ranges);
+        true
     }
 
     /// The ranges that the API server has refused.
@@ -118,16 +125,21 @@ impl RetryState {
     pub(crate) fn with_role(&self, role: &str) -> Vec<String> {
         self.entries()
             .iter()
-            .filter(|(_, it)| it.roles.iter().any(|it| it == role))
+            .filter(|(_, entry)| entry.roles.iter().any(|known| known == role))
             .map(|(name, _)| name.clone())
             .collect()
     }
 
-    /// Whether the log does not say yet that the namespace fails for these reasons, or for none. It is assumed to say so afterwards.
+    /// Whether the log does not say yet that the namespace fails for these reasons, or for none. It is assumed to say
+    /// so afterwards.
     pub(crate) fn is_news(&self, namespace: &str, reasons: &str) -> bool {
         let mut entries = self.entries();
-        let entry = entries.get_mut(namespace).filter(|entry| entry.logged != reasons);
-        entry.map(|entry| reasons.clone_into(&mut entry.logged)).is_some()
+        let Some(entry) = entries.get_mut(namespace) else { return false };
+        if entry.logged == reasons {
+            return false;
+        }
+        reasons.clone_into(&mut entry.logged);
+        true
     }
 
     /// Makes the next reconcile search for objects by label.
@@ -166,12 +178,12 @@ impl RetryState {
         self.entries().remove(namespace);
     }
 
-    fn entries(&self) -> MutexGuard<'_, HashMap<String, Entry>> {
+    fn entries(&self) -> MutexGuard<'_, HashMap<String, NamespaceState>> {
         lock(&self.entries)
     }
 }
 
-impl Entry {
+impl NamespaceState {
     fn new(next_check: Instant) -> Self {
         Self {
             failures: 0,
@@ -204,7 +216,8 @@ mod tests {
 
     #[test]
     fn a_restart_does_not_check_all_namespaces_at_once() {
-        let (memory, now) = (RetryState::new(Duration::from_secs(600)), Instant::now());
+        let memory = RetryState::new(Duration::from_secs(600));
+        let now = Instant::now();
         let mut times = BTreeSet::new();
         for i in 0..200 {
             let name = format!("namespace-{i}");

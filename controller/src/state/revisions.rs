@@ -1,7 +1,8 @@
 //! Keeps the revisions of classes as `ControllerRevision`s in the operator's namespace (class.md C71).
 //!
-//! A revision has the specs of the class and of all classes that it includes. It has no owner reference, so that a class that
-//! is created again finds its history. The leader remembers those that are in use, and records them again if they are deleted.
+//! A revision has the specs of the class and of all classes that it includes. It has no owner reference, so that a
+//! class that is created again finds its history. The leader remembers those that are in use, and records them again if
+//! they are deleted.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -36,10 +37,10 @@ const KEPT: usize = 10;
 pub struct Revisions {
     client: Client,
     /// Those that were read or written and are in use, by class.
-    known: Mutex<HashMap<String, HashMap<Revision, Arc<Known>>>>,
+    known: Mutex<HashMap<String, HashMap<Revision, Arc<CachedRevision>>>>,
 }
 
-struct Known {
+struct CachedRevision {
     specs: Map<String, Value>,
     parts: OnceLock<Arc<Parts>>,
 }
@@ -91,7 +92,7 @@ impl Revisions {
     ) -> Result<(), kube::Error> {
         let api = self.api(namespace);
         let stored = api.list_metadata(&of_class(class)).await?.items;
-        let find = |revision: Revision| stored.iter().find(|it| it.name_any() == revision.object_name(class));
+        let find = |revision: Revision| stored.iter().find(|object| object.name_any() == revision.object_name(class));
         let missing = kept.used.iter().filter(|revision| find(**revision).is_none() && Some(**revision) != kept.last);
         let missing: Vec<_> = missing.filter_map(|revision| Some((*revision, self.known(class, *revision)?))).collect();
         for (revision, known) in &missing {
@@ -141,7 +142,8 @@ impl Revisions {
         specs: &BTreeMap<String, Value>,
         used: &BTreeSet<Revision>,
     ) -> Result<(), kube::Error> {
-        let (api, name) = (self.api(namespace), revision.object_name(class));
+        let api = self.api(namespace);
+        let name = revision.object_name(class);
         let mut all = api.list(&of_class(class)).await?.items;
         all.sort_by_key(|other| other.revision);
         let last = all.last().map_or(0, |last| last.revision);
@@ -184,24 +186,27 @@ impl Revisions {
         self.client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
     }
 
-    /// Patches a revision. One that was stored without escapes refuses that, and is created again. If that is interrupted,
-    /// the class has all that is needed to record the latest revision. One that it replaces was patched during its rollout.
+    /// Patches a revision. One that was stored without escapes refuses that, and is created again. If that is
+    /// interrupted, the class has all that is needed to record the latest revision. One that it replaces was patched
+    /// during its rollout.
     async fn amend(&self, namespace: &str, name: &str, patch: Value) -> Result<(), kube::Error> {
-        let (api, patch) = (self.api(namespace), Patch::Merge(patch));
+        let api = self.api(namespace);
+        let patch = Patch::Merge(patch);
         match api.patch_metadata(name, &params(), &patch).await {
             Err(kube::Error::Api(status)) if status.code == 422 && status.message.contains("field is immutable") => {}
             answer => return answer.map(drop),
         }
         let mut again = api.get(name).await?;
         api.delete(name, &DeleteParams::default()).await?;
-        (again.metadata.resource_version, again.metadata.uid) = (None, None);
+        again.metadata.resource_version = None;
+        again.metadata.uid = None;
         self.create(namespace, &again).await?;
         api.patch_metadata(name, &params(), &patch).await.map(drop)
     }
 
     /// The classes of which a revision in use copies this object.
     pub(crate) fn that_copy(&self, source: &Source) -> Vec<String> {
-        let copies = |known: &Arc<Known>| {
+        let copies = |known: &Arc<CachedRevision>| {
             let parts = known.parts.get_or_init(|| parse_revision(&known.specs).into());
             let mut items = parts.values().flat_map(|part| &part.compiled).flat_map(|class| class.items());
             items.any(|item| item.source().as_ref() == Some(source))
@@ -215,12 +220,12 @@ impl Revisions {
         lock(&self.known).remove(class);
     }
 
-    fn known(&self, class: &str, revision: Revision) -> Option<Arc<Known>> {
+    fn known(&self, class: &str, revision: Revision) -> Option<Arc<CachedRevision>> {
         lock(&self.known).get(class)?.get(&revision).cloned()
     }
 
-    fn remember(&self, class: &str, revision: Revision, specs: Map<String, Value>) -> Arc<Known> {
-        let new = || Arc::new(Known { specs, parts: OnceLock::new() });
+    fn remember(&self, class: &str, revision: Revision, specs: Map<String, Value>) -> Arc<CachedRevision> {
+        let new = || Arc::new(CachedRevision { specs, parts: OnceLock::new() });
         lock(&self.known).entry(class.to_owned()).or_default().entry(revision).or_insert_with(new).clone()
     }
 

@@ -13,12 +13,12 @@ use nsclass_shared::{
 use tokio::sync::{Notify, watch};
 
 /// The content of a source, or why it cannot be copied.
-pub type Found = Result<Arc<Content>, (Reason, String)>;
+pub type SourceResult = Result<Arc<Content>, (Reason, String)>;
 
 /// What the watches know about each source.
 #[derive(Debug, Default)]
 pub struct Sources {
-    known: Mutex<HashMap<Source, watch::Sender<Option<Found>>>>,
+    known: Mutex<HashMap<Source, watch::Sender<Option<SourceResult>>>>,
     /// Notified when somebody needs a source that is not watched yet.
     pub added: Notify,
 }
@@ -35,7 +35,7 @@ impl Sources {
         all
     }
 
-    fn subscribe(&self, source: &Source) -> watch::Receiver<Option<Found>> {
+    fn subscribe(&self, source: &Source) -> watch::Receiver<Option<SourceResult>> {
         let mut known = lock(&self.known);
         let found = known.entry(source.clone()).or_insert_with(|| {
             self.added.notify_one();
@@ -55,7 +55,7 @@ impl Sources {
     }
 
     /// Records what a watch found. Returns whether existing copies are outdated.
-    pub fn record(&self, source: &Source, now: Found) -> bool {
+    pub fn record(&self, source: &Source, now: SourceResult) -> bool {
         let known = lock(&self.known);
         let Some(found) = known.get(source) else { return false };
         let mut is_news = false;

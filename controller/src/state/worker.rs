@@ -54,7 +54,8 @@ mod tests {
 
     #[tokio::test]
     async fn fault07_a_reconcile_that_panics_is_counted_and_retried_and_the_others_continue() {
-        let (queue, shutdown) = (Arc::new(WorkQueue::default()), CancellationToken::new());
+        let queue = Arc::new(WorkQueue::default());
+        let shutdown = CancellationToken::new();
         queue.open();
         let panics = IntCounter::new("panics", "in this test").unwrap();
         let handled = Arc::new(Mutex::new(Vec::new()));
@@ -62,7 +63,8 @@ mod tests {
             queue.add(key);
         }
         let handle = |key: String| {
-            let (handled, shutdown) = (handled.clone(), shutdown.clone());
+            let handled = handled.clone();
+            let shutdown = shutdown.clone();
             async move {
                 let tries = {
                     let mut handled = handled.lock().unwrap();

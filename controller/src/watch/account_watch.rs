@@ -1,4 +1,5 @@
-//! Watches the `ServiceAccount` `default` of all namespaces (class.md C59). It has no marks, so the drift watches do not see it.
+//! Watches the `ServiceAccount` `default` of all namespaces (class.md C59). It has no marks, so the drift watches do
+//! not see it.
 
 use std::time::Duration;
 
@@ -25,8 +26,8 @@ const PAUSE: Duration = Duration::from_secs(4);
 /// The time between two reads of an account that cannot be watched.
 const WITHOUT_WATCH: Duration = Duration::from_secs(30);
 
-/// Watches until shutdown. It begins when a class first sets fields of an account, because only then must the controller
-/// have the permission.
+/// Watches until shutdown. It begins when a class first sets fields of an account, because only then must the
+/// controller have the permission.
 ///
 /// # Errors
 /// The watch ended, which it never should.

@@ -57,7 +57,8 @@ pub async fn run(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::
             tracing::debug!(group = kind.group, kind = kind.kind, "started a drift watch");
             let stop = shutdown.child_token();
             running.insert(kind.clone(), Running { stop: stop.clone(), unused_since: None });
-            let (context, client) = (context.clone(), client.clone());
+            let context = context.clone();
+            let client = client.clone();
             tasks.spawn(async move { watch(&context, &client, &kind, &gvk, stop).await });
         }
         context.metrics.drift_watches.set(i64::try_from(running.len()).unwrap_or(i64::MAX));

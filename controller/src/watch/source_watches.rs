@@ -29,7 +29,8 @@ const TIDY_EVERY: Duration = Duration::from_secs(60);
 /// A watch panicked.
 pub async fn run(context: Arc<Context>, shutdown: CancellationToken) -> anyhow::Result<()> {
     let sources = &context.classes.sources;
-    let (mut running, mut tasks) = (HashMap::<Source, CancellationToken>::new(), JoinSet::new());
+    let mut running = HashMap::<Source, CancellationToken>::new();
+    let mut tasks = JoinSet::new();
     loop {
         let known = sources.known().into_iter();
         for source in known.filter(|source| !running.contains_key(source)).collect::<Vec<_>>() {
@@ -65,7 +66,8 @@ async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
     let config = watcher::Config::default().fields(&format!("metadata.name={}", source.name)).timeout(WATCH_SECONDS);
     let stream = watch_cluster(api, config);
     pin_mut!(stream);
-    let (mut is_listed, mut log) = (false, FailureLog::default());
+    let mut is_listed = false;
+    let mut log = FailureLog::default();
     loop {
         let event = tokio::select! {
             () = stop.cancelled() => return,
@@ -74,7 +76,8 @@ async fn follow(context: &Context, source: &Source, stop: CancellationToken) {
         let found = match event {
             Some(Ok(Event::Apply(object) | Event::InitApply(object))) => {
                 is_listed = true;
-                let (uid, version) = (object.metadata.uid.as_deref(), object.metadata.resource_version.as_deref());
+                let uid = object.metadata.uid.as_deref();
+                let version = object.metadata.resource_version.as_deref();
                 Ok(Arc::new(Content::of(uid.unwrap_or_default(), version.unwrap_or_default(), &object.data)))
             }
             Some(Ok(Event::Init)) => {

@@ -59,7 +59,7 @@ impl WatchTask {
             }
             let is_complete = matches!(event, Event::InitDone);
             on(&context, event);
-            if let Some(listed) = listed.as_ref().filter(|_| is_complete) {
+            if is_complete && let Some(listed) = &listed {
                 listed.set();
             }
         })

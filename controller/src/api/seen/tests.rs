@@ -23,7 +23,8 @@ fn managed(ours: &str, theirs: &str) -> LiveObject {
             r#"{{"manager":"{manager}","operation":"{operation}","time":"9999-12-31T23:59:59Z","fieldsV1":{fields}}}"#
         )
     };
-    let (ours, theirs) = (entry(names::FIELD_MANAGER, "Apply", ours), entry("tess", "Update", theirs));
+    let ours = entry(names::FIELD_MANAGER, "Apply", ours);
+    let theirs = entry("tess", "Update", theirs);
     let [seen] = &seen(&[object(&format!(r#""managedFields":[{theirs},{ours}]"#))])[..] else { panic!("one") };
     (*seen.live).clone()
 }
@@ -44,7 +45,8 @@ fn c34_fields_that_are_too_large_to_parse_are_drift_and_so_is_every_change_of_th
     assert_eq!(usual.fields, Some(short_hash(&json!({ "f:data": { "f:a": {} } }))));
     assert_eq!(usual.others.len(), 1);
     let long = |last: &str| format!(r#"{{"f:data":{{"f:{}{last}":{{}}}}}}"#, "b".repeat(MAX_FIELDS));
-    let (first, second) = (managed(ours, &long("1")), managed(ours, &long("2")));
+    let first = managed(ours, &long("1"));
+    let second = managed(ours, &long("2"));
     assert!(first.fields.is_some() && first.fields != usual.fields && first.fields != second.fields);
     assert!(first.others.is_empty());
     // If our fields are unknown, no other manager is reported.

@@ -27,10 +27,12 @@ fn a22_the_replicas_of_a_service_are_the_endpoints_of_its_slices_ready_or_not() 
 
 #[tokio::test]
 async fn a22_a_handshake_shows_the_certificate_of_a_replica_and_fails_if_the_replica_does_not_respond() {
-    let (now, hour) = (Timestamp::now(), SignedDuration::from_hours(1));
+    let now = Timestamp::now();
+    let hour = SignedDuration::from_hours(1);
     let made = Authority::make(now, hour).unwrap();
     let pair = Authority::read(&made.certificate, &made.key).unwrap().issue(&["hook.ops.svc".to_owned()], now, hour);
-    let (dir, pair) = (tempfile::tempdir().unwrap(), pair.unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let pair = pair.unwrap();
     fs::write(dir.path().join("tls.crt"), pair.certificate).unwrap();
     fs::write(dir.path().join("tls.key"), pair.key).unwrap();
     let serving = Arc::new(ServingPair::default());

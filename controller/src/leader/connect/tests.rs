@@ -26,7 +26,9 @@ fn hostile() -> impl Strategy<Value = String> {
     });
     (texts.clone(), texts, proptest::collection::vec(text(), 0..4), anything).prop_map(
         |(labels, annotations, finalizers, fields)| {
-            let [labels, annotations, finalizers] = [json!(labels), json!(annotations), json!(finalizers)];
+            let labels = json!(labels);
+            let annotations = json!(annotations);
+            let finalizers = json!(finalizers);
             format!(
                 r#"{{"metadata":{{"name":"x","uid":"u","resourceVersion":"7","labels":{labels},"annotations":{annotations},
                 "finalizers":{finalizers},"managedFields":[{{"manager":"x","time":"9999-12-31T23:59:59Z","fieldsV1":{fields}}}]}},

@@ -1,9 +1,12 @@
-//! Compares the content of an object with its manifest (class.md C34).
+//! Compares the content of an object with its manifest, and writes the manifest (class.md C34).
 //!
-//! `managedFields` show who changed what, but any client that can write the object can forge them. So the content
-//! decides: the object is correct if applying the manifest again would not change it. A dry run on the live object
-//! shows that, including all defaulting and admission. The result is cached, also for other namespaces, so that
-//! checking an unchanged object takes one read.
+//! `managedFields` show who changed what, but any client that can write the object can forge them. So the **content**,
+//! which is the object without its metadata and status, decides: the object is correct if writing the manifest again
+//! would not change it. A dry run on the live object answers this question, including all defaulting and admission.
+//! Correct contents are cached, also for other namespaces, so that checking an unchanged object takes one read.
+//!
+//! In this module, `owner` is the namespace for which the object is managed. If `exact` is set, fields that others
+//! added count as a difference. If `marks` is set, the operator's own labels and annotations are compared too.
 
 use std::borrow::Cow;
 
@@ -41,27 +44,37 @@ pub(super) async fn inspect(
     exact: bool,
     marks: bool,
 ) -> Outcome {
-    let found = match read(context, owner, object).await {
-        Ok(found) => found,
+    let stored = match read(context, owner, object).await {
+        Ok(stored) => stored,
         Err(outcome) => return outcome,
     };
-    let difference = match changed_content(context, object, &found, &found.manifest_for(object, manifest), exact).await
-    {
+
+    let wanted = stored.manifest_for(object, manifest);
+    let difference = match correcting_patch(context, object, &stored, &wanted, exact).await {
         Ok(patch) => {
-            // An apply would change nothing, and yet the object is not as its manifest says.
-            if let Some(refusal) =
-                changed_by_admission(object, manifest, &found.content, &found.seen).filter(|_| patch.is_none())
+            // If a write would change nothing but the object differs from its manifest, admission causes the
+            // difference.
+            if patch.is_none()
+                && let Some(refusal) = changed_by_admission(object, manifest, &stored.content, &stored.seen)
             {
                 return Outcome::Refused(refusal);
             }
-            let mut fields = changed_metadata(&found.whole["metadata"], &manifest["metadata"], marks);
-            fields.extend(patch.and_then(|patch| changed_by(&patch).as_object().cloned()).into_iter().flatten());
-            Ok((!fields.is_empty()).then_some(Value::Object(fields)))
+            Ok(changed_fields(&stored.whole, manifest, patch.as_ref(), marks))
         }
         Err(Outcome::Refused(refusal)) => Err(refusal),
         Err(outcome) => return outcome,
     };
-    Outcome::Inspected(Box::new(Inspected { live: *found.seen.live, difference }))
+    Outcome::Inspected(Box::new(Inspected { live: *stored.seen.live, difference }))
+}
+
+/// The changed labels and annotations and the fields in `patch`, in the format of `managedFields`. Returns `None` if
+/// nothing has changed.
+fn changed_fields(live: &Value, manifest: &Value, patch: Option<&Value>, marks: bool) -> Option<Value> {
+    let mut fields = changed_metadata(&live["metadata"], &manifest["metadata"], marks);
+    if let Some(Value::Object(patched)) = patch.map(changed_by) {
+        fields.extend(patched);
+    }
+    (!fields.is_empty()).then_some(Value::Object(fields))
 }
 
 /// Replaces the content of the object with this UID by that of the manifest. An apply would keep the fields that others
@@ -73,100 +86,137 @@ pub(super) async fn replace(
     uid: &str,
     manifest: &Value,
 ) -> Outcome {
-    let found = match read(context, owner, object).await {
-        Ok(found) if found.seen.live.uid == uid => found,
+    let stored = match read(context, owner, object).await {
+        Ok(stored) if stored.seen.live.uid == uid => stored,
         Ok(_) => return Outcome::PreconditionFailed,
         Err(outcome) => return outcome,
     };
-    let request = found.write(object, &found.manifest_for(object, manifest), true, false);
+
+    let exact = true;
+    let dry_run = false;
+    let request = stored.write_request(object, &stored.manifest_for(object, manifest), exact, dry_run);
     let outcome = write(context, object, manifest, request, None).await;
-    outcome.unwrap_or_else(|error| api_errors::outcome(&error, Action::Update, &object.identity, &found.resource))
+    outcome.unwrap_or_else(|error| api_errors::outcome(&error, Action::Update, &object.identity, &stored.resource))
 }
 
-/// Sends a write of a manifest. Of a guardrail or grant it looks at all that was stored (class.md C54).
+/// Sends `request`, which writes `manifest`. For a guardrail (such as a network policy) or a grant (such as a role
+/// binding), also checks that the API server stored what the manifest says (class.md C54).
 ///
-/// An apply keeps the defaults that the API server derived from an earlier manifest, such as `policyTypes`. If an object of the resource
-/// `edited` has such a default, the outcome counts it as a field that others added.
+/// `updated_resource` is the API resource of the object if the request is an apply to an existing object.
 pub(super) async fn write(
     context: &Context,
     object: &ObjectRef,
     manifest: &Value,
     mut request: Result<HttpRequest<Vec<u8>>, RequestError>,
-    edited: Option<&ApiResource>,
+    updated_resource: Option<&ApiResource>,
 ) -> Result<Outcome, kube::Error> {
-    if !must_be_unchanged(object) {
+    if !is_guardrail_or_grant(object) {
         return Ok(requests::send::<Seen>(&context.client, request).await?.applied());
     }
+
+    // Ask for the whole object in the response, instead of only its metadata.
     if let Ok(request) = &mut request {
         request.headers_mut().remove(http::header::ACCEPT);
     }
-    let stored = requests::send::<Value>(&context.client, request).await.inspect_err(|error| {
-        let namespace = object.identity.namespace.as_deref().unwrap_or_default();
-        if context.retry_state.note_ranges(namespace, ranges::refused(&object.identity, error)) {
-            context.namespace_queue.add(namespace);
+    let whole = match requests::send::<Value>(&context.client, request).await {
+        Ok(whole) => whole,
+        Err(error) => {
+            remember_refused_ranges(context, object, &error);
+            return Err(error);
         }
-    })?;
-    let seen = Seen::deserialize(&stored).map_err(kube::Error::SerdeError)?;
-    if let Some(refusal) = changed_by_admission(object, manifest, &stored, &seen) {
+    };
+    let seen = Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?;
+    if let Some(refusal) = changed_by_admission(object, manifest, &whole, &seen) {
         return Ok(Outcome::Refused(refusal));
     }
+
+    // An apply keeps the defaults that the API server derived from an earlier manifest, such as `policyTypes`. Report
+    // an object with such a leftover as `extended`, as if others had added the field.
     let mut outcome = seen.clone().applied();
-    if let (Outcome::Applied { extended: extended @ false, .. }, Some(resource)) = (&mut outcome, edited)
-        && has_more(&stored["spec"], &manifest["spec"])
+    if let Outcome::Applied { extended, .. } = &mut outcome
+        && !*extended
+        && let Some(resource) = updated_resource
+        && has_extra_fields(&whole["spec"], &manifest["spec"])
     {
-        let (resource, url) = (resource.clone(), requests::url(&object.identity, resource));
-        let found = Found { resource, url, seen, content: content(&stored), whole: stored };
-        *extended = !matches!(changed_content(context, object, &found, manifest, true).await, Ok(None));
+        let url = requests::url(&object.identity, resource);
+        let stored = StoredObject { resource: resource.clone(), url, seen, content: content(&whole), whole };
+        let exact = true;
+        let patch = correcting_patch(context, object, &stored, manifest, exact).await;
+        let is_correct = matches!(patch, Ok(None));
+        *extended = !is_correct;
     }
     Ok(outcome)
 }
 
-/// Whether the stored value has a field that the wanted one lacks. Lists do not count, because an apply replaces them.
-fn has_more(stored: &Value, wanted: &Value) -> bool {
-    let mut fields = stored.as_object().into_iter().flatten();
-    fields.any(|(key, stored)| wanted.get(key).is_none_or(|wanted| has_more(stored, wanted)))
+/// Remembers the IP ranges that the API server refused in a policy. A new range enqueues the namespace, so that the
+/// policy is rendered again.
+fn remember_refused_ranges(context: &Context, object: &ObjectRef, error: &kube::Error) {
+    let namespace = object.identity.namespace.as_deref().unwrap_or_default();
+    let has_new_range = context.retry_state.note_ranges(namespace, ranges::refused(&object.identity, error));
+    if has_new_range {
+        context.namespace_queue.add(namespace);
+    }
 }
 
-fn must_be_unchanged(object: &ObjectRef) -> bool {
+/// Whether the stored value has a field that the wanted value lacks. Lists do not count, because an apply replaces
+/// them.
+fn has_extra_fields(stored: &Value, wanted: &Value) -> bool {
+    let Some(fields) = stored.as_object() else { return false };
+    fields.iter().any(|(key, stored_field)| match wanted.get(key) {
+        Some(wanted_field) => has_extra_fields(stored_field, wanted_field),
+        None => true,
+    })
+}
+
+fn is_guardrail_or_grant(object: &ObjectRef) -> bool {
     Rank::of(&object.identity.group, &object.identity.kind) != Rank::Plain
 }
 
+/// A refusal if admission has changed the fields of a guardrail or grant, or has added rules or subjects.
 fn changed_by_admission(object: &ObjectRef, manifest: &Value, stored: &Value, seen: &Seen) -> Option<Refusal> {
-    must_be_unchanged(object)
-        .then(|| admission_changed([altered(manifest, stored), opened(manifest, stored, &seen.live)].concat()))?
+    if !is_guardrail_or_grant(object) {
+        return None;
+    }
+    let changed_paths = [altered(manifest, stored), opened(manifest, stored, &seen.live)].concat();
+    admission_changed(changed_paths)
 }
 
 /// A live object with its whole content.
-pub(super) struct Found {
+pub(super) struct StoredObject {
     resource: ApiResource,
     url: String,
+    /// The decoded metadata.
     seen: Seen,
+    /// The object as the API server returned it.
     whole: Value,
+    /// The part of `whole` that is compared with the manifest.
     content: Value,
 }
 
-pub(super) async fn read(context: &Context, owner: &str, object: &ObjectRef) -> Result<Found, Outcome> {
+/// Reads the whole object. The error is the outcome of the step, and is `Read(None)` if the object does not exist.
+pub(super) async fn read(context: &Context, owner: &str, object: &ObjectRef) -> Result<StoredObject, Outcome> {
     let resource = match context.kinds.resource_in_any_version(&object.gvk()).await {
-        Ok(resource) => resource.ok_or(Outcome::Read(None))?,
+        Ok(Some(resource)) => resource,
+        Ok(None) => return Err(Outcome::Read(None)),
         Err(error) => return Err(api_errors::no_response(&error, Action::Read)),
     };
     let url = requests::url(&object.identity, &resource);
     match requests::read_whole(&context.scoped().for_objects_of(owner), &object.identity, &resource).await {
         Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(Outcome::Stale),
-        Ok(Scoped::InScope((seen, whole))) => Ok(Found { resource, url, seen, content: content(&whole), whole }),
+        Ok(Scoped::InScope((seen, whole))) => Ok(StoredObject { resource, url, seen, content: content(&whole), whole }),
         Err(error) => Err(api_errors::outcome(&error, Action::Read, &object.identity, &resource)),
     }
 }
 
-impl Found {
-    /// The manifest, with what must stay of this object, and with what removes the old account of its pods.
+impl StoredObject {
+    /// Like [`Self::manifest_for`], and also replaces the old service account of a workload.
     pub(super) fn manifest_for_update(&self, object: &ObjectRef, manifest: &Value) -> Value {
         let mut manifest = self.manifest_for(object, manifest).into_owned();
         pod_account::replace_old(&object.identity, &mut manifest, &self.whole, &self.seen.live.own.read());
         manifest
     }
 
-    /// The manifest, with what must stay of this object.
+    /// The manifest to write. For a service account, it keeps the image pull secrets that others added.
     fn manifest_for<'m>(&self, object: &ObjectRef, manifest: &'m Value) -> Cow<'m, Value> {
         if has_pull_secrets(&object.identity) {
             return Cow::Owned(with_pull_secrets(manifest, Some((&self.seen.live, &self.whole))));
@@ -176,7 +226,7 @@ impl Found {
 
     /// A request that writes the manifest to this object. If `exact`, it replaces the whole content. Otherwise it is an
     /// apply, which keeps the fields that others added.
-    fn write(
+    fn write_request(
         &self,
         object: &ObjectRef,
         manifest: &Value,
@@ -190,34 +240,43 @@ impl Found {
             field_validation: Some(ValidationDirective::Ignore),
         };
         let body = correction(&self.content, &self.seen.live.uid, manifest, exact);
-        let patch = if exact { Patch::Merge } else { Patch::Apply };
-        Request::new(&self.url).patch(&object.identity.url_name(), &params, &patch(ApplyBody(&body)))
+        let patch = if exact { Patch::Merge(ApplyBody(&body)) } else { Patch::Apply(ApplyBody(&body)) };
+        Request::new(&self.url).patch(&object.identity.url_name(), &params, &patch)
     }
 }
 
 /// The patch that corrects the content, or `None` if the content is correct. Fails if the dry run gives no result.
-async fn changed_content(
+async fn correcting_patch(
     context: &Context,
     object: &ObjectRef,
-    found: &Found,
+    stored: &StoredObject,
     manifest: &Value,
     exact: bool,
 ) -> Result<Option<Value>, Outcome> {
-    let (live, wanted) = (&found.content, content(manifest));
+    let live = &stored.content;
+    let wanted = content(manifest);
     let Some(patch) = merge_patch(live, &wanted) else { return Ok(None) };
-    let (right, kind) = (&context.right_contents, &object.identity);
-    let hash = right.hash((&kind.group, &kind.kind, &object.version, exact, &wanted, live));
-    if right.contains(hash) {
+
+    // The contents differ, but perhaps only by defaults. An earlier dry run may have shown that already.
+    let identity = &object.identity;
+    let known_correct = &context.right_contents;
+    let hash = known_correct.hash((&identity.group, &identity.kind, &object.version, exact, &wanted, live));
+    if known_correct.contains(hash) {
         return Ok(None);
     }
-    let written = requests::send::<Value>(&context.client, found.write(object, manifest, exact, true)).await;
-    match written.map(|written| merge_patch(live, &calico::with_defaults(kind, content(&written), live))) {
-        Ok(None) => {
-            right.add(hash);
-            Ok(None)
+
+    let dry_run = true;
+    let request = stored.write_request(object, manifest, exact, dry_run);
+    match requests::send::<Value>(&context.client, request).await {
+        Ok(written) => {
+            let expected = calico::with_defaults(identity, content(&written), live);
+            let difference = merge_patch(live, &expected);
+            if difference.is_none() {
+                known_correct.add(hash);
+            }
+            Ok(difference)
         }
-        Ok(difference) => Ok(difference),
-        Err(error) => match api_errors::outcome(&error, Action::Update, &object.identity, &found.resource) {
+        Err(error) => match api_errors::outcome(&error, Action::Update, &object.identity, &stored.resource) {
             // The API server rejects the change from the live content to the manifest, so they differ.
             Outcome::Refused(refusal)
                 if [Reason::ImmutableField, Reason::InvalidManifest].contains(&refusal.reason) =>
@@ -230,13 +289,13 @@ async fn changed_content(
 }
 
 /// The labels and annotations of the manifest that are missing or different on the object, in the format of
-/// `managedFields`. Our own ones count only if `marks` is set.
+/// `managedFields`. The operator's own keys count only if `marks` is set.
 fn changed_metadata(live: &Value, wanted: &Value, marks: bool) -> Map<String, Value> {
     let mut changed = Value::Null;
     for part in ["labels", "annotations"] {
         for (key, value) in wanted[part].as_object().into_iter().flatten() {
-            let counts = marks || !key.starts_with("nsclass.io/");
-            if counts && live[part].get(key) != Some(value) {
+            let is_compared = marks || !key.starts_with("nsclass.io/");
+            if is_compared && live[part].get(key) != Some(value) {
                 changed["f:metadata"][format!("f:{part}")][format!("f:{key}")] = json!({});
             }
         }

@@ -1,4 +1,4 @@
-//! Lets an edit remove the service account of a workload (class.md C31).
+//! Lets an edit of a class remove the service account of a workload (class.md C31).
 //!
 //! The API server keeps `serviceAccountName` and its old alias `serviceAccount` equal. If an apply removes one field,
 //! the API server fills it again from the other. So the apply that removes the account sets both fields.
@@ -6,10 +6,11 @@
 use nsclass_shared::identity::ObjectIdentity;
 use serde_json::Value;
 
-/// If they differ, the first counts.
+/// The fields of a pod spec that name the service account. If their values differ, the first field takes precedence.
 const FIELDS: [&str; 2] = ["serviceAccountName", "serviceAccount"];
 
-/// Whether an update with this manifest can leave the old account, so that it must go through [`replace_old`].
+/// Whether the old service account can survive an update, because the manifest sets no `serviceAccountName`. Such a
+/// manifest must go through [`replace_old`].
 pub(super) fn can_stay(object: &ObjectIdentity, manifest: &Value) -> bool {
     let pod = path_of_pod(object).and_then(|path| manifest.pointer(path));
     pod.is_some_and(|pod| pod["serviceAccountName"].as_str().is_none_or(str::is_empty))
@@ -21,10 +22,16 @@ pub(super) fn replace_old(object: &ObjectIdentity, manifest: &mut Value, live: &
     let Some(path) = path_of_pod(object) else { return };
     let Some(live_pod) = live.pointer(path) else { return };
     let Some(pod) = manifest.pointer_mut(path).filter(|pod| pod.is_object()) else { return };
-    let is_ours =
-        FIELDS.iter().any(|field| our_fields.pointer(&format!("{path}/{field}").replace('/', "/f:")).is_some());
+
+    let is_ours = FIELDS.iter().any(|field| {
+        // In `managedFields`, each key has the prefix `f:`.
+        let managed_path = format!("{path}/{field}").replace('/', "/f:");
+        our_fields.pointer(&managed_path).is_some()
+    });
     let wanted = account(pod);
-    if is_ours && wanted.unwrap_or("default") != account(live_pod).unwrap_or("default") {
+    let differs = wanted.unwrap_or("default") != account(live_pod).unwrap_or("default");
+    if is_ours && differs {
+        // An empty string removes the account.
         let wanted = Value::from(wanted.unwrap_or_default());
         for field in FIELDS {
             pod[field] = wanted.clone();
@@ -32,11 +39,12 @@ pub(super) fn replace_old(object: &ObjectIdentity, manifest: &mut Value, live: &
     }
 }
 
+/// The service account that a pod spec names.
 fn account(pod: &Value) -> Option<&str> {
     FIELDS.iter().filter_map(|field| pod[field].as_str()).find(|name| !name.is_empty())
 }
 
-/// Where an object of a built-in kind has the spec of a pod.
+/// The JSON pointer to the pod spec in an object of a built-in kind.
 fn path_of_pod(object: &ObjectIdentity) -> Option<&'static str> {
     match (object.group.as_str(), object.kind.as_str()) {
         ("", "Pod") => Some("/spec"),

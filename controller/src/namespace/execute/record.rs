@@ -1,5 +1,7 @@
-//! Writes and deletes bindings. A new namespace needs two writes and each edit of a class one, so the cost of these
-//! writes limits how fast a change of a class reaches all namespaces.
+//! Writes and deletes bindings. A binding (`NamespaceClassBinding`) records the class and the objects of one namespace.
+//!
+//! A binding is written twice for a new namespace, and once for each edit of its class. The cost of these writes limits
+//! how fast a change of a class reaches all namespaces.
 
 use std::sync::Arc;
 
@@ -17,15 +19,21 @@ use crate::{api::api_errors, api::requests, state::context::Context};
 /// Writes a binding that only confirms a success. While other namespaces wait for the same change, it is written later,
 /// so that the change reaches all of them sooner (class.md C31).
 pub(super) async fn write_or_defer(context: &Context, binding: &Arc<NamespaceClassBinding>) -> Outcome {
-    if !context.namespace_queue.is_followed(&binding.name_any()) || !context.bindings.defer(binding) {
-        return write(context, binding).await;
+    let others_wait = context.namespace_queue.is_followed(&binding.name_any());
+    if others_wait {
+        let is_deferred = context.bindings.defer(binding);
+        if is_deferred {
+            context.class_queue.add(&binding.spec.class_name);
+            return Outcome::BindingDeferred(binding.clone());
+        }
     }
-    context.class_queue.add(&binding.spec.class_name);
-    Outcome::BindingDeferred(binding.clone())
+    write(context, binding).await
 }
 
+/// Creates or replaces a binding, and updates the cache of bindings.
 pub(super) async fn write(context: &Context, binding: &NamespaceClassBinding) -> Outcome {
-    let (name, mut binding) = (binding.name_any(), binding.clone());
+    let name = binding.name_any();
+    let mut binding = binding.clone();
     context.bindings.write_begins(&name);
     let request = match write_request(&mut binding) {
         Ok(request) => request,
@@ -34,17 +42,19 @@ pub(super) async fn write(context: &Context, binding: &NamespaceClassBinding) ->
             return api_errors::no_response(&error, Action::Record);
         }
     };
+
     match context.client.request::<PartialObjectMeta<NamespaceClassBinding>>(request).await {
         Ok(PartialObjectMeta { metadata, .. }) => {
             let written = Arc::new(NamespaceClassBinding { metadata, ..binding });
-            if context.bindings.wrote(written.clone()) {
+            let was_changed_meanwhile = context.bindings.wrote(written.clone());
+            if was_changed_meanwhile {
                 context.namespace_queue.add(&name);
             }
             Outcome::BindingWritten(written)
         }
         Err(error) => {
             context.bindings.write_failed(&name);
-            failed(context, &name, &error).await
+            handle_failure(context, &name, &error).await
         }
     }
 }
@@ -52,23 +62,27 @@ pub(super) async fn write(context: &Context, binding: &NamespaceClassBinding) ->
 /// A request that creates the binding, or replaces it if it has a resourceVersion. The response has only the metadata,
 /// because the rest is known.
 ///
-/// A replacement removes the `managedFields`. They are useless, because a binding has only one writer, and they list
-/// each field of each inventory entry: they made up half of the object, and half of the API server's work. Field
-/// validation is disabled for the same reason. The type cannot have unknown fields.
+/// A replacement removes the `managedFields`, which a binding does not need because it has only one writer. They would
+/// list each field of each inventory entry, and double both the object's size and the API server's work. Field
+/// validation is disabled to save work too: a serialized binding cannot have unknown fields.
 fn write_request(binding: &mut NamespaceClassBinding) -> Result<Request<Vec<u8>>, kube::Error> {
     let params = PostParams { field_manager: Some(names::STATUS_MANAGER.into()), ..PostParams::default() };
     let api = kube::core::Request::new(NamespaceClassBinding::url_path(&(), None));
-    let is_known = binding.resource_version().is_some();
-    binding.metadata.managed_fields = is_known.then(|| vec![ManagedFieldsEntry::default()]);
+    let exists = binding.resource_version().is_some();
+    // A list with one empty entry tells the API server to clear `managedFields`.
+    binding.metadata.managed_fields = if exists { Some(vec![ManagedFieldsEntry::default()]) } else { None };
+
     let body = serde_json::to_vec(binding).map_err(kube::Error::SerdeError)?;
-    let request = if is_known { api.replace(&binding.name_any(), &params, body) } else { api.create(&params, body) };
+    let request = if exists { api.replace(&binding.name_any(), &params, body) } else { api.create(&params, body) };
     let mut request = request.map_err(kube::Error::BuildRequest)?;
+
     let uri = format!("{}&fieldValidation=Ignore", request.uri()).parse::<Uri>();
     *request.uri_mut() = uri.map_err(|error| kube::Error::HttpError(error.into()))?;
     request.headers_mut().insert(ACCEPT, METADATA_FIRST);
     Ok(request)
 }
 
+/// Deletes a binding, unless the binding has changed since it was read.
 pub(super) async fn delete(context: &Context, binding: &NamespaceClassBinding) -> Outcome {
     let api: Api<NamespaceClassBinding> = Api::all(context.client.clone());
     let preconditions = Preconditions { uid: binding.uid(), resource_version: binding.resource_version() };
@@ -78,12 +92,13 @@ pub(super) async fn delete(context: &Context, binding: &NamespaceClassBinding) -
             context.bindings.deleted(binding);
             Outcome::Done
         }
-        Err(error) => failed(context, &binding.name_any(), &error).await,
+        Err(error) => handle_failure(context, &binding.name_any(), &error).await,
     }
 }
 
-/// Handles a failed write. If our version of the binding was outdated, reads it again, and the reconcile starts again.
-async fn failed(context: &Context, name: &str, error: &kube::Error) -> Outcome {
+/// Turns a failed write or deletion into an outcome. If the cached binding was outdated, refreshes the cache and
+/// returns `Stale`, so that the reconcile starts again.
+async fn handle_failure(context: &Context, name: &str, error: &kube::Error) -> Outcome {
     if let kube::Error::Api(status) = error
         && (status.code == 409 || requests::is_definitely_absent(status, name))
     {

@@ -1,12 +1,16 @@
-//! Keeps the data of a Secret out of refusals, which end up in bindings, events and the log (class.md C64).
+//! Keeps the data of a Secret out of error messages (class.md C64).
+//!
+//! An admission policy or webhook that refuses a Secret can quote its data. The message of such a **refusal** ends up
+//! in bindings, events and the log.
 
 use k8s_openapi::ByteString;
 use nsclass_shared::plan::{Outcome, Step};
 use serde::Deserialize;
 use serde_json::Value;
 
-/// How many characters identify a value. Shorter values occur in a message by chance.
-const START: usize = 6;
+/// A value is recognized by this many leading characters. Shorter values are ignored, because they can occur in a
+/// message by chance.
+const PREFIX_LENGTH: usize = 6;
 
 /// Cuts the message of a refusal where an admission policy or webhook begins to quote a value.
 pub(super) fn conceal(step: &Step, outcome: &mut Outcome) {
@@ -18,21 +22,36 @@ pub(super) fn conceal(step: &Step, outcome: &mut Outcome) {
         Outcome::Inspected(inspected) => inspected.difference.as_mut().err(),
         _ => None,
     };
-    if let Some(refusal) = refusal.filter(|_| manifest["kind"] == "Secret") {
+    if manifest["kind"] == "Secret"
+        && let Some(refusal) = refusal
+    {
         cut(&mut refusal.message, &manifest["data"]);
     }
 }
 
+/// Cuts `message` at the first place where it quotes a value of the Secret's `data`.
 fn cut(message: &mut String, data: &Value) {
-    let spellings = |value: &Value| {
-        let decoded = ByteString::deserialize(value).ok().and_then(|bytes| String::from_utf8(bytes.0).ok());
-        decoded.into_iter().chain(value.as_str().map(str::to_owned))
-    };
-    let values = data.as_object().into_iter().flat_map(|data| data.values()).flat_map(spellings);
-    let starts = values.filter(|value| value.len() >= START).map(|value| value.chars().take(START).collect::<String>());
-    if let Some(at) = starts.filter_map(|start| message.find(&start)).min() {
-        message.replace_range(at.., "… (the rest can quote the Secret)");
+    let Some(data) = data.as_object() else { return };
+    let first_quote = data.values().flat_map(spellings).filter_map(|value| find_quote(message, &value)).min();
+    if let Some(position) = first_quote {
+        message.replace_range(position.., "… (the rest can quote the Secret)");
     }
+}
+
+/// The forms in which a message can quote a value: as plain text, and in base64.
+fn spellings(value: &Value) -> Vec<String> {
+    let plain = ByteString::deserialize(value).ok().and_then(|bytes| String::from_utf8(bytes.0).ok());
+    let base64 = value.as_str().map(str::to_owned);
+    plain.into_iter().chain(base64).collect()
+}
+
+/// The position at which the beginning of `value` occurs in `message`.
+fn find_quote(message: &str, value: &str) -> Option<usize> {
+    if value.len() < PREFIX_LENGTH {
+        return None;
+    }
+    let prefix: String = value.chars().take(PREFIX_LENGTH).collect();
+    message.find(&prefix)
 }
 
 #[cfg(test)]

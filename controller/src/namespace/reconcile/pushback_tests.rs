@@ -112,7 +112,8 @@ async fn fault10_workers_respect_retry_after_and_reach_the_same_result_if_a_tent
     assert!(most.unwrap() <= 6, "one object got {most:?} requests");
 
     // Refused requests were retried after the Retry-After, and others succeeded meanwhile.
-    let (mut sent_away, mut served_meanwhile) = (0, 0);
+    let mut sent_away = 0;
+    let mut served_meanwhile = 0;
     for (i, refused) in requests.iter().enumerate().filter(|(_, a)| a.code == 429 || a.code == 503) {
         sent_away += 1;
         let later = &requests[i + 1..];

@@ -92,7 +92,9 @@ mod tests {
         let metadata = json!({ "name": "pay", "uid": "a", "resourceVersion": "5" });
         let kind = json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClassBinding" });
         let mut whole = kind;
-        (whole["metadata"], whole["spec"], whole["status"]) = (metadata, spec, status.clone());
+        whole["metadata"] = metadata;
+        whole["spec"] = spec;
+        whole["status"] = status.clone();
         serde_json::from_value(whole).unwrap()
     }
 

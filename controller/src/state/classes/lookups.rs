@@ -1,5 +1,5 @@
-//! The requests behind [`nsclass_shared::wanted`]. They are sent only for what was not read yet: earlier revisions, kinds,
-//! sources, and the annotations of a namespace if a template uses them.
+//! The requests behind [`nsclass_shared::wanted`]. They are sent only for what was not read yet: earlier revisions,
+//! kinds, sources, and the annotations of a namespace if a template uses them.
 
 use std::collections::BTreeMap;
 

@@ -68,7 +68,9 @@ mod tests {
     /// The times of all repairs in an hour if the other client undoes each within 100 ms.
     fn repairs(is_exact: bool) -> Vec<Duration> {
         let begin = Instant::now();
-        let (mut now, mut conflict, mut repairs) = (begin, Conflict::new("a", is_exact, begin), vec![Duration::ZERO]);
+        let mut now = begin;
+        let mut conflict = Conflict::new("a", is_exact, begin);
+        let mut repairs = vec![Duration::ZERO];
         while now < begin + Duration::from_secs(3600) {
             now = conflict.due().max(now + Duration::from_millis(100));
             assert!(now <= conflict.over(), "it counts as over although it continues");

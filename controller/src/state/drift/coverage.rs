@@ -69,7 +69,8 @@ mod tests {
 
     #[test]
     fn c37_a_kind_is_unreachable_after_some_time_without_its_server_and_reachable_after_the_next_list() {
-        let (mut watch_states, now) = (WatchStates::default(), Instant::now());
+        let mut watch_states = WatchStates::default();
+        let now = Instant::now();
         let kind = GroupKind { group: "metrics.example".into(), kind: "Meter".into() };
         let entry = InventoryEntry { group: kind.group.clone(), kind: kind.kind.clone(), ..InventoryEntry::default() };
         let inventory = std::slice::from_ref(&entry);

@@ -12,8 +12,8 @@ use nsclass_shared::{
 pub(super) struct InUse {
     kinds: BTreeMap<GroupKind, Used>,
     namespaces: HashMap<String, NamespaceUse>,
-    /// The namespace that each object outside its namespace was created for. Labels do not prove that, because others can
-    /// change them.
+    /// The namespace that each object outside its namespace was created for. Labels do not prove that, because others
+    /// can change them.
     owners: HashMap<ObjectIdentity, String>,
 }
 

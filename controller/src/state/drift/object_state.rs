@@ -48,7 +48,7 @@ impl ObjectState {
             revision: seen
                 .meta()
                 .generation
-                .map_or_else(|| seen.resource_version(), |it| Some(it.to_string()))
+                .map_or_else(|| seen.resource_version(), |generation| Some(generation.to_string()))
                 .unwrap_or_default(),
         })
     }
@@ -109,12 +109,14 @@ mod tests {
         let group = if kind == "NetworkPolicy" { "networking.k8s.io" } else { "" };
         let mut entry =
             InventoryEntry { group: group.into(), kind: kind.into(), name: "x".into(), ..InventoryEntry::default() };
-        (entry.uid, entry.applied) = ("u".into(), "rendered-fields".into());
+        entry.uid = "u".into();
+        entry.applied = "rendered-fields".into();
         entry
     }
 
     fn look() -> Metadata {
-        let (rendered, fields) = (Some("rendered".into()), Some("fields".into()));
+        let rendered = Some("rendered".into());
+        let fields = Some("fields".into());
         Metadata { uid: "u".into(), rendered, fields, ..Metadata::default() }
     }
 

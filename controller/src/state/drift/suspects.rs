@@ -48,7 +48,8 @@ impl Suspects {
         let here = self.namespaces.entry(namespace.to_owned()).or_default();
         here.deferred.get_or_insert_default();
         let suspects = &here.suspects;
-        // The longest pause ends together with the conflict. If this reconcile repairs the suspect, the conflict goes on.
+        // The longest pause ends together with the conflict. If this reconcile repairs the suspect, the conflict goes
+        // on.
         here.conflicts.retain(|object, conflict| conflict.over() > now || suspects.contains_key(object));
         let mut drift = PossibleDrift::default();
         for (object, noted) in &mut here.suspects {
@@ -132,7 +133,8 @@ impl Suspects {
         let Some(deferred) = self.namespaces.get_mut(namespace).and_then(|here| here.deferred.as_mut()) else {
             return Some(state);
         };
-        let (states, state) = (deferred.entry(object.clone()).or_default(), state.in_any_revision());
+        let states = deferred.entry(object.clone()).or_default();
+        let state = state.in_any_revision();
         if states.len() < MAX_DEFERRED && !states.contains(&state) {
             states.push(state);
         }
@@ -168,7 +170,8 @@ impl Namespace {
         entry: &InventoryEntry,
         now: Instant,
     ) -> Option<Wake> {
-        let (known, differs) = (self.suspects.get(object), state.differs_from(entry));
+        let known = self.suspects.get(object);
+        let differs = state.differs_from(entry);
         // A suspect that matches again must be checked too: either a condition is outdated, or a client hides a change.
         if known.map_or(!differs, |noted| noted.seen.as_ref() == Some(&state)) {
             return None;

@@ -19,7 +19,7 @@ impl Unrecorded {
 
     /// Removes an object. Returns whether it was there.
     pub fn remove(&self, namespace: &str, object: &ObjectIdentity) -> bool {
-        self.retain(namespace, |it| it.identity != *object)
+        self.retain(namespace, |unrecorded| unrecorded.identity != *object)
     }
 
     /// The objects of a namespace that are still not in its inventory.

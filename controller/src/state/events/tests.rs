@@ -112,7 +112,8 @@ fn c38_only_the_mere_creation_in_one_of_many_namespaces_gets_no_event() {
 
 #[test]
 fn c38_a_class_gets_each_reason_once_a_minute() {
-    let (mut last, start) = (LastEvents::default(), Instant::now());
+    let mut last = LastEvents::default();
+    let start = Instant::now();
     let mut is_due = |uid: &str, reason, seconds| {
         let class = reference("v1", "NamespaceClass", "std", Some(uid.to_owned()));
         last.is_due(&class, reason, start + Duration::from_secs(seconds))

@@ -113,8 +113,8 @@ impl Keys {
         self.working.get(key) == Some(&Lane::Urgent)
     }
 
-    /// Whether keys wait, or the last ones of a flow are still being processed. Delayed keys that are being processed do
-    /// not count, because with many namespaces there is always one.
+    /// Whether keys wait, or the last ones of a flow are still being processed. Delayed keys that are being processed
+    /// do not count, because with many namespaces there is always one.
     pub fn is_busy(&self) -> bool {
         let is_in_flow = |lane: &Lane| matches!(lane, Lane::Flow(flow) if **flow != *DUE);
         self.depth() > 0 || self.working.values().any(is_in_flow)

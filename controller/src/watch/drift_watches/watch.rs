@@ -39,11 +39,13 @@ enum End {
 pub(super) async fn watch(context: &Context, client: &Client, kind: &GroupKind, gvk: &Gvk, stop: CancellationToken) {
     let mut attempts = 1;
     let mut groups = context.drift.group_changes();
-    let (mut seen, mut log) = (0, FailureLog::default());
+    let mut seen = 0;
+    let mut log = FailureLog::default();
     loop {
         let changes = groups.borrow_and_update().get(&kind.group).copied().unwrap_or_default();
         if changes != seen {
-            (seen, attempts) = (changes, 1);
+            seen = changes;
+            attempts = 1;
         }
         match context.kinds.resource_in_any_version(gvk).await {
             Ok(Some(resource)) => {
@@ -196,7 +198,7 @@ impl Watch<'_> {
         };
         let wake = self.context.drift.observed(namespace, object, state, entry);
         let is_out = self.context.scope.handle().verdict(namespace) == Verdict::OutOfScope;
-        if let Some(wake) = wake.filter(|_| !is_out) {
+        if !is_out && let Some(wake) = wake {
             tracing::debug!(
                 namespace,
                 object = object.to_string(),
@@ -225,18 +227,20 @@ impl Watch<'_> {
 
     fn is_recorded(&self, namespace: &str, object: &ObjectIdentity) -> bool {
         let lists = |binding: &NamespaceClassBinding| {
-            binding.status.iter().flat_map(|it| &it.inventory).any(|it| it.is(object))
+            binding.status.iter().flat_map(|status| &status.inventory).any(|entry| entry.is(object))
         };
         self.context.bindings.read(namespace, lists) == Some(true)
     }
 }
 
-/// Whether an answer is about this kind, and can last: a missing permission, or a server or webhook behind it that is away.
+/// Whether an answer is about this kind, and can last: a missing permission, or a server or webhook behind it that is
+/// away.
 fn is_refusal(status: &Status) -> bool {
     status.code == 403 || status.code >= 500
 }
 
-/// If the kind has been refused for some time, enqueues the namespaces with objects of it, so that their bindings report that.
+/// If the kind has been refused for some time, enqueues the namespaces with objects of it, so that their bindings
+/// report that.
 fn refused(context: &Context, kind: &GroupKind) {
     if context.drift.became_unreachable(kind) {
         tracing::warn!(%kind, "the watch of this kind keeps failing; the state of its objects is unknown");

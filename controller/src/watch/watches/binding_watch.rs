@@ -58,7 +58,7 @@ impl BindingWatch {
         let instance = &context.settings().config.instance;
         let classes = context.bindings.read(namespace, |binding| {
             let status = binding.status.as_ref();
-            let ours = status.filter(|_| binding.spec.instance == *instance);
+            let ours = if binding.spec.instance == *instance { status } else { None };
             context.drift.set_inventory(namespace, ours.map_or(&[][..], |status| &status.inventory));
             (binding.spec.class_name.clone(), status.map(|status| status.requested_class.clone()).unwrap_or_default())
         });

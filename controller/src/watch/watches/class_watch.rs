@@ -17,7 +17,7 @@ use crate::{namespace::selection, state::classes, state::context::Context};
 /// The parts of a class that affect its namespaces. The status does not.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(clippy::struct_excessive_bools, reason = "independent facts, each with its own name")]
-struct Version {
+struct ClassFingerprint {
     uid: String,
     generation: i64,
     deleting: bool,
@@ -34,7 +34,7 @@ struct Version {
 /// The last known version of each class.
 #[derive(Debug, Default)]
 pub struct ClassWatch {
-    versions: HashMap<String, Version>,
+    versions: HashMap<String, ClassFingerprint>,
     relist: HashSet<String>,
 }
 
@@ -78,7 +78,7 @@ impl ClassWatch {
     /// Records the version of a class. Returns whether the change affects its namespaces.
     fn record(&mut self, class: &DynamicObject) -> bool {
         let name = class.name_any();
-        let version = Version {
+        let version = ClassFingerprint {
             uid: class.metadata.uid.clone().unwrap_or_default(),
             generation: class.metadata.generation.unwrap_or_default(),
             deleting: class.metadata.deletion_timestamp.is_some(),

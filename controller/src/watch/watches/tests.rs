@@ -38,7 +38,8 @@ fn of<K: serde::de::DeserializeOwned>(object: Value) -> K {
 
 #[tokio::test]
 async fn fault09_a_binding_that_changed_or_was_deleted_while_the_watch_was_down_is_reconciled() {
-    let (context, mut watch) = (empty(), BindingWatch::default());
+    let context = empty();
+    let mut watch = BindingWatch::default();
     let binding = |revision: &str| {
         let metadata = json!({ "name": "pay", "uid": "u", "resourceVersion": revision });
         let binding: NamespaceClassBinding = of(json!({
@@ -60,7 +61,8 @@ async fn fault09_a_binding_that_changed_or_was_deleted_while_the_watch_was_down_
 
 #[tokio::test]
 async fn fault09_a_class_that_changed_while_the_watch_was_down_is_reconciled_once_the_store_has_it() {
-    let (context, mut watch) = (empty(), ClassWatch::default());
+    let context = empty();
+    let mut watch = ClassWatch::default();
     let class =
         of(json!({ "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": "std" } }));
     watch.on_class(&context, Event::Init);

@@ -69,7 +69,8 @@ fn check_rules(path: &str, webhook: &Value) -> Result<(), TemplateError> {
     let mut scopes = Vec::new();
     for (index, rule) in rules_of(webhook).enumerate() {
         let at = |field: &str| format!("{path}.rules[{index}].{field}");
-        let (groups, resources) = (list(rule, "apiGroups"), list(rule, "resources"));
+        let groups = list(rule, "apiGroups");
+        let resources = list(rule, "resources");
         let is_named = |names: &[String]| !names.is_empty() && !names.iter().any(|name| name.contains('*'));
         ensure(
             is_named(&groups) && !groups.iter().any(|group| group == "coordination.k8s.io"),

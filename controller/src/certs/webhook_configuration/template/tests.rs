@@ -46,7 +46,10 @@ fn a14_the_template_in_deploy_is_valid_and_validates_classes() {
     assert_eq!(webhook["clientConfig"]["caBundle"], "Q0E=");
     assert!(webhook["namespaceSelector"].is_null(), "classes are in no namespace");
     let conditions = webhook["matchConditions"].as_array().unwrap();
-    assert!(conditions.iter().any(|it| it["expression"].as_str().unwrap().contains(user)), "{conditions:?}");
+    assert!(
+        conditions.iter().any(|condition| condition["expression"].as_str().unwrap().contains(user)),
+        "{conditions:?}"
+    );
 }
 
 #[test]

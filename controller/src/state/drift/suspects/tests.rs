@@ -13,7 +13,8 @@ fn object(name: &str) -> ObjectIdentity {
 
 fn entry(name: &str) -> InventoryEntry {
     let mut entry = InventoryEntry::reserved(&object(name), "v1");
-    (entry.uid, entry.applied) = ("u".into(), "rendered-fields".into());
+    entry.uid = "u".into();
+    entry.applied = "rendered-fields".into();
     entry
 }
 
@@ -50,7 +51,9 @@ fn report(cleared: &[&str], repaired: &[&str], failed: &[&str]) -> Report {
 
 #[test]
 fn c34_a_suspect_stays_until_a_reconcile_clears_it() {
-    let (mut all, now, inventory) = (Suspects::default(), Instant::now(), [entry("a"), entry("b")]);
+    let mut all = Suspects::default();
+    let now = Instant::now();
+    let inventory = [entry("a"), entry("b")];
     assert_eq!(all.note("pay", &object("a"), changed(1), &entry("a"), now), Some(Wake::Now));
     assert_eq!(all.note("pay", &object("a"), changed(1), &entry("a"), now), None, "the same state again");
     assert_eq!(all.begin("pay", now).suspects.keys().collect::<Vec<_>>(), [&object("a")]);
@@ -62,7 +65,8 @@ fn c34_a_suspect_stays_until_a_reconcile_clears_it() {
 
 #[test]
 fn c31_states_reported_during_a_reconcile_are_compared_with_the_inventory_after_it() {
-    let (mut all, now) = (Suspects::default(), Instant::now());
+    let mut all = Suspects::default();
+    let now = Instant::now();
     all.begin("pay", now);
     let gone = |uid: &str| ObjectState::Gone(uid.into());
     assert_eq!(all.defer_during_pass("pay", &object("a"), gone("u")), None);
@@ -77,7 +81,9 @@ fn c31_states_reported_during_a_reconcile_are_compared_with_the_inventory_after_
 
 #[test]
 fn c35_a_conflict_is_reported_immediately_and_its_repairs_are_delayed() {
-    let (mut all, now, inventory) = (Suspects::default(), Instant::now(), [entry("a")]);
+    let mut all = Suspects::default();
+    let now = Instant::now();
+    let inventory = [entry("a")];
     let mut wakes = vec![];
     for round in 1..=5 {
         all.note("pay", &object("a"), changed(round), &entry("a"), now);
@@ -149,7 +155,9 @@ fn c35_a_repair_after_the_longest_pause_continues_its_conflict() {
 
 #[test]
 fn c36_a_failed_repair_is_retried_with_the_backoff_of_its_namespace() {
-    let (mut all, now, inventory) = (Suspects::default(), Instant::now(), [entry("a")]);
+    let mut all = Suspects::default();
+    let now = Instant::now();
+    let inventory = [entry("a")];
     all.note("pay", &object("a"), changed(1), &entry("a"), now);
     all.begin("pay", now);
     assert_eq!(all.end("pay", Some(&report(&[], &[], &["a"])), &inventory, now), None);
@@ -159,7 +167,8 @@ fn c36_a_failed_repair_is_retried_with_the_backoff_of_its_namespace() {
 
 #[test]
 fn c34_a_suspect_that_matches_the_inventory_again_is_checked_once_more() {
-    let (mut all, now) = (Suspects::default(), Instant::now());
+    let mut all = Suspects::default();
+    let now = Instant::now();
     assert_eq!(all.note("pay", &object("a"), ObjectState::There(as_recorded()), &entry("a"), now), None);
     all.note("pay", &object("a"), changed(1), &entry("a"), now);
     assert_eq!(all.note("pay", &object("a"), ObjectState::There(as_recorded()), &entry("a"), now), Some(Wake::Now));
@@ -168,7 +177,9 @@ fn c34_a_suspect_that_matches_the_inventory_again_is_checked_once_more() {
 
 #[test]
 fn c34_a_change_that_is_hidden_during_a_reconcile_is_still_checked() {
-    let (mut all, now, inventory) = (Suspects::default(), Instant::now(), [entry("a")]);
+    let mut all = Suspects::default();
+    let now = Instant::now();
+    let inventory = [entry("a")];
     all.begin("pay", now);
     for seen in [changed(1), ObjectState::There(as_recorded())] {
         assert_eq!(all.defer_during_pass("pay", &object("a"), seen), None);
@@ -179,7 +190,9 @@ fn c34_a_change_that_is_hidden_during_a_reconcile_is_still_checked() {
 
 #[test]
 fn c34_drift_that_a_class_does_not_repair_is_checked_after_each_change_until_it_is_gone() {
-    let (mut all, now, inventory) = (Suspects::default(), Instant::now(), [entry("a")]);
+    let mut all = Suspects::default();
+    let now = Instant::now();
+    let inventory = [entry("a")];
     let mut reported = report(&[], &[], &[]);
     reported.failures.push(Failure::of(&object("a"), Reason::Drifted, "changed".into()));
     // No watch reported it.

@@ -12,7 +12,8 @@ fn open_keys() -> Keys {
 
 #[test]
 fn s23_a_queue_drops_keys_until_it_is_opened() {
-    let (mut keys, now) = (Keys::default(), Instant::now());
+    let mut keys = Keys::default();
+    let now = Instant::now();
     keys.add("a");
     keys.add_to("flow", "a");
     keys.add_at("b", now);
@@ -24,7 +25,8 @@ fn s23_a_queue_drops_keys_until_it_is_opened() {
 
 #[test]
 fn a_key_is_processed_by_one_worker_at_a_time_and_again_if_it_was_added_meanwhile() {
-    let (mut keys, now) = (open_keys(), Instant::now());
+    let mut keys = open_keys();
+    let now = Instant::now();
     keys.add("a");
     keys.add("a");
     keys.add("b");
@@ -40,7 +42,8 @@ fn a_key_is_processed_by_one_worker_at_a_time_and_again_if_it_was_added_meanwhil
 
 #[test]
 fn a_key_can_begin_out_of_turn_unless_it_waits_or_is_being_processed() {
-    let (mut keys, now) = (open_keys(), Instant::now());
+    let mut keys = open_keys();
+    let now = Instant::now();
     assert!(keys.begin("a") && !keys.begin("a"));
     keys.add("a");
     assert_eq!(keys.take(now), None);
@@ -51,7 +54,8 @@ fn a_key_can_begin_out_of_turn_unless_it_waits_or_is_being_processed() {
 
 #[test]
 fn c31_a_key_is_followed_while_others_of_its_flow_wait_and_an_urgent_one_never_is() {
-    let (mut keys, now) = (open_keys(), Instant::now());
+    let mut keys = open_keys();
+    let now = Instant::now();
     for key in ["a", "b", "c"] {
         keys.add_to("flow", key);
     }
@@ -72,8 +76,10 @@ fn c31_a_key_is_followed_while_others_of_its_flow_wait_and_an_urgent_one_never_i
 
 #[test]
 fn the_earlier_due_time_counts_and_an_urgent_add_replaces_it() {
-    let (mut keys, now) = (open_keys(), Instant::now());
-    let (soon, late) = (now + Duration::from_secs(1), now + Duration::from_secs(9));
+    let mut keys = open_keys();
+    let now = Instant::now();
+    let soon = now + Duration::from_secs(1);
+    let late = now + Duration::from_secs(9);
     keys.add_at("a", late);
     keys.add_at("a", soon);
     keys.add_at("a", late);
@@ -91,7 +97,8 @@ fn the_earlier_due_time_counts_and_an_urgent_add_replaces_it() {
 
 #[test]
 fn c36_one_changed_label_and_a_small_class_do_not_wait_for_the_ten_thousand_namespaces_of_another_class() {
-    let (mut keys, now) = (open_keys(), Instant::now());
+    let mut keys = open_keys();
+    let now = Instant::now();
     (0..10_000).for_each(|i| keys.add_to("big", &format!("big-{i}")));
     (0..10).for_each(|i| keys.add_to("small", &format!("small-{i}")));
     keys.add("big-9999");
@@ -128,8 +135,10 @@ fn events() -> impl Strategy<Value = Vec<Event>> {
 proptest! {
     #[test]
     fn c36_no_key_is_lost_duplicated_or_processed_by_two_workers(events in events()) {
-        let (mut keys, start) = (open_keys(), Instant::now());
-        let (mut owed, mut working) = (BTreeSet::new(), Vec::new());
+        let mut keys = open_keys();
+        let start = Instant::now();
+        let mut owed = BTreeSet::new();
+        let mut working = Vec::new();
         let name = |key: u8| format!("k{key}");
         for (millis, event) in (0_u64..).zip(events) {
             let now = start + Duration::from_millis(millis);
@@ -164,7 +173,8 @@ proptest! {
     fn c36_an_urgent_key_waits_only_for_other_urgent_keys(
         before in 0..40_usize, bulk in 0..400_usize, flows in 1..5_usize,
     ) {
-        let (mut keys, now) = (open_keys(), Instant::now());
+        let mut keys = open_keys();
+        let now = Instant::now();
         (0..bulk).for_each(|i| keys.add_to(&format!("f{}", i % flows), &format!("bulk-{i}")));
         (0..before).for_each(|i| keys.add(&format!("urgent-{i}")));
         keys.add("mine");
@@ -177,7 +187,8 @@ proptest! {
     fn c36_each_flow_has_its_turn_despite_urgent_keys_and_longer_flows(
         ahead in 0..20_usize, flows in 0..5_usize,
     ) {
-        let (mut keys, now) = (open_keys(), Instant::now());
+        let mut keys = open_keys();
+        let now = Instant::now();
         (0..flows).for_each(|f| (0..500).for_each(|i| keys.add_to(&format!("f{f}"), &format!("f{f}-{i}"))));
         (0..ahead).for_each(|i| keys.add_to("mine", &format!("ahead-{i}")));
         keys.add_to("mine", "mine");
