@@ -18,8 +18,8 @@ pub(crate) const IMPORT_MANAGER: &str = "nsclass-import";
 /// A second holder of the same keys. It never applies anything else.
 pub(crate) const COPY_MANAGER: &str = "nsclass-import-copy";
 
-/// The commands that apply the output of an import in `FILE`. A server-side apply removes what only its own manager holds
-/// and its file lacks. With a second manager, a later patch of one key removes no other.
+/// The commands that apply the output of an import in `FILE`. A server-side apply removes what only its own manager
+/// holds and its file lacks. With a second manager, a later patch of one key removes no other.
 pub(crate) fn apply_commands() -> [String; 2] {
     let apply = "kubectl apply --server-side --field-manager";
     [format!("{apply}={IMPORT_MANAGER} -f FILE"), format!("{apply}={COPY_MANAGER} -l nsclass.io/name -f FILE")]
@@ -56,7 +56,8 @@ impl Applier {
         }
     }
 
-    /// The annotations that an item needs. The first prevents pruning. Helm reads its own from the release, not from the object.
+    /// The annotations that an item needs. The first prevents pruning. Helm reads its own from the release, not from
+    /// the object.
     pub(crate) fn protections(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Self::Flux => &[("kustomize.toolkit.fluxcd.io/prune", "disabled")],
@@ -69,13 +70,14 @@ impl Applier {
     }
 
     pub(crate) fn is_protection(key: &str, value: &Value) -> bool {
-        Self::ALL.into_iter().flat_map(Self::protections).any(|it| it.0 == key && value == it.1)
+        Self::ALL.into_iter().flat_map(Self::protections).any(|protection| protection.0 == key && value == protection.1)
     }
 }
 
 /// The name and the fields of each manager of an object, apart from those of its status.
 fn managers(metadata: &Value) -> impl Iterator<Item = (&str, &Value)> {
-    let entries = metadata["managedFields"].as_array().into_iter().flatten().filter(|it| it["subresource"].is_null());
+    let entries =
+        metadata["managedFields"].as_array().into_iter().flatten().filter(|entry| entry["subresource"].is_null());
     entries.filter_map(|entry| Some((entry["manager"].as_str()?, &entry["fieldsV1"])))
 }
 
@@ -88,7 +90,7 @@ pub(crate) fn other_managers(metadata: &Value) -> impl Iterator<Item = (&str, &V
 
 /// Whether a list with commas has all options of another.
 pub(crate) fn has_options(all: &str, some: &str) -> bool {
-    some.split(',').all(|option| all.split(',').any(|it| it.trim() == option.trim()))
+    some.split(',').all(|option| all.split(',').any(|present| present.trim() == option.trim()))
 }
 
 impl fmt::Display for Applier {

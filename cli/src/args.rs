@@ -1,26 +1,26 @@
-use std::path::PathBuf;
+//! The command line: the list of commands, and the flags that they have in common.
 
-use clap::{Arg, ArgMatches, Args as ClapArgs, Parser, Subcommand, ValueEnum, value_parser};
+use clap::{Arg, ArgMatches, Parser, Subcommand, ValueEnum, value_parser};
 use clap_complete::Shell;
 
-use crate::allow_removals::AllowRemovals;
-use crate::check::Check;
-use crate::claim::Claim;
-use crate::dashboard::Dashboard;
-use crate::explain::Explain;
-use crate::import::Import;
-use crate::input::Recursion;
-use crate::licence::LicenceCommand;
+use crate::commands::allow_removals::AllowRemovals;
+use crate::commands::check::Check;
+use crate::commands::claim::Claim;
+use crate::commands::dashboard::Dashboard;
+use crate::commands::explain::Explain;
+use crate::commands::folder::FolderCommand;
+use crate::commands::import::Import;
+use crate::commands::licence::LicenceCommand;
+use crate::commands::plan::Plan;
+use crate::commands::rbac_check::RbacCheck;
+use crate::commands::release::Release;
+use crate::commands::render::Render;
+use crate::commands::rollout::Rollout;
+use crate::commands::smoke::Smoke;
+use crate::commands::suspend;
+use crate::commands::usage::Usage;
+use crate::commands::validate::Validate;
 use crate::output::{Color, Format};
-use crate::plan::Plan;
-use crate::rbac_check::RbacCheck;
-use crate::release::Release;
-use crate::render::Render;
-use crate::rollout::Rollout;
-use crate::smoke::Smoke;
-use crate::suspend;
-use crate::usage::Usage;
-use crate::validate::Validate;
 
 /// The command-line tool of Namespace Class
 #[derive(Debug, Parser)]
@@ -48,7 +48,7 @@ pub(crate) fn with_groups(command: clap::Command) -> clap::Command {
     let named = GROUPS.map(|(title, names)| {
         (title, names.iter().filter_map(|name| command.find_subcommand(name)).map(line).collect::<String>())
     });
-    let others = command.get_subcommands().filter(|one| GROUPS.iter().all(|it| !it.1.contains(&one.get_name())));
+    let others = command.get_subcommands().filter(|one| GROUPS.iter().all(|group| !group.1.contains(&one.get_name())));
     let groups = named.into_iter().chain([("Other", others.map(line).collect())]);
     let groups: Vec<String> = groups.map(|(title, lines)| format!("{title} Commands:\n{lines}")).collect();
     let groups = groups.join("\n");
@@ -147,125 +147,4 @@ pub(crate) enum Command {
         /// The shell
         shell: Shell,
     },
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum FolderCommand {
-    /// Check whether live objects can be written back to the folder, and list all problems
-    #[command(after_help = "\
-Examples:
-  nsclass folder check clusters/prod/team-a
-  nsclass folder check . --api-resources <(kubectl api-resources)
-  nsclass folder check . -o json | jq .findings
-
-Exit code 0: valid; 1: not valid; 2: the folder could not be read.")]
-    Check(Target),
-    /// List all documents with their identity and the source of their namespace
-    #[command(after_help = "\
-Examples:
-  nsclass folder identify clusters/prod/team-a
-  nsclass folder identify . -o json | jq '.[] | select(.source == \"None\")'")]
-    Identify(Target),
-    /// Print the objects of the folder as kustomize renders them, as YAML or JSON
-    #[command(after_help = "\
-Examples:
-  nsclass folder render clusters/prod/team-a | kubectl diff -f -
-  nsclass folder render . -o json")]
-    Render(Target),
-    /// Write live objects into their documents, in place
-    #[command(after_help = "\
-Examples:
-  kubectl get deployment web -n team-a -o yaml | nsclass folder put . -f - --dry-run
-  nsclass folder put clusters/prod/team-a -f web.yaml
-  nsclass folder put . -f new.yaml --new-files contextual
-  nsclass folder put apps/prod -f web.yaml --overlays --new-patches --dry-run
-
-Exit code 0: written, or nothing to write; 1: refused; 2: another error.")]
-    Put {
-        #[command(flatten)]
-        target: Target,
-        /// Files, directories or URLs with live objects; - for standard input
-        #[arg(short = 'f', long = "filename", value_name = "FILE", required = true)]
-        files: Vec<PathBuf>,
-        #[command(flatten)]
-        recursion: Recursion,
-        #[command(flatten)]
-        write: Write,
-        /// How to write objects that have no document yet
-        #[arg(long, value_enum, default_value_t = NewFilesArg::Explicit)]
-        new_files: NewFilesArg,
-        /// What to do with a namespace that a kustomization or the namespace context sets
-        #[arg(long, value_enum, default_value_t = ExistingArg::Preserve)]
-        existing: ExistingArg,
-        /// Allow an overlay to get a patch in a new file, for fields that come from a base
-        #[arg(long)]
-        new_patches: bool,
-    },
-    /// Remove the document of a deleted object
-    #[command(after_help = "\
-Examples:
-  nsclass folder delete . deployment/web -n team-a --dry-run
-  nsclass folder delete . clusterroles.rbac.authorization.k8s.io/reader")]
-    Delete {
-        #[command(flatten)]
-        target: Target,
-        /// The object, as KIND/NAME, RESOURCE/NAME or RESOURCE.GROUP/NAME
-        #[arg(value_name = "KIND/NAME")]
-        object: String,
-        /// The namespace of the object
-        #[arg(short, long)]
-        namespace: Option<String>,
-        #[command(flatten)]
-        write: Write,
-        /// Allow an overlay to get a patch in a new file, which deletes an object that comes from a base
-        #[arg(long)]
-        new_patches: bool,
-    },
-}
-
-/// The folder, and what is needed to evaluate it.
-#[derive(Debug, ClapArgs)]
-pub(crate) struct Target {
-    /// The directory
-    #[arg(value_name = "DIR")]
-    pub(crate) directory: PathBuf,
-    /// A file with the output of `kubectl api-resources`, for all kinds of the cluster and their scope
-    #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
-    pub(crate) api_resources: Option<PathBuf>,
-    /// Get the kinds from the cluster
-    #[arg(long)]
-    pub(crate) cluster: bool,
-    /// The namespace for documents that get no other one (`namespaceContext: {type: Fixed}`)
-    #[arg(long, value_name = "NAMESPACE")]
-    pub(crate) namespace_context: Option<String>,
-    /// The path of the folder in its repository, to resolve paths in Flux and Argo CD objects
-    #[arg(long, value_name = "PATH")]
-    pub(crate) repository_path: Option<String>,
-    /// Accept an overlay: a kustomization with bases, patches, images and the like. Runs the program `kustomize`. Bases
-    /// are searched in the Git repository of the directory, or from where --repository-path begins
-    #[arg(long)]
-    pub(crate) overlays: bool,
-}
-
-#[derive(Debug, ClapArgs)]
-pub(crate) struct Write {
-    /// Show the changes as a unified diff, without writing them
-    #[arg(long)]
-    pub(crate) dry_run: bool,
-}
-
-#[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum NewFilesArg {
-    /// With their namespace, in a file that no kustomization has to list
-    Explicit,
-    /// In a file that a kustomization lists, and without the namespace if the context supplies it
-    Contextual,
-}
-
-#[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum ExistingArg {
-    /// Keep it where it is set
-    Preserve,
-    /// Write it into the document with the next update
-    Explicit,
 }

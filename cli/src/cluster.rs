@@ -1,12 +1,16 @@
-//! Runs commands that need a cluster.
+//! Runs commands that need a cluster, and reads objects and namespaces for them.
 
 use std::future::Future;
 
 use anyhow::Result;
+use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{DynamicObject, GetParams, Request};
 use kube::{Api, Client};
 use nsclass_shared::runtime::KeepManagedFields;
+use nsclass_shared::scope::WatchedNamespace;
 use nsclass_shared::text::url_segment;
+
+use crate::pages;
 
 /// Runs a future that talks to an API server.
 pub(crate) fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
@@ -25,4 +29,10 @@ pub(crate) async fn with_managers(
     let mut request = request.map_err(kube::Error::BuildRequest)?;
     request.extensions_mut().insert(KeepManagedFields);
     client.request(request).await
+}
+
+/// The namespaces that match a selector.
+pub(crate) async fn matching_namespaces(client: &Client, selector: &str) -> Result<Vec<WatchedNamespace>> {
+    let api = Api::<Namespace>::all(client.clone());
+    pages::all(async |page| api.list_metadata(&page.labels(selector)).await).await
 }

@@ -10,7 +10,8 @@ const NO_FILES: &str = ":4";
 pub(crate) fn answer(mut tool: Command, words: &[String]) -> Vec<String> {
     tool.build();
     let (last, before) = words.split_last().map_or(("", words), |(last, before)| (last.as_str(), before));
-    let (mut command, mut pending) = (&tool, None);
+    let mut command = &tool;
+    let mut pending = None;
     for word in before {
         if pending.take().is_none() {
             pending = flag(command, word).filter(|flag| flag.get_action().takes_values());
@@ -19,16 +20,20 @@ pub(crate) fn answer(mut tool: Command, words: &[String]) -> Vec<String> {
     }
     let with_value = last.split_once('=').and_then(|(name, value)| Some((flag(command, name)?, value)));
     let (pending, last) = with_value.map_or((pending, last), |(flag, value)| (Some(flag), value));
-    let values = |arg: &Arg| arg.get_possible_values().iter().map(|it| it.get_name().to_owned()).collect::<Vec<_>>();
+    let values =
+        |arg: &Arg| arg.get_possible_values().iter().map(|value| value.get_name().to_owned()).collect::<Vec<_>>();
     let mut choices: Vec<String> = match pending {
         Some(flag) => values(flag),
         None if last.starts_with('-') => {
-            let flags = command.get_arguments().filter(|it| !it.is_hide_set());
-            flags.filter_map(|it| Some(format!("--{}", it.get_long()?))).collect()
+            let flags = command.get_arguments().filter(|flag| !flag.is_hide_set());
+            flags.filter_map(|flag| Some(format!("--{}", flag.get_long()?))).collect()
         }
         None => {
-            let commands = command.get_subcommands().filter(|it| !it.is_hide_set());
-            commands.map(|it| it.get_name().to_owned()).chain(command.get_positionals().flat_map(values)).collect()
+            let commands = command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set());
+            commands
+                .map(|subcommand| subcommand.get_name().to_owned())
+                .chain(command.get_positionals().flat_map(values))
+                .collect()
         }
     };
     let end = if choices.is_empty() { FILES } else { NO_FILES };

@@ -16,15 +16,17 @@ use crate::pages::ignore_not_found;
 const PATIENCE: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Sends a write that has the resourceVersion of `object` as its precondition. After a conflict, it reads the object and tries again,
-/// as long as the UID and the `basis` are unchanged. The basis is all that the caller's decision has read of the object.
+/// Sends a write that has the resourceVersion of `object` as its precondition. After a conflict, it reads the object
+/// and tries again, as long as the UID and the `basis` are unchanged. The basis is all that the caller's decision has
+/// read of the object.
 pub(crate) async fn write_while_unchanged<K: Resource, B: PartialEq, T>(
     mut object: K,
     read: impl AsyncFn() -> kube::Result<K>,
     basis: impl Fn(&K) -> B,
     write: impl AsyncFn(K) -> kube::Result<T>,
 ) -> kube::Result<T> {
-    let (first, began) = ((object.uid(), basis(&object)), Instant::now());
+    let first = (object.uid(), basis(&object));
+    let began = Instant::now();
     loop {
         let written = write(object).await;
         if !is_conflict(&written) || began.elapsed() > PATIENCE {
@@ -55,7 +57,7 @@ pub(crate) async fn remove_finalizer<K: Resource + Clone + DeserializeOwned + De
         async || api.get_metadata(&name).await,
         |_| (),
         async |object| {
-            let others: Vec<&String> = object.finalizers().iter().filter(|it| *it != FINALIZER).collect();
+            let others: Vec<&String> = object.finalizers().iter().filter(|finalizer| *finalizer != FINALIZER).collect();
             let patch = json!({ "metadata": { "resourceVersion": object.resource_version(), "finalizers": others } });
             api.patch_metadata(&name, params, &Patch::Merge(patch)).await
         },

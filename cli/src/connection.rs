@@ -1,4 +1,5 @@
-//! How every command connects to the cluster (class.md C82). The flags are global, so there is one choice for the process.
+//! How every command connects to the cluster (class.md C82). The flags are global, so there is one choice for the
+//! process.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -107,9 +108,11 @@ pub(crate) async fn connect() -> Result<Client> {
 
 /// A client that keeps to `--request-timeout`, and waits for a busy API server.
 pub(crate) fn client(config: Config) -> Result<Client> {
-    let (namespace, inner) = (config.default_namespace.clone(), client_of(config)?);
+    let namespace = config.default_namespace.clone();
+    let inner = client_of(config)?;
     let service = tower::service_fn(move |request| {
-        let (sent, limit) = (send(inner.clone(), request), flags().request_timeout);
+        let sent = send(inner.clone(), request);
+        let limit = flags().request_timeout;
         async move {
             if limit.is_zero() {
                 return sent.await;
@@ -128,7 +131,8 @@ async fn send(client: Client, request: Request<Body>) -> Result<Response<Body>, 
         return Ok(client.send(request).await?);
     }
     let (request, body) = request.into_parts();
-    let (body, mut retries) = (body.collect_bytes().await?, 0..RETRIES);
+    let body = body.collect_bytes().await?;
+    let mut retries = 0..RETRIES;
     loop {
         let (response, answer) =
             client.send(Request::from_parts(request.clone(), body.clone().into())).await?.into_parts();

@@ -31,7 +31,7 @@ pub(crate) fn remedy(error: &kube::Error) -> &'static str {
         kube::Error::Api(status) => match status.code {
             401 => LOG_IN,
             403 => "ask a cluster admin for the permission in the message, or choose another user with --context",
-            404 if status.details.as_ref().is_some_and(|it| !it.name.is_empty()) => {
+            404 if status.details.as_ref().is_some_and(|details| !details.name.is_empty()) => {
                 "check the name, and that this is the right cluster"
             }
             404 => {

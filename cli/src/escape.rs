@@ -32,7 +32,8 @@ pub(crate) fn markdown(text: &str) -> String {
     if text.chars().all(|c| c.is_ascii_alphanumeric() || " -,;".contains(c)) {
         return text.to_owned();
     }
-    let (ticks, space) = (backticks(text, 1), if text.contains('`') { " " } else { "" });
+    let ticks = backticks(text, 1);
+    let space = if text.contains('`') { " " } else { "" };
     format!("{ticks}{space}{}{space}{ticks}", one_line(text))
 }
 

@@ -37,7 +37,8 @@ pub(crate) fn text(path: &Path) -> Result<String> {
             None if path == Path::new("-") => Box::new(io::stdin()),
             None => Box::new(File::open(path)?),
         };
-        let (mut source, mut bytes) = (source.take((MAX_MEBIBYTES << 20) + 1), Vec::new());
+        let mut source = source.take((MAX_MEBIBYTES << 20) + 1);
+        let mut bytes = Vec::new();
         source.read_to_end(&mut bytes)?;
         ensure!(source.limit() > 0, "it has more than {MAX_MEBIBYTES} MiB; split it");
         decode(bytes).context("it is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8")
@@ -84,7 +85,8 @@ pub(crate) fn read(paths: &[PathBuf], recursion: Recursion) -> Result<Vec<Docume
 /// The files that only `-R` would read. Fails for a directory in which nothing is read.
 pub(crate) fn unread_files(paths: &[PathBuf], recursion: Recursion) -> Result<BTreeSet<PathBuf>> {
     let remedy = if recursion.recursive { "" } else { "; add -R to read the directories within it" };
-    let (mut read, mut all) = (Vec::new(), Vec::new());
+    let mut read = Vec::new();
+    let mut all = Vec::new();
     for path in paths {
         let before = read.len();
         add_files(path, recursion, &mut read)?;
@@ -109,7 +111,8 @@ pub(crate) fn read_or_skip(
     recursion: Recursion,
     mut skipped: Option<&mut Vec<Skipped>>,
 ) -> Result<Vec<Document>> {
-    let (mut named, mut files) = (Vec::new(), Vec::new());
+    let mut named = Vec::new();
+    let mut files = Vec::new();
     for path in paths {
         match path.to_str().filter(|_| !path.exists()) {
             Some(list) => named.extend(list.split(',').map(Path::new)),
@@ -140,8 +143,10 @@ pub(crate) fn read_or_skip(
     }
     // A kustomization needs no kind.
     let is_kustomization =
-        |file: &str| Path::new(file).file_stem().is_some_and(|it| it.eq_ignore_ascii_case("kustomization"));
-    for document in all.iter().filter(|it| !it.value["kind"].is_string() && !is_kustomization(it.file())) {
+        |file: &str| Path::new(file).file_stem().is_some_and(|stem| stem.eq_ignore_ascii_case("kustomization"));
+    for document in
+        all.iter().filter(|document| !document.value["kind"].is_string() && !is_kustomization(document.file()))
+    {
         print_warning(&format!("{}: this document has no kind, so it is not an object", document.place("")));
     }
     all.iter().flat_map(Document::changed_spellings).for_each(|warning| print_warning(&warning));

@@ -9,8 +9,10 @@ use serde_json::Value;
 
 /// Fails if kubectl would not run this program. A file that cannot be read allows none.
 pub(crate) fn ensure_allowed(program: &str) -> Result<()> {
-    let chosen = env::var_os("KUBERC").filter(|it| !it.is_empty());
-    if chosen.as_ref().is_some_and(|it| it == "off") || env::var_os("KUBECTL_KUBERC").is_some_and(|it| it == "false") {
+    let chosen = env::var_os("KUBERC").filter(|path| !path.is_empty());
+    if chosen.as_ref().is_some_and(|path| path == "off")
+        || env::var_os("KUBECTL_KUBERC").is_some_and(|enabled| enabled == "false")
+    {
         return Ok(());
     }
     let Some(file) = chosen.clone().map(PathBuf::from).or_else(|| Some(env::home_dir()?.join(".kube/kuberc"))) else {
@@ -22,9 +24,9 @@ pub(crate) fn ensure_allowed(program: &str) -> Result<()> {
         text => text.with_context(unreadable)?,
     };
     let documents = crate::input::parse("kuberc", &text).with_context(unreadable)?;
-    let preference = documents.iter().map(|it| &it.value).find(|it| it["kind"] == "Preference");
+    let preference = documents.iter().map(|document| &document.value).find(|document| document["kind"] == "Preference");
     ensure!(
-        preference.is_none_or(|it| allows(it, program)),
+        preference.is_none_or(|preference| allows(preference, program)),
         "credentialPluginPolicy in {} does not allow the credential plugin {program}",
         file.display()
     );
@@ -36,8 +38,10 @@ fn allows(preference: &Value, program: &str) -> bool {
         "" | "AllowAll" => true,
         "Allowlist" => {
             let entries = preference["credentialPluginAllowlist"].as_array().into_iter().flatten();
-            let mut allowed = entries.filter_map(|it| it["command"].as_str().or(it["name"].as_str()));
-            allowed.any(|it| it == program || on_path(it).is_some_and(|it| Some(it) == on_path(program)))
+            let mut allowed = entries.filter_map(|entry| entry["command"].as_str().or(entry["name"].as_str()));
+            allowed.any(|command| {
+                command == program || on_path(command).is_some_and(|path| Some(path) == on_path(program))
+            })
         }
         _ => false,
     }

@@ -12,10 +12,12 @@ use crate::installation::Installation;
 /// The longest wait for a renewal.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Says that no controller leads, if the Lease exists, and has expired or has no holder. Nothing if one leads, or if that is unknown.
+/// Says that no controller leads, if the Lease exists, and has expired or has no holder. Nothing if one leads, or if
+/// that is unknown.
 pub(crate) async fn absence(client: &Client, installation: &Installation) -> Option<String> {
     let Installation { instance, operator_namespace: home } = installation;
-    let (leases, name) = (Api::<Lease>::namespaced(client.clone(), home), controller_lease(instance));
+    let leases = Api::<Lease>::namespaced(client.clone(), home);
+    let name = controller_lease(instance);
     let read = async || leases.get(&name).await.ok().map(|lease| lease.spec.unwrap_or_default());
     let first = read().await?;
     let state = lapse(&first, Timestamp::now())?;

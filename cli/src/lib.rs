@@ -1,45 +1,49 @@
-//! The command-line tool. Each **command** has a module of its name, and they share these parts:
+//! The command-line tool `nsclass`.
 //!
-//! - **Documents** are the objects of files, with their lines (`input`).
-//! - The **connection** is the cluster of the kubeconfig (`connection`). `validate`, `render` and `folder` need none.
-//! - A **preview** runs the controller's own decisions without writing, for `plan`, `explain` and `dashboard` (`preview`).
-//! - The **output** has lines for people and data for programs (`output`). `escape` keeps the text of users harmless in both.
+//! Each **command** is a module in `commands`. `args` lists the commands, and [`run`] starts the chosen command. The
+//! other modules hold what the commands share. They import no command, and no command imports another command.
 //!
-//! `args` lists the commands, and [`run`] starts one.
+//! Most commands use these modules:
+//!
+//! - `input` reads **documents**: the objects in files, with their line numbers.
+//! - `connection` connects to the cluster of the kubeconfig. `validate`, `render` and `folder` need no cluster.
+//! - `output` prints lines for people and data for programs. `escape` keeps the text of users harmless in both.
+//!
+//! These modules do the work that a few commands have in common:
+//!
+//! | Module | Purpose | Mainly for |
+//! | --- | --- | --- |
+//! | `preview` | Runs the controller's own decisions without writing | `plan`, `explain`, `dashboard` |
+//! | `explanation` | Says why a namespace has its objects | `explain`, `dashboard` |
+//! | `rendering` | Checks and renders the classes in files | `render`, `validate` |
+//! | `permissions` | Finds the permissions that the controller lacks | `rbac-check`, `check`, `plan` |
+//! | `checks` | Checks an installation | `check`, `smoke` |
+//! | `classes` | Reads classes and their includes | `rollout`, `suspend`, `allow-removals` |
+//! | `revisions` | Reads the stored revisions of a class | `rollout`, `dashboard` |
 
-mod allow_removals;
 mod applier;
 mod args;
-mod check;
-mod claim;
+mod checks;
+mod classes;
 mod cluster;
+mod commands;
 mod complete;
 mod conflict;
 mod connection;
-mod dashboard;
 mod errors;
 mod escape;
-mod explain;
-mod folder;
-mod import;
+mod explanation;
 mod input;
 mod installation;
 mod kuberc;
 mod leader;
-mod licence;
 mod managers;
 mod output;
 mod pages;
-mod plan;
+mod permissions;
 mod preview;
-mod rbac_check;
-mod release;
-mod render;
-mod rollout;
-mod smoke;
-mod suspend;
-mod usage;
-mod validate;
+mod rendering;
+mod revisions;
 mod words;
 
 use std::io::Write;
@@ -48,6 +52,10 @@ use std::process::ExitCode;
 use clap::{Command as Definition, CommandFactory, FromArgMatches};
 
 use args::{Args, Command};
+use commands::{
+    allow_removals, check, claim, dashboard, explain, folder, import, licence, plan, rbac_check, release, render,
+    rollout, smoke, suspend, usage, validate,
+};
 
 /// With the allocator of glibc, `nsclass plan` took a third longer.
 #[global_allocator]

@@ -36,7 +36,8 @@ pub(crate) fn owners<'n>(live: &'n WatchedNamespace, path: &[&str]) -> Vec<&'n s
     let owns = |fields: &serde_json::Value| {
         !path.iter().fold(&fields["f:metadata"], |below, key| &below[format!("f:{key}")]).is_null()
     };
-    let entries = live.managed_fields().iter().filter(|it| it.fields_v1.as_ref().is_some_and(|it| owns(&it.0)));
+    let entries =
+        live.managed_fields().iter().filter(|entry| entry.fields_v1.as_ref().is_some_and(|fields| owns(&fields.0)));
     entries.filter_map(|entry| entry.manager.as_deref()).collect()
 }
 

@@ -1,4 +1,5 @@
-//! Prints results. A command writes its lines for people and its data for programs, and `--output` decides which appear.
+//! Prints results. A command writes its lines for people and its data for programs, and `--output` decides which
+//! appear.
 
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -15,7 +15,8 @@ pub(crate) async fn all<K: Clone>(list: impl AsyncFn(ListParams) -> kube::Result
 pub(crate) async fn served<K: Clone>(
     list: impl AsyncFn(ListParams) -> kube::Result<ObjectList<K>>,
 ) -> kube::Result<Vec<K>> {
-    let (mut all, mut next) = (Vec::new(), None::<String>);
+    let mut all = Vec::new();
+    let mut next = None::<String>;
     loop {
         let mut params = ListParams::default().limit(PAGE);
         if let Some(token) = &next {

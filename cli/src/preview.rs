@@ -1,5 +1,5 @@
-//! What the operator would do, found by running its own code on what the user may read. `plan`, `explain`, the dashboard, the import
-//! and `rbac-check` use this.
+//! What the operator would do, found by running its own code on what the user may read. `plan`, `explain`, the
+//! dashboard, the import and `rbac-check` use this.
 
 pub(crate) mod classes;
 pub(crate) mod existing;

@@ -35,7 +35,7 @@ impl Handover {
         let unknown = other_managers(live).map(|(manager, _)| Step::Unknown(manager.to_owned()));
         let mut steps: Vec<Step> = known.flat_map(|applier| steps_for(applier, live, item)).chain(unknown).collect();
         // Other tools apply under the managers of kubectl too.
-        let is_applied = managers(live).any(|(it, _)| ["kubectl", "kubectl-client-side-apply"].contains(&it));
+        let is_applied = managers(live).any(|(manager, _)| ["kubectl", "kubectl-client-side-apply"].contains(&manager));
         steps.extend((steps.is_empty() && is_applied).then_some(Step::Kubectl));
         for step in steps {
             self.0.entry(step).or_default().insert(name.clone());
@@ -63,7 +63,8 @@ impl Handover {
     pub(crate) fn steps(&self) -> impl Iterator<Item = String> {
         let annotate = |(key, value): (&str, &str)| format!("give their items the annotation {key}: {value}");
         self.0.iter().map(move |(step, objects)| {
-            let (count, named) = (counted(objects.len(), "object"), first_few(objects, ", "));
+            let count = counted(objects.len(), "object");
+            let named = first_few(objects, ", ");
             match step {
                 Step::HelmHoldsNamespace => format!(
                     "A Helm release that holds a Namespace deletes it, with everything in it, when the release is \
@@ -128,8 +129,10 @@ mod tests {
     fn c94_only_an_item_protects_and_every_tool_gets_its_step() {
         use Applier::{ArgoCd, Flux, Helm};
         let [sync, compare] = [0, 1].map(|index| ArgoCd.protections()[index]);
-        let (flux, keep) = (Flux.protections()[0], ("helm.sh/resource-policy", "keep"));
-        let (own, both) = ((sync.0, "Replace=true"), (sync.0, "Replace=true,Prune=false,Delete=false"));
+        let flux = Flux.protections()[0];
+        let keep = ("helm.sh/resource-policy", "keep");
+        let own = (sync.0, "Replace=true");
+        let both = (sync.0, "Replace=true,Prune=false,Delete=false");
         let annotated =
             |all: &[(&str, &str)]| json!({ "annotations": all.iter().copied().collect::<BTreeMap<_, _>>() });
         for (manager, live, item, expected) in [
@@ -143,7 +146,8 @@ mod tests {
             ("kubectl-client-side-apply", vec![], vec![], vec![Step::Kubectl]),
             ("kubectl-create", vec![], vec![], vec![]),
         ] {
-            let (mut handover, mut live) = (Handover::default(), annotated(&live));
+            let mut handover = Handover::default();
+            let mut live = annotated(&live);
             live["managedFields"] = json!([{ "manager": manager }, { "manager": "quota", "subresource": "status" }]);
             handover.add(&ObjectIdentity::of_namespace("a"), &live, &annotated(&item), &BTreeSet::new());
             assert_eq!(handover.0.into_keys().collect::<Vec<_>>(), expected, "{live}");

@@ -25,14 +25,14 @@ const MAX_GROWTH: usize = 16 << 20;
 #[derive(Clone, Debug)]
 pub(crate) struct Document {
     pub(crate) value: Value,
-    source: Arc<Source>,
+    source: Arc<DocumentText>,
     /// Its path within the lists of the source, such as `items[2].`.
     prefix: String,
 }
 
 /// The text of one document.
 #[derive(Debug)]
-struct Source {
+struct DocumentText {
     file: String,
     lines_before: usize,
     bytes_before: usize,
@@ -41,13 +41,17 @@ struct Source {
 
 /// Reads YAML documents, or JSON objects that follow each other.
 pub(crate) fn parse(file: &str, text: &str) -> Result<Vec<Document>> {
-    let (mut all, mut lines_before, mut total, mut rest) = (Vec::new(), 0, 0, text);
+    let mut all = Vec::new();
+    let mut lines_before = 0;
+    let mut total = 0;
+    let mut rest = text;
     while !rest.is_empty() {
         let mut json = Deserializer::from_str(rest).into_iter::<Value>();
-        let object = rest.trim_start().starts_with('{').then(|| json.next()?.ok()).flatten();
+        let object = if rest.trim_start().starts_with('{') { json.next().and_then(Result::ok) } else { None };
         let (part, after) = rest.split_at(if object.is_some() { json.byte_offset() } else { end_of_document(rest) });
         let bytes_before = text.len() - rest.len();
-        let source = Arc::new(Source { file: file.to_owned(), lines_before, bytes_before, text: part.to_owned() });
+        let source =
+            Arc::new(DocumentText { file: file.to_owned(), lines_before, bytes_before, text: part.to_owned() });
         for value in object.map_or_else(|| source.values(), |object| Ok(vec![object]))? {
             total += size(&value);
             ensure!(
@@ -88,7 +92,7 @@ fn size(value: &Value) -> usize {
     }
 }
 
-impl Source {
+impl DocumentText {
     fn at(&self, line: usize) -> String {
         format!("{}:{}", self.file, self.lines_before + line)
     }
@@ -124,7 +128,9 @@ impl Source {
     fn leniently(&self, is_readable: bool, line: usize, problem: &dyn Display) -> Result<Vec<Value>> {
         let mut blocks = (1..).zip(self.text.lines()).filter(|(_, text)| text.trim_start().starts_with("{{"));
         let block = blocks.find_map(|(line, text)| Some((line, helm_block(text)?)));
-        if let Some((line, (message, remedy))) = block.filter(|_| !is_readable && self.text.contains("NamespaceClass"))
+        if let Some((line, (message, remedy))) = block
+            && !is_readable
+            && self.text.contains("NamespaceClass")
         {
             bail!("{}: {message}; {remedy}", self.at(line));
         }
@@ -157,7 +163,9 @@ impl Document {
         };
         for (index, mut value) in std::mem::take(items).into_iter().enumerate() {
             // The API server leaves these out in a list of one kind.
-            if let Some(fields) = value.as_object_mut().filter(|_| !kind.is_empty()) {
+            if let Some(fields) = value.as_object_mut()
+                && !kind.is_empty()
+            {
                 fields.entry("kind").or_insert(json!(kind));
                 fields.entry("apiVersion").or_insert(self.value["apiVersion"].clone());
             }
@@ -189,13 +197,15 @@ impl Document {
         static KINDS: LazyLock<Vec<String>> =
             LazyLock::new(|| crds().into_iter().map(|crd| crd.spec.names.kind).collect());
         let Some(kind) = self.value["kind"].as_str() else { return false };
-        let is_ours = self.value["apiVersion"].as_str().is_some_and(|it| it.split('/').next() == Some(GROUP));
+        let is_ours =
+            self.value["apiVersion"].as_str().is_some_and(|api_version| api_version.split('/').next() == Some(GROUP));
         kind == "NamespaceClass" || (is_ours && KINDS.iter().all(|known| known != kind))
     }
 
     /// Its labels or its annotations. The API server stores one without a value as an empty one.
     pub(crate) fn keys(&self, field: &str) -> Result<BTreeMap<String, String>> {
-        let (map, path) = (&self.value["metadata"][field], format!("metadata.{field}"));
+        let map = &self.value["metadata"][field];
+        let path = format!("metadata.{field}");
         ensure!(map.is_null() || map.is_object(), "{}: {path} is not a map of strings", self.place(&path));
         let entry = |(key, value): (&String, &Value)| {
             let path = format!("{path}[{key}]");
@@ -221,7 +231,8 @@ impl Document {
         Ok(metadata.into_response_partial())
     }
 
-    /// A warning for each value, default and entry of an enum in a class that YAML does not read as it is written, such as `010`.
+    /// A warning for each value, default and entry of an enum in a class that YAML does not read as it is written, such
+    /// as `010`.
     pub(crate) fn changed_spellings(&self) -> Vec<String> {
         let spec = &self.value["spec"];
         let keys = |field: &str| spec[field].as_object().into_iter().flatten().map(|(key, _)| key.as_str());
@@ -233,8 +244,8 @@ impl Document {
         }
         let Ok(file) = yaml::parse(self.source.text.as_bytes()) else { return Vec::new() };
         let root = file.documents.iter().find(|document| !document.is_empty());
-        let root = root.and_then(|it| {
-            self.pointer().split('/').skip(1).try_fold(&it.root, |node, step| Some(child(node, step)?.1))
+        let root = root.and_then(|document| {
+            self.pointer().split('/').skip(1).try_fold(&document.root, |node, step| Some(child(node, step)?.1))
         });
         let mut warnings = Vec::new();
         for path in paths {
@@ -244,7 +255,8 @@ impl Document {
             for (node, value) in elements.zip(value.as_array().into_iter().flatten()).chain([(node, value)]) {
                 let read = (value.is_number() || value.is_boolean()).then(|| value.to_string());
                 if let Some((written, read)) = node.as_str().zip(read).filter(|(written, read)| written != read) {
-                    let (place, path) = (self.source.at(file.position(node.span.start).line), path.join("."));
+                    let place = self.source.at(file.position(node.span.start).line);
+                    let path = path.join(".");
                     warnings.push(format!(
                         "{place}: {path}: YAML reads {written} as {read}; write {read}, or \"{written}\" in quotes"
                     ));
@@ -296,7 +308,8 @@ mod tests {
     fn c83_values_are_those_of_kubernetes() {
         let text =
             "{\"a\": \"\\ud83c\\udf89\"}{\"a\": 1}\n--- # next\na: [123e4567, 0644, yes]\n---\n---\na: 1\na: 2\n";
-        let values: Vec<_> = parse("f", text).unwrap().into_iter().map(|it| it.value["a"].clone()).collect();
+        let values: Vec<_> =
+            parse("f", text).unwrap().into_iter().map(|document| document.value["a"].clone()).collect();
         assert_eq!(json!(values), json!(["🎉", 1, ["123e4567", 420, true], 2]));
     }
 

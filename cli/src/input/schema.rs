@@ -1,5 +1,5 @@
-//! Checks a class against its definition, as the API server does. A plan cannot ask the server, because its user may only
-//! read. The rules that are written in CEL or as patterns are checked by decoding the class.
+//! Checks a class against its definition, as the API server does. A plan cannot ask the server, because its user may
+//! only read. The rules that are written in CEL or as patterns are checked by decoding the class.
 
 use std::sync::LazyLock;
 
@@ -125,6 +125,9 @@ fn problem(value: &Value, schema: &Value) -> Option<String> {
     if let Some(most) = schema[format!("max{limit}")].as_u64().filter(|most| size as u64 > *most) {
         return Some(format!("has the length {size}, but at most {most} is allowed"));
     }
-    let set = value.as_array().filter(|_| schema["x-kubernetes-list-type"] == "set")?;
+    if schema["x-kubernetes-list-type"] != "set" {
+        return None;
+    }
+    let set = value.as_array()?;
     set.iter().enumerate().find(|(at, item)| set[..*at].contains(item)).map(|(_, item)| format!("has {item} twice"))
 }

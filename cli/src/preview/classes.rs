@@ -162,11 +162,12 @@ impl<'a> Classes<'a> {
     /// The namespace with its class label, after the selectors of the classes were applied.
     pub(crate) fn labelled<'n>(&self, namespace: &'n WatchedNamespace) -> Cow<'n, WatchedNamespace> {
         let scope = self.environment.scope(namespace);
-        let (catalog, settings) = (&self.catalog, &self.environment.settings);
+        let catalog = &self.catalog;
+        let settings = &self.environment.settings;
         let is_deleted = class_of(namespace)
-            .and_then(|it| catalog.get(it))
-            .is_some_and(|it| it.metadata.deletion_timestamp.is_some());
-        let next = is_deleted.then(|| class_after_deletion(catalog, settings, namespace, scope)).flatten();
+            .and_then(|name| catalog.get(name))
+            .is_some_and(|class| class.metadata.deletion_timestamp.is_some());
+        let next = if is_deleted { class_after_deletion(catalog, settings, namespace, scope) } else { None };
         match next
             .as_deref()
             .map_or_else(|| class_label(catalog, settings, namespace, scope, &self.selecting), Choice::Set)
@@ -214,7 +215,8 @@ impl<'a> Classes<'a> {
         namespace: &WatchedNamespace,
         binding: Option<&Arc<NamespaceClassBinding>>,
     ) -> Situation {
-        let (environment, name) = (self.environment, &namespace.name_any());
+        let environment = self.environment;
+        let name = &namespace.name_any();
         let subject = Subject {
             name,
             namespace: Some(namespace),
@@ -245,13 +247,19 @@ impl<'a> Classes<'a> {
 
     /// The keys of such a namespace that look like slips.
     pub(crate) fn slips(&self, namespace: &WatchedNamespace) -> Vec<Slip> {
-        let Some(class) = class_of(namespace).filter(|_| self.is_in_scope(namespace)) else { return Vec::new() };
+        let Some(class) = class_of(namespace) else { return Vec::new() };
+        if !self.is_in_scope(namespace) {
+            return Vec::new();
+        }
         self.keys().slips(class, namespace, &self.environment.settings.guarded)
     }
 
     /// Its other keys that nothing reads.
     pub(crate) fn unread_keys(&self, namespace: &WatchedNamespace) -> Vec<Variable> {
-        let Some(class) = class_of(namespace).filter(|_| self.is_in_scope(namespace)) else { return Vec::new() };
+        let Some(class) = class_of(namespace) else { return Vec::new() };
+        if !self.is_in_scope(namespace) {
+            return Vec::new();
+        }
         self.keys().unread(class, namespace, &self.environment.settings.guarded)
     }
 
@@ -280,10 +288,12 @@ impl<'a> Classes<'a> {
     }
 }
 
-/// Whether the namespaces of a class may have an earlier revision: during a rollout, or while the latest one is refused.
+/// Whether the namespaces of a class may have an earlier revision: during a rollout, or while the latest one is
+/// refused.
 pub(super) fn is_behind(class: &DynamicObject) -> bool {
     ClassStatus::of(class).is_some_and(|status| {
-        let is_refused = get_condition(&status.conditions, conditions::ACCEPTED).is_some_and(|it| it.status == "False");
+        let is_refused =
+            get_condition(&status.conditions, conditions::ACCEPTED).is_some_and(|accepted| accepted.status == "False");
         status.rollout.is_some() || (is_refused && status.revision.is_some())
     })
 }

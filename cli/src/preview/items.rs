@@ -1,4 +1,5 @@
-//! Finds the items of changed classes that can never be applied, whether or not a namespace has them (admission.md A19).
+//! Finds the items of changed classes that can never be applied, whether or not a namespace has them
+//! (admission.md A19).
 
 use std::collections::BTreeMap;
 

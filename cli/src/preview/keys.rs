@@ -48,7 +48,8 @@ impl ReadKeys {
         KeyCatalog::from_iter(&self.0).reads(class, key)
     }
 
-    /// The one of these keys that was probably meant to be the `wanted` one. A key that the class reads is meant as it is.
+    /// The one of these keys that was probably meant to be the `wanted` one. A key that the class reads is meant as it
+    /// is.
     pub(crate) fn written_for<'k>(
         &self,
         class: &str,

@@ -91,7 +91,8 @@ impl Reader {
     ) -> Result<(HashMap<String, Arc<NamespaceClassBinding>>, Vec<String>)> {
         let api =
             Api::<DynamicObject>::all_with(self.client.clone(), &ApiResource::erase::<NamespaceClassBinding>(&()));
-        let (mut bindings, mut notes) = (HashMap::new(), Vec::new());
+        let mut bindings = HashMap::new();
+        let mut notes = Vec::new();
         // They are decoded one by one, because a damaged one must not hide the others.
         let all = pages::all(async |page| api.list(&named(page, only)).await).await.context("cannot list bindings")?;
         for object in all {
@@ -137,7 +138,8 @@ impl Reader {
             };
             revisions.insert(class.clone(), stored.iter().filter_map(parse).collect());
         }
-        let (mut kinds, mut sources) = (BTreeSet::new(), Sources::new());
+        let mut kinds = BTreeSet::new();
+        let mut sources = Sources::new();
         for class in specs.into_iter().filter_map(|spec| ReadClass::of_value("", spec.clone()).ok()) {
             kinds.extend(class.compiled.items().iter().map(|item| item.gvk().clone()));
             for source in class.compiled.items().iter().filter_map(CompiledItem::source).collect::<Vec<_>>() {

@@ -114,7 +114,8 @@ impl<'a> Simulation<'a> {
             let situation = self.situation.clone();
             let pass = reconcile(&mut Assumed { simulation: self, existing, ask: &ask }, &situation).await;
             let report = pass.report();
-            (self.binding, self.failures) = (pass.binding().cloned(), report.failures);
+            self.binding = pass.binding().cloned();
+            self.failures = report.failures;
             self.waiting = pass.intent().rendering().map(|rendering| rendering.waiting.clone()).unwrap_or_default();
             self.awaited = pass.wait_for_first_grants().map(str::to_owned);
             self.decisions.extend(pass.decisions().clone());
@@ -177,8 +178,8 @@ impl<'a> Simulation<'a> {
             Step::Apply { object, precondition: Precondition::Absent, .. } if foreign(object).is_some() => {
                 Outcome::PreconditionFailed
             }
-            Step::Apply { object, .. } if foreign(object).is_some_and(|it| it.refused.is_some()) => {
-                foreign(object).and_then(|it| it.refused.clone()).unwrap_or(Outcome::Done)
+            Step::Apply { object, .. } if foreign(object).is_some_and(|existing| existing.refused.is_some()) => {
+                foreign(object).and_then(|existing| existing.refused.clone()).unwrap_or(Outcome::Done)
             }
             Step::Apply { object, .. } | Step::Replace { object, .. } => {
                 let uid = self.recorded(&object.identity).map_or_else(|| "new".to_owned(), |live| live.uid);
@@ -276,11 +277,11 @@ impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
         }
         // The API server still has an object that was deleted here in order to create it again.
         let was_deleted =
-            step.object().is_some_and(|it| self.simulation.changes.get(&it.identity) == Some(&Change::Deleted));
+            step.object().is_some_and(|object| self.simulation.changes.get(&object.identity) == Some(&Change::Deleted));
         if was_deleted && let Step::Apply { object, .. } = step {
             self.simulation.recreated.insert(object.identity.clone());
         }
-        let answer = (self.ask)(step).await.filter(|it| !(was_deleted && *it == Outcome::PreconditionFailed));
+        let answer = (self.ask)(step).await.filter(|outcome| !(was_deleted && *outcome == Outcome::PreconditionFailed));
         let outcome = answer.unwrap_or_else(|| self.simulation.assume(step, self.existing));
         self.simulation.record(step, outcome)
     }
@@ -290,7 +291,9 @@ impl<F: AsyncFn(&Step) -> Option<Outcome>> Cluster for Assumed<'_, '_, F> {
     }
 
     async fn try_role_binding(&mut self, Desired { identity, version, manifest, .. }: &Desired) -> Trial {
-        let is_new = |role: &str| self.simulation.changes.keys().any(|it| it.kind == "ClusterRole" && it.name == role);
+        let is_new = |role: &str| {
+            self.simulation.changes.keys().any(|object| object.kind == "ClusterRole" && object.name == role)
+        };
         if cluster_role_of(manifest).is_some_and(|role| self.simulation.roles.lack(role) && !is_new(role)) {
             return Trial::NoRole;
         }

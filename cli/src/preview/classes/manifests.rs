@@ -25,8 +25,8 @@ use crate::preview::keys::variables;
 const ANY_NAME: &str = "zz9zz";
 const ANY_UID: &str = "zz8zz";
 
-/// The most [general manifests](Classes::general_manifests) that are kept. If every namespace has other values, they would
-/// fill the memory.
+/// The most [general manifests](Classes::general_manifests) that are kept. If every namespace has other values, they
+/// would fill the memory.
 const MAX_GENERAL: usize = 100;
 
 /// Manifests with placeholders, by namespace or placeholder, class, revision and values.
@@ -71,7 +71,8 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// What a field is made from, unless it is constant. In a list with marked elements, positions differ from the class.
+    /// What a field is made from, unless it is constant. In a list with marked elements, positions differ from the
+    /// class.
     pub(crate) fn template(&self, path: &FieldPath) -> Option<String> {
         let list = self.lists.iter().find(|(list, _)| path.below(list).is_some());
         let list = list.map(|(_, keys)| format!("a list with elements for {}", keys.join(" and ")));
@@ -87,9 +88,11 @@ impl Classes<'_> {
         namespace: &WatchedNamespace,
         binding: Option<&NamespaceClassBinding>,
     ) -> Version {
-        let (settings, history) = (&self.environment.settings, self.history());
+        let settings = &self.environment.settings;
+        let history = self.history();
         let Ok(version) = Version::of(&self.catalog, &history, settings, class, Target::of(namespace, binding));
-        let Some(binding) = binding.filter(|it| version.class().is_none() && it.spec.class_name == class) else {
+        let Some(binding) = binding.filter(|binding| version.class().is_none() && binding.spec.class_name == class)
+        else {
             return version;
         };
         let Ok(applied) = last_applied(&self.catalog, &history, settings, binding);
@@ -104,28 +107,31 @@ impl Classes<'_> {
         let variables = variables(namespace, class);
         let withheld =
             version.rendered(target, &self.environment.lookups(namespace), &self.environment.settings).withheld;
-        let items = class.items().iter().filter(|item| withheld.iter().any(|it| it.item == *item.item_ref()));
+        let items =
+            class.items().iter().filter(|item| withheld.iter().any(|withheld| withheld.item == *item.item_ref()));
         items.flat_map(|item| item.lacking_keys(&variables)).collect()
     }
 
-    /// The manifests of a class for a namespace, with `{{ .Namespace.Name }}` and `{{ .Namespace.UID }}` in place of their
-    /// values, so that the same change looks the same in every namespace. If a function in this version or in the
+    /// The manifests of a class for a namespace, with `{{ .Namespace.Name }}` and `{{ .Namespace.UID }}` in place of
+    /// their values, so that the same change looks the same in every namespace. If a function in this version or in the
     /// `other` one needs the real values, the manifests have those.
     pub(crate) fn manifests(
         &self,
         [version, other]: [&Version; 2],
         namespace: &WatchedNamespace,
     ) -> BTreeMap<ObjectIdentity, General> {
-        let (name, uid) = (namespace.name_any(), namespace.uid().unwrap_or_default());
+        let name = namespace.name_any();
+        let uid = namespace.uid().unwrap_or_default();
         let real = |text: &str| text.replace(ANY_NAME, &name).replace(ANY_UID, &uid);
-        let needs_real = [version, other].iter().filter_map(|it| it.class()).any(|class| {
+        let needs_real = [version, other].iter().filter_map(|version| version.class()).any(|class| {
             class.transforms_identity() || class.items().iter().any(|item| item.target().as_ref() == Some(&name))
         });
         let general =
             self.general_manifests(version, namespace, if needs_real { [&name, &uid] } else { [ANY_NAME, ANY_UID] });
         let objects = general.iter().map(|(identity, manifest)| {
             let ObjectIdentity { group, kind, namespace, name } = identity.clone();
-            let identity = ObjectIdentity { group, kind, namespace: namespace.map(|it| real(&it)), name: real(&name) };
+            let identity =
+                ObjectIdentity { group, kind, namespace: namespace.map(|name| real(&name)), name: real(&name) };
             (identity, manifest.clone())
         });
         objects.collect()
@@ -173,7 +179,8 @@ impl Classes<'_> {
         namespace: &WatchedNamespace,
         binding: Option<&NamespaceClassBinding>,
     ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
-        let (target, lookups) = (Target::of(namespace, binding), self.environment.lookups(namespace));
+        let target = Target::of(namespace, binding);
+        let lookups = self.environment.lookups(namespace);
         let ClassState::Accepted(_, rendering) = version.state(target, &lookups, &self.environment.settings) else {
             return BTreeMap::new();
         };
@@ -181,13 +188,15 @@ impl Classes<'_> {
         all.map(|object| (object.identity.clone(), object.manifest.clone())).collect()
     }
 
-    /// The objects that are known to be applied. Keys and class can have changed since, for example while the namespace was suspended.
+    /// The objects that are known to be applied. Keys and class can have changed since, for example while the namespace
+    /// was suspended.
     pub(crate) fn applied(
         &self,
         namespace: &WatchedNamespace,
         binding: &NamespaceClassBinding,
     ) -> BTreeMap<ObjectIdentity, Arc<Value>> {
-        let (settings, lookups) = (&self.environment.settings, self.environment.lookups(namespace));
+        let settings = &self.environment.settings;
+        let lookups = self.environment.lookups(namespace);
         let Ok(Some(class)) = last_applied(&self.catalog, &self.history(), settings, binding) else {
             return BTreeMap::new();
         };
@@ -221,7 +230,10 @@ impl Classes<'_> {
         for repeat in item.marked_elements() {
             let mut list = repeat.path.clone();
             list.pop();
-            lists.entry(list).or_default().extend(repeat.holders.iter().find_map(|it| it.key()).map(str::to_owned));
+            lists
+                .entry(list)
+                .or_default()
+                .extend(repeat.holders.iter().find_map(|holder| holder.key()).map(str::to_owned));
         }
         Some(Origin { templates: templates.collect(), lists, item: rendered.item, manifest: rendered.manifest })
     }

@@ -1,0 +1,156 @@
+//! Checks that the API server reaches the webhook, and the certificates between them.
+
+use anyhow::{Context, Result};
+use jiff::Timestamp;
+use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::{ApiResource, DynamicObject, ListParams, PostParams};
+use kube::{Api, ResourceExt};
+use nsclass_certs::{bundle, certificate::Certificate, verify::verify};
+use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::config::{CertificateSource, Config};
+use nsclass_shared::names::INSTANCE_LABEL;
+use serde_json::json;
+
+use super::Subject;
+use super::failure::Failure;
+use super::report::Outcome;
+use super::wait::until;
+
+impl Subject<'_> {
+    pub(crate) async fn webhook_configuration(&self) -> Result<Option<ValidatingWebhookConfiguration>> {
+        let api: Api<ValidatingWebhookConfiguration> = Api::all(self.client.clone());
+        let ours = ListParams::default().labels(&format!("{INSTANCE_LABEL}={}", self.installation.instance));
+        Ok(api.list(&ours).await.context("cannot list ValidatingWebhookConfigurations")?.into_iter().next())
+    }
+
+    pub(crate) async fn invalid_class_is_rejected(
+        &self,
+        configuration: &ValidatingWebhookConfiguration,
+    ) -> Result<Outcome> {
+        let configuration = configuration.name_any();
+        let kind = ApiResource::erase::<NamespaceClass>(&());
+        let item = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": "invalid" } });
+        let bad = DynamicObject::new("nsclass-check", &kind).data(json!({ "spec": { "resources": [item] } }));
+        let classes = Api::<DynamicObject>::all_with(self.client.clone(), &kind);
+        let dry_run = PostParams { dry_run: true, ..PostParams::default() };
+        // If the webhook has just started, the API server may not call it yet.
+        let refusal = until(self.timeout, async || {
+            Ok(match classes.create(&dry_run, &bad).await {
+                Ok(_) => Err(format!(
+                    "a class that creates Namespaces was accepted, although ValidatingWebhookConfiguration {configuration} exists: \
+                     the webhook is not called, or it does not respond and failurePolicy is Ignore"
+                )),
+                Err(kube::Error::Api(status)) if is_denial(&status.message) => Ok(status.message),
+                Err(kube::Error::Api(status)) if status.message.contains("failed calling webhook") => {
+                    Err(status.message)
+                }
+                Err(error) => return Err(error).context("cannot create a class in a dry run"),
+            })
+        });
+        match refusal.await? {
+            Ok(message) => {
+                Ok(Outcome::Passed(format!("the webhook rejects an invalid class: {}", shortened(&message))))
+            }
+            Err(seen) => Err(Failure::error(seen, self.remedy_for_unreachable_webhook().await)),
+        }
+    }
+
+    async fn remedy_for_unreachable_webhook(&self) -> String {
+        let namespace = &self.installation.operator_namespace;
+        let look_at_pods = format!(
+            "run kubectl get pods -n {namespace} -l app.kubernetes.io/component=webhook; /readyz?verbose of a pod shows why it is \
+             not ready. If the pods are ready, let the API server through the firewall, or set the value webhook.port or \
+             webhook.hostNetwork (docs/platforms.md)"
+        );
+        let configuration = self.installation.configuration(&self.client).await.ok().flatten();
+        let Some(client_ca) = configuration.and_then(|(config, _)| config.webhook.client_ca) else {
+            return look_at_pods;
+        };
+        format!(
+            "the webhook accepts only client certificates of the CA in {}, from the value webhook.clientCAConfigMap. Give \
+             the API server such a certificate (docs/certificates.md), or unset the CA: helm upgrade RELEASE CHART -n \
+             {namespace} --reset-then-reuse-values --set webhook.clientCAConfigMap=\"\". If the CA is right, {look_at_pods}",
+            client_ca.display()
+        )
+    }
+
+    pub(crate) async fn certificate_is_trusted(
+        &self,
+        config: &Config,
+        configuration: &ValidatingWebhookConfiguration,
+    ) -> Result<Outcome> {
+        let certificates = &config.certificates;
+        let namespace = &config.operator_namespace;
+        let is_external = certificates.source == CertificateSource::External;
+        let remedy = if is_external {
+            "renew the certificate, and check the value certificates.files.caBundle or the CA injector of cert-manager"
+        } else {
+            "the leading controller issues certificates; its /readyz?verbose shows why it has not"
+        };
+        let name = certificates.serving_secret();
+        let now = Timestamp::now();
+        let fail = |what: String| Failure::error(what, remedy);
+        let pem = configuration.webhooks.iter().flatten().find_map(|hook| hook.client_config.ca_bundle.clone());
+        let trusted = bundle::certificates(&pem.unwrap_or_default().0)
+            .map_err(|why| fail(format!("the caBundle of the webhook {why}")))?;
+        let secret = Api::<Secret>::namespaced(self.client.clone(), namespace).get_opt(&name).await;
+        let secret = secret.with_context(|| format!("cannot read Secret {namespace}/{name}"))?;
+        let Some(pem) = secret.and_then(|secret| secret.data?.remove("tls.crt")) else {
+            let missing = format!("there is no certificate in Secret {namespace}/{name}");
+            return if is_external {
+                Ok(Outcome::Skipped(format!("{missing}; check the expiry of your own")))
+            } else {
+                Err(fail(missing))
+            };
+        };
+        let chain = bundle::certificates(&pem.0).map_err(|why| fail(format!("Secret {namespace}/{name} {why}")))?;
+        // The dry run has checked the name that the API server uses.
+        let leaf = Certificate::read(&chain[0])?;
+        let host = leaf.names.iter().find(|name| !name.starts_with('*')).cloned();
+        let host = host.unwrap_or_else(|| format!("{}.{namespace}.svc", certificates.service));
+        verify(&chain, &trusted, &host, now)
+            .map_err(|why| fail(format!("the webhook's certificate is not trusted: {why}")))?;
+        let end = leaf.not_after;
+        let lifetime = leaf.not_after.duration_since(leaf.not_before);
+        Ok(if end.duration_since(now) < lifetime / 10 {
+            Outcome::Warning(format!("the webhook's certificate expires soon, at {end}; {remedy}"))
+        } else {
+            Outcome::Passed(format!("the webhook's certificate is trusted, and valid until {end}"))
+        })
+    }
+}
+
+/// Whether a webhook rejected the request, as opposed to a webhook that cannot be called or a missing permission.
+fn is_denial(message: &str) -> bool {
+    message.contains("admission webhook") && message.contains("denied the request")
+}
+
+/// Shortens a message that may be very long.
+fn shortened(message: &str) -> String {
+    const LONGEST: usize = 200;
+    match message.char_indices().nth(LONGEST) {
+        Some((end, _)) => format!("{}…", &message[..end]),
+        None => message.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn denials_unavailable_webhooks_and_missing_permissions_are_distinguished() {
+        assert!(is_denial(
+            "admission webhook \"namespaceclasses.nsclass.io\" denied the request: spec.resources[0]: …"
+        ));
+        assert!(!is_denial("Internal error occurred: failed calling webhook \"namespaceclasses.nsclass.io\": refused"));
+        assert!(!is_denial("namespaceclasses.nsclass.io is forbidden: User \"x\" cannot create resource"));
+    }
+
+    #[test]
+    fn a_long_message_is_cut_between_characters() {
+        assert_eq!(shortened(&"ü".repeat(200)).chars().count(), 200);
+        assert_eq!(shortened(&"ü".repeat(201)).chars().count(), 201);
+    }
+}

@@ -1,0 +1,17 @@
+//! Reads classes from the cluster.
+
+pub(crate) mod including;
+
+use anyhow::{Context, Result};
+use kube::api::{ApiResource, DynamicObject};
+use kube::{Api, Client};
+use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::text::url_segment;
+
+pub(crate) fn classes(client: &Client) -> Api<DynamicObject> {
+    Api::all_with(client.clone(), &ApiResource::erase::<NamespaceClass>(&()))
+}
+
+pub(crate) async fn class(client: &Client, name: &str) -> Result<DynamicObject> {
+    classes(client).get(&url_segment(name)).await.with_context(|| format!("NamespaceClass {name}"))
+}

@@ -1,0 +1,115 @@
+//! `nsclass check`: checks a cluster before or after an install, and changes nothing. `nsclass smoke` begins with some
+//! of these checks.
+
+mod leftovers;
+mod policies;
+mod rights;
+mod scope;
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use nsclass_shared::runtime::ensure_supported;
+
+use crate::checks::Subject;
+use crate::checks::failure::Failure;
+use crate::checks::report::{Outcome, Report};
+use crate::cluster::block_on;
+use crate::connection;
+use crate::installation::Installation;
+use crate::output::Output;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Before an install (--pre), it checks the version of Kubernetes, your permissions to install the
+chart, and what an earlier installation has left.
+
+After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your
+permissions and those of the controller, that a controller leads, that the API server reaches the
+webhook, and the webhook's certificate. If write-back has its own Deployment, it checks that too.
+It warns of managed objects whose namespace no longer exists, which a restore can bring back, and
+of namespaces that have left the scope. It fails if some have left and the scope selects none, or if
+the configuration is invalid.
+
+It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
+
+Examples:
+  nsclass check --pre
+  nsclass check
+  nsclass check --instance blue --operator-namespace blue-system
+
+Exit code 0: no check failed; 1: a check failed; 2: the checks could not run.")]
+pub(crate) struct Check {
+    #[command(flatten)]
+    installation: Installation,
+    /// Check whether the operator can be installed
+    #[arg(long)]
+    pre: bool,
+    /// How long to wait for the leader and for the webhook, in seconds or such as 5m
+    #[arg(long, value_name = "DURATION", value_parser = crate::words::duration, default_value = "30")]
+    timeout: Duration,
+}
+
+/// What decides which policies and roles the chart has installed.
+#[derive(Clone, Copy)]
+struct Chart {
+    /// Whether it is as new as this tool. An older one does not fail for what only a newer one has.
+    is_current: bool,
+    has_writer: bool,
+}
+
+pub(crate) fn run(command: &Check, out: &mut Output) -> Result<ExitCode> {
+    block_on(async {
+        let client = connection::client(connection::find().await?.config.clone())?;
+        let version = client.apiserver_version().await.context("cannot read the version of Kubernetes")?.git_version;
+        let mut report = Report::new(out);
+        report.add(match ensure_supported(&client).await {
+            Ok(()) => Ok(Outcome::Passed(format!("Kubernetes {version} is supported"))),
+            Err(error) => Err(Failure::error(error.to_string(), "upgrade Kubernetes")),
+        })?;
+        let subject = Subject { client, installation: &command.installation, timeout: command.timeout };
+        if command.pre {
+            report.add(subject.user_can_install().await)?;
+            report.add(subject.is_not_released().await)?;
+        } else if let Err(error) = installed(&subject, &mut report).await {
+            report.add(Err(error))?;
+        }
+        report.finish()
+    })
+}
+
+/// Stops only at a failure that the remaining checks depend on.
+async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()> {
+    let installation = subject.installation;
+    let definitions = subject.definitions_are_current().await?;
+    let is_current = matches!(definitions, Outcome::Passed(_));
+    report.add(Ok(definitions))?;
+    let found = installation.configuration(&subject.client).await;
+    let config = found.map(|found| found.map_or_else(|| installation.defaults(), |(config, _)| config));
+    // The check of the controller's rights reports it if role bindings cannot be read.
+    let writer = subject.account_of("writeback").await.ok().flatten();
+    let chart = Chart { is_current, has_writer: writer.is_some() };
+    report.add(subject.policies_deny(config.as_ref().ok(), chart).await)?;
+    report.add(subject.user_can_write_classes().await)?;
+    for outcome in subject.leftovers().await {
+        report.add(Ok(outcome))?;
+    }
+    report.add(subject.controller_leads().await)?;
+    let config = config.context("cannot read the operator's configuration")?;
+    report.add(subject.scope_has_namespaces().await)?;
+    report.add(subject.controller_has_rights(&config, chart).await)?;
+    if let Some(account) = &writer {
+        report.add(subject.writer_has_rights(account).await)?;
+        report.add(subject.writer_leads().await)?;
+    }
+    let configuration = subject.webhook_configuration().await?.ok_or_else(|| {
+        Failure::error(
+            format!("instance {} has no webhook configuration, so classes and their authors are not checked", config.instance),
+            "with built-in certificates, /readyz?verbose of the leading controller shows what it waits for; otherwise run helm upgrade",
+        )
+    })?;
+    report.add(subject.invalid_class_is_rejected(&configuration).await)?;
+    report.add(subject.certificate_is_trusted(&config, &configuration).await)?;
+    Ok(())
+}

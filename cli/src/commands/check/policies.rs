@@ -1,0 +1,69 @@
+//! Checks that the admission policies are installed.
+
+use anyhow::{Context, Result};
+use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding};
+use kube::api::ListParams;
+use kube::{Api, ResourceExt};
+use nsclass_shared::config::{CertificateSource, Config};
+
+use super::Chart;
+use crate::checks::Subject;
+use crate::checks::failure::Failure;
+use crate::checks::report::Outcome;
+
+/// The policies that every installation needs.
+const REQUIRED: [&str; 6] = [
+    "nsclass-bindings",
+    "nsclass-git-secrets",
+    "nsclass-marks",
+    "nsclass-namespace-class",
+    "nsclass-namespace-keys",
+    "nsclass-rule-authors",
+];
+
+/// The policies that each instance with claims needs, without its prefix.
+const FOR_CLAIMS: [&str; 2] = ["claims", "confined"];
+
+impl Subject<'_> {
+    pub(super) async fn policies_deny(&self, config: Option<&Config>, chart: Chart) -> Result<Outcome> {
+        let all = ListParams::default();
+        let policies = Api::<ValidatingAdmissionPolicy>::all(self.client.clone()).list_metadata(&all).await;
+        let policies = policies.context("cannot list ValidatingAdmissionPolicies")?;
+        let bindings = Api::<ValidatingAdmissionPolicyBinding>::all(self.client.clone()).list(&all).await;
+        let bindings = bindings.context("cannot list ValidatingAdmissionPolicyBindings")?;
+        let denies = |name: &str| {
+            let bound = bindings
+                .iter()
+                .filter_map(|binding| binding.spec.as_ref())
+                .filter(|spec| spec.policy_name.as_deref() == Some(name));
+            let mut actions = bound.flat_map(|spec| spec.validation_actions.iter().flatten());
+            policies.iter().any(|policy| policy.name_any() == name) && actions.any(|action| action == "Deny")
+        };
+        let mut missing = REQUIRED.map(str::to_owned).to_vec();
+        let mut remedy = "run helm upgrade with policies.enabled, or apply the policies in deploy/manifests.yaml";
+        if let Some(config) = config.filter(|config| config.claims.enabled) {
+            missing.extend(FOR_CLAIMS.map(|name| format!("nsclass-{}-{name}", config.instance)));
+            remedy = "run helm upgrade with policies.enabled and claims.enabled";
+        }
+        let registers =
+            chart.is_current && config.is_some_and(|config| config.certificates.source == CertificateSource::BuiltIn);
+        let of_accounts = [registers.then_some("own-webhook"), chart.has_writer.then_some("writeback")];
+        missing
+            .extend(of_accounts.iter().flatten().map(|name| format!("nsclass-{}-{name}", self.installation.instance)));
+        missing.retain(|name| !denies(name));
+        if !missing.is_empty() {
+            return Err(Failure::error(
+                format!("these admission policies are missing, or have no binding that denies: {}", missing.join(", ")),
+                remedy,
+            ));
+        }
+        Ok(if denies("nsclass-lock") {
+            Outcome::Passed("the admission policies are installed".to_owned())
+        } else {
+            Outcome::Warning(
+                "the admission policies are installed, but guardrails are not locked; set the value policies.lock"
+                    .to_owned(),
+            )
+        })
+    }
+}

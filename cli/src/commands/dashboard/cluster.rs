@@ -1,0 +1,370 @@
+//! What the dashboard knows of the cluster: the operator, and a few fields of each class, binding and labelled
+//! namespace.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use kube::runtime::watcher::{Error, Event, Result};
+use nsclass_shared::api::conditions;
+use nsclass_shared::api::{ClassStatus, Rollout, get_condition};
+use nsclass_shared::class_pass::status::NamespaceSummary;
+use nsclass_shared::config::Settings;
+use nsclass_shared::names::{CLASS_LABEL, WHEN_ANNOTATION};
+use nsclass_shared::reason::Reason;
+use nsclass_shared::runtime::sentence;
+use nsclass_shared::scope::Verdict;
+use serde_json::Value;
+
+use super::operator::Processes;
+use crate::preview::reader::binding;
+
+/// Stands for the reason of a namespace that has a class label and no binding.
+pub(super) const NO_BINDING: &str = "NoBinding";
+
+/// All that is known.
+#[derive(Default)]
+pub(super) struct Cluster {
+    pub(super) classes: WatchedObjects<Class>,
+    pub(super) bindings: WatchedObjects<Namespace>,
+    pub(super) labelled: WatchedObjects<Labelled>,
+    pub(super) processes: Processes,
+    settings: Option<Settings>,
+    /// The number of changes so far.
+    changes: u64,
+}
+
+/// The objects of a watch.
+pub(super) struct WatchedObjects<T> {
+    pub(super) by_name: BTreeMap<String, T>,
+    /// While a list is read again: the objects that it did not contain so far.
+    unlisted: BTreeSet<String>,
+    /// Whether the first list was complete.
+    pub(super) is_complete: bool,
+    /// Why the watch cannot be started now.
+    pub(super) error: Option<String>,
+}
+
+/// A class.
+pub(super) struct Class {
+    pub(super) status: ClassStatus,
+    /// The kind, the name and the condition of each of its own items. Several items can have one name.
+    pub(super) items: Vec<[String; 3]>,
+    pub(super) includes: Vec<String>,
+    pub(super) values: Vec<String>,
+    pub(super) inputs: Vec<String>,
+    pub(super) rollout: Option<Rollout>,
+}
+
+/// A namespace with a class label.
+pub(super) struct Labelled {
+    labels: BTreeMap<String, String>,
+    is_deleted: bool,
+    /// How it is shown while it has no binding.
+    unbound: Namespace,
+}
+
+/// A namespace as the pages show it.
+pub(super) struct Namespace {
+    pub(super) summary: NamespaceSummary,
+    pub(super) state: State,
+    /// The class that it requests, or else the one that it leaves.
+    pub(super) class: String,
+    /// The message of its condition `Ready`.
+    pub(super) message: String,
+    /// That of its condition `MistypedKeys`.
+    pub(super) slips: Option<String>,
+    pub(super) removal: Option<Timestamp>,
+    /// The number of the change that it is from.
+    change: u64,
+}
+
+/// The state of a namespace, the most urgent first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum State {
+    Failing,
+    Waiting,
+    Leaving,
+    OutOfScope,
+    Ready,
+}
+
+impl State {
+    pub(super) const ALL: [Self; 5] = [Self::Failing, Self::Waiting, Self::Leaving, Self::OutOfScope, Self::Ready];
+
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::Failing => "failing",
+            Self::Waiting => "waiting",
+            Self::Leaving => "leaving",
+            Self::OutOfScope => "out-of-scope",
+            Self::Ready => "ready",
+        }
+    }
+}
+
+fn describe(item: &Value) -> [String; 3] {
+    let [kind, name, condition] =
+        [&item["kind"], &item["metadata"]["name"], &item["metadata"]["annotations"][WHEN_ANNOTATION]]
+            .map(|text| text.as_str().unwrap_or_default());
+    let place = item["metadata"]["namespace"].as_str().map(|namespace| format!(" in namespace {namespace}"));
+    [kind.to_owned() + &place.unwrap_or_default(), name.to_owned(), condition.to_owned()]
+}
+
+impl Cluster {
+    pub(super) fn on_class(&mut self, event: Result<Event<DynamicObject>>) {
+        self.changes += 1;
+        self.classes.on(event, |class| Class {
+            status: ClassStatus::of(&class).unwrap_or_default(),
+            items: class.data["spec"]["resources"].as_array().into_iter().flatten().map(describe).collect(),
+            rollout: serde_json::from_value(class.data["spec"]["rollout"].clone()).ok(),
+            // Only their keys, because a value can fill a Secret.
+            values: class.data["spec"]["values"].as_object().into_iter().flat_map(|all| all.keys().cloned()).collect(),
+            inputs: class.data["spec"]["inputs"].as_object().into_iter().flat_map(|all| all.keys().cloned()).collect(),
+            includes: serde_json::from_value(class.data["spec"]["includes"].clone()).unwrap_or_default(),
+        });
+    }
+
+    pub(super) fn on_binding(&mut self, event: Result<Event<DynamicObject>>) {
+        self.changes += 1;
+        self.bindings.on(event, |object| Namespace::of(object, self.changes));
+    }
+
+    pub(super) fn on_namespace(&mut self, event: Result<Event<DynamicObject>>) {
+        self.changes += 1;
+        self.labelled.on(event, |object| Labelled {
+            unbound: Namespace::unbound(&object.name_any(), object.labels(), self.settings.as_ref()),
+            is_deleted: object.metadata.deletion_timestamp.is_some(),
+            labels: object.metadata.labels.unwrap_or_default(),
+        });
+    }
+
+    pub(super) fn on_operator(&mut self, processes: Processes, settings: Option<Settings>) {
+        self.changes += u64::from(processes != self.processes);
+        self.processes = processes;
+        self.settings = settings.or(self.settings.take());
+        for (name, labelled) in &mut self.labelled.by_name {
+            let unbound = Namespace::unbound(name, &labelled.labels, self.settings.as_ref());
+            self.changes += u64::from(unbound.state != labelled.unbound.state);
+            labelled.unbound = unbound;
+        }
+    }
+
+    /// Those with a binding, and then those with only a class label.
+    pub(super) fn namespaces(&self) -> impl Iterator<Item = &Namespace> {
+        self.bindings.by_name.values().chain(self.labelled.by_name.keys().filter_map(|name| self.unbound(name)))
+    }
+
+    pub(super) fn namespace(&self, name: &str) -> Option<&Namespace> {
+        self.bindings.by_name.get(name).or_else(|| self.unbound(name))
+    }
+
+    fn unbound(&self, name: &str) -> Option<&Namespace> {
+        if !self.bindings.is_complete || self.bindings.by_name.contains_key(name) {
+            return None;
+        }
+        self.labelled.by_name.get(name).filter(|labelled| !labelled.is_deleted).map(|labelled| &labelled.unbound)
+    }
+
+    /// A number that changes with every change, or only with those of one namespace.
+    pub(super) fn version(&self, namespace: Option<&str>) -> u64 {
+        let change = |name| self.bindings.by_name.get(name).map_or(0, |namespace| namespace.change);
+        namespace.map_or(self.changes, change)
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.classes.is_complete && self.bindings.is_complete
+    }
+
+    /// Whether everything was read, or cannot be read.
+    pub(super) fn is_known(&self) -> bool {
+        let has_error = self.classes.error.is_some() || self.bindings.error.is_some();
+        let has_labels = self.labelled.is_complete || self.labelled.error.is_some();
+        (self.is_complete() || has_error) && has_labels && self.processes != Processes::default()
+    }
+
+    /// The namespaces of a class.
+    pub(super) fn of_class(&self, class: &str) -> impl Iterator<Item = &Namespace> {
+        self.namespaces().filter(move |namespace| namespace.class == class)
+    }
+
+    /// Whether the rollout of its class has not reached a namespace yet.
+    pub(super) fn is_behind(&self, namespace: &Namespace) -> bool {
+        let class = self.classes.by_name.get(&namespace.class);
+        class.is_some_and(|class| class.status.is_ahead_of(namespace.summary.revision))
+    }
+}
+
+impl<T> Default for WatchedObjects<T> {
+    fn default() -> Self {
+        Self { by_name: BTreeMap::new(), unlisted: BTreeSet::new(), is_complete: false, error: None }
+    }
+}
+
+impl<T> WatchedObjects<T> {
+    fn on(&mut self, event: Result<Event<DynamicObject>>, read: impl FnOnce(DynamicObject) -> T) {
+        match event {
+            Ok(Event::Init) => {
+                self.unlisted = self.by_name.keys().cloned().collect();
+                // The list can still fail.
+                return;
+            }
+            Ok(Event::InitApply(object) | Event::Apply(object)) => {
+                let name = object.name_any();
+                self.unlisted.remove(&name);
+                self.by_name.insert(name, read(object));
+            }
+            Ok(Event::Delete(object)) => drop(self.by_name.remove(&object.name_any())),
+            Ok(Event::InitDone) => {
+                for name in std::mem::take(&mut self.unlisted) {
+                    self.by_name.remove(&name);
+                }
+                self.is_complete = true;
+            }
+            Err(Error::InitialListFailed(error) | Error::WatchStartFailed(error)) => {
+                self.error = Some(sentence(&error));
+                return;
+            }
+            // The watch starts again, which is normal after a while.
+            Err(_) => return,
+        }
+        self.error = None;
+    }
+}
+
+impl Namespace {
+    fn unbound(name: &str, labels: &BTreeMap<String, String>, settings: Option<&Settings>) -> Self {
+        let is_out = |settings: &Settings| {
+            settings.is_reserved(name) || settings.scope.judge(name, labels) == Verdict::OutOfScope
+        };
+        let (state, reason) = if settings.is_some_and(is_out) {
+            (State::OutOfScope, Reason::OutOfScope.as_str())
+        } else {
+            (State::Waiting, NO_BINDING)
+        };
+        Self {
+            summary: NamespaceSummary {
+                namespace: name.to_owned(),
+                reason: reason.to_owned(),
+                ..NamespaceSummary::default()
+            },
+            state,
+            class: labels.get(CLASS_LABEL).cloned().unwrap_or_default(),
+            message: String::new(),
+            slips: None,
+            removal: None,
+            change: 0,
+        }
+    }
+
+    /// Its state on the page of its class. As in `kubectl get nsc`, it fails if `Ready` is false, also if it is
+    /// suspended.
+    pub(super) fn state_in_class(&self) -> State {
+        match (self.summary.ready, self.state) {
+            (Some(false), State::Waiting) => State::Failing,
+            (None, State::Failing) => State::Waiting,
+            (_, state) => state,
+        }
+    }
+
+    /// Whether the overview names it: it fails, is suspended, or has not got its class.
+    pub(super) fn needs_attention(&self) -> bool {
+        self.state == State::Failing
+            || self.summary.reason == NO_BINDING
+            || self.summary.says(&[Reason::Suspended, Reason::LicenceRequired])
+    }
+
+    fn of(object: DynamicObject, change: u64) -> Self {
+        let name = object.name_any();
+        let class = object.data["spec"]["className"].as_str().unwrap_or_default().to_owned();
+        let binding = match binding(object) {
+            Ok(binding) => binding,
+            Err(error) => {
+                let reason = Reason::InventoryCorrupted.to_string();
+                let summary = NamespaceSummary { namespace: name, reason, ..NamespaceSummary::default() };
+                let message = format!("its NamespaceClassBinding cannot be read: {error}");
+                return Self { summary, state: State::Failing, class, message, slips: None, removal: None, change };
+            }
+        };
+        let summary = NamespaceSummary::of(&binding);
+        let removal = binding.leaves_at();
+        let status = binding.status.unwrap_or_default();
+        let is_leaving = status.requested_class.is_empty() && !binding.spec.class_name.is_empty();
+        let state = match Reason::named(&summary.reason) {
+            Some(Reason::OutOfScope) => State::OutOfScope,
+            Some(reason) if reason.is_failure() => State::Failing,
+            None if summary.ready == Some(false) => State::Failing,
+            Some(Reason::OptingOut | Reason::NamespaceTerminating) => State::Leaving,
+            _ if is_leaving => State::Leaving,
+            _ if summary.ready == Some(true) => State::Ready,
+            _ => State::Waiting,
+        };
+        Self {
+            message: get_condition(&status.conditions, conditions::READY)
+                .map(|ready| ready.message.clone())
+                .unwrap_or_default(),
+            slips: get_condition(&status.conditions, conditions::MISTYPED_KEYS).map(|slips| slips.message.clone()),
+            class: if is_leaving { binding.spec.class_name } else { status.requested_class },
+            removal,
+            summary,
+            state,
+            change,
+        }
+    }
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// A namespace as its binding has it. `ready` is the status of its condition.
+    pub(in super::super) fn namespace(name: &str, class: &str, ready: &str, reason: &str) -> DynamicObject {
+        let time = "2026-12-01T00:00:00Z";
+        let condition = json!({ "type": conditions::READY, "status": ready, "reason": reason, "message": "", "lastTransitionTime": time });
+        let object = json!({
+            "metadata": { "name": name }, "spec": { "namespaceName": name, "className": class },
+            "status": { "requestedClass": if reason == "OptingOut" { "" } else { class }, "conditions": [condition] },
+        });
+        serde_json::from_value(object).unwrap()
+    }
+
+    #[test]
+    fn c102_a_new_list_removes_what_is_gone_and_keeps_the_rest_meanwhile() {
+        let mut cluster = Cluster::default();
+        let [a, b] = ["a", "b"].map(|name| namespace(name, "std", "True", "BindingRecorded"));
+        for event in [Event::Init, Event::InitApply(a), Event::InitApply(b.clone()), Event::InitDone] {
+            cluster.on_binding(Ok(event));
+        }
+        let all = cluster.version(None);
+        let of_b = cluster.version(Some("b"));
+        cluster.on_binding(Ok(Event::Init));
+        assert_eq!(cluster.bindings.by_name.len(), 2);
+        for event in [Event::InitApply(b), Event::InitDone] {
+            cluster.on_binding(Ok(event));
+        }
+        assert_eq!(cluster.bindings.by_name.keys().collect::<Vec<_>>(), ["b"]);
+        assert!(cluster.version(None) != all && cluster.version(Some("b")) != of_b && cluster.version(Some("a")) == 0);
+    }
+
+    #[test]
+    fn c105_a_namespace_fails_only_for_the_reasons_of_the_alert() {
+        let states =
+            [("Unknown", "OutOfScope"), ("Unknown", "KindUnreachable"), ("False", "Suspended"), ("False", "Newer")]
+                .map(|(ready, reason)| Namespace::of(namespace("a", "std", ready, reason), 0).state);
+        assert_eq!(states, [State::OutOfScope, State::Failing, State::Waiting, State::Failing]);
+    }
+
+    #[test]
+    fn c101_a_binding_that_cannot_be_read_fails_alone() {
+        let mut damaged = namespace("a", "std", "True", "BindingRecorded");
+        damaged.data["status"]["inventory"] = json!("none");
+        let mut cluster = Cluster::default();
+        cluster.on_binding(Ok(Event::Apply(damaged)));
+        cluster.on_binding(Ok(Event::Apply(namespace("b", "std", "False", "OptingOut"))));
+        let states = cluster.bindings.by_name.values().map(|namespace| namespace.state).collect::<Vec<_>>();
+        assert_eq!(states, [State::Failing, State::Leaving]);
+    }
+}

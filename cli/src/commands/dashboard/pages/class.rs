@@ -1,0 +1,182 @@
+//! A class: its rollout, its namespaces by reason, and its items.
+
+use anyhow::Result;
+use maud::{Markup, html};
+use serde_json::json;
+
+use super::super::cluster::{Class, Namespace, State};
+use super::super::summary::{Counts, NamespaceGroup, groups, of_class};
+use super::overview::{about, legend, slips};
+use super::parts::{bar, callout, capital, count, icon, number, remedy, row, row_with, sentence};
+use super::{Page, View};
+use nsclass_shared::api::conditions;
+use nsclass_shared::api::{ExceptionCounts, get_condition};
+use nsclass_shared::reason::Remark;
+
+/// How many namespaces of a group are shown.
+const MOST: usize = 12;
+
+pub(in super::super) fn class(view: &View<'_>, name: &str, canaries: &Result<Vec<String>>) -> Option<Page> {
+    let class = view.cluster.classes.by_name.get(name)?;
+    let total = view.cluster.of_class(name).count();
+    let counts = Counts::of_class(class, view.cluster.of_class(name));
+    let content = html! {
+        (heading(view, name, class, false))
+        @for notice in of_class(name, class) {
+            (callout(notice.state.word(), &html! {
+                strong { (sentence(notice.advice.meaning)) }
+                p { (capital(notice.message)) }
+                @if !notice.message.contains(" run nsclass ") { (remedy(&notice.advice)) }
+            }))
+        }
+        (rollout(view, name, class))
+        @if total > 0 {
+            h2 { (count(total, "namespace")) }
+            (bar(counts))
+            (legend(view, counts, name))
+        } @else if view.cluster.is_complete() {
+            p.soft { "No namespace has this class. To give it to one:" }
+            (super::parts::command(&format!("kubectl label namespace NAMESPACE nsclass.io/name={name} --field-manager=nsclass")))
+        }
+        @for group in groups(view.cluster.of_class(name)) { (self::group(view, &group)) }
+        (slips(view, view.cluster.of_class(name)))
+        (self::canaries(view, name, canaries))
+        (exceptions(view, name))
+        (items(view, class))
+    };
+    Some(Page::new(name, content).below(view.home(), "Overview"))
+}
+
+/// The name of the class, and the way to its other page.
+pub(super) fn heading(view: &View<'_>, name: &str, class: &Class, is_history: bool) -> Markup {
+    let current = |is_current: bool| is_current.then_some("page");
+    html! {
+        h1 { (name) }
+        p.soft { (about(view, name, class)) }
+        nav.tabs {
+            a href=(view.class(name)) aria-current=[current(!is_history)] { "Namespaces" }
+            a href={ (view.class(name)) "/revisions" } aria-current=[current(is_history)] { "Revisions" }
+        }
+    }
+}
+
+/// How far the last edit has come.
+fn rollout(view: &View<'_>, name: &str, class: &Class) -> Markup {
+    let said =
+        get_condition(&class.status.conditions, conditions::ROLLED_OUT).filter(|_| class.status.rollout.is_some());
+    let (behind, there): (Vec<_>, Vec<_>) = view
+        .cluster
+        .of_class(name)
+        .filter(|namespace| namespace.state != State::OutOfScope)
+        .partition(|namespace| view.cluster.is_behind(namespace));
+    html! {
+        @if let Some(said) = said {
+            section.rollout {
+                h2 { "Rollout" }
+                p {
+                    (number(there.len())) " of " (count(there.len() + behind.len(), "namespace"))
+                    " have the latest revision."
+                }
+                (steps(class))
+                progress.halted[said.reason == Remark::RolloutHalted.as_str()] max=(there.len() + behind.len()) value=(there.len()) {}
+                // A halt or a pause has its own box above.
+                @if said.reason == Remark::RollingOut.as_str() { p.soft { (sentence(&said.message)) } }
+            }
+        }
+    }
+}
+
+/// All steps of the rollout, with a mark on the current one.
+fn steps(class: &Class) -> Markup {
+    let (Some(rollout), Some(progress)) = (&class.rollout, &class.status.rollout) else { return html! {} };
+    let shares = (1..).zip(&rollout.steps).map(|(step, share)| (step, json!(share).to_string().replace('"', "")));
+    let canaries = rollout.canary.as_ref().map(|_| (0, "canaries".to_owned()));
+    html! {
+        ol.steps {
+            @for (step, word) in canaries.into_iter().chain(shares) {
+                li aria-current=[(step == progress.step).then_some("step")] { (word) }
+            }
+            li { "all" }
+        }
+    }
+}
+
+/// The namespaces that get an edit first.
+fn canaries(view: &View<'_>, class: &str, names: &Result<Vec<String>>) -> Markup {
+    let found = names.iter().flatten().filter_map(|name| view.cluster.namespace(name));
+    let namespaces: Vec<&Namespace> = found.filter(|namespace| namespace.class == class).collect();
+    html! {
+        @if names.is_err() { p.soft { "With the permission to list namespaces, you also see the canaries." } }
+        @if !namespaces.is_empty() {
+            section.group #canaries {
+                h3 { "Canaries" span.reason { "get an edit first · " (count(namespaces.len(), "namespace")) } }
+                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row_with(view, namespace, "")) } }
+            }
+        }
+    }
+}
+
+fn items(view: &View<'_>, class: &Class) -> Markup {
+    html! {
+        section #items {
+            h2 { "Items" }
+            ul.rows {
+                @for [kind, name, condition] in &class.items {
+                    li.row { strong { (name) } span.kind { (kind) @if !condition.is_empty() { ", when " (condition) } } }
+                }
+                @for key in &class.values { li.row { strong { (key) } span.kind { "value" } } }
+                @for key in &class.inputs { li.row { strong { (key) } span.kind { "input" } } }
+                @for name in &class.includes {
+                    li { a.row href=(view.class(name)) { strong { (name) } span.kind { "included class" } } }
+                }
+            }
+        }
+    }
+}
+
+/// The namespaces with exceptions, first those with one that has no effect.
+fn exceptions(view: &View<'_>, class: &str) -> Markup {
+    let has_some = |namespace: &&Namespace| namespace.summary.exceptions != ExceptionCounts::default();
+    let mut namespaces: Vec<&Namespace> = view.cluster.of_class(class).filter(has_some).collect();
+    namespaces.sort_by_key(|namespace| namespace.summary.exceptions.unused == 0);
+    let ExceptionCounts { active, unused } = namespaces.iter().map(|namespace| namespace.summary.exceptions).sum();
+    html! {
+        @if !namespaces.is_empty() {
+            section.group #exceptions {
+                h3 {
+                    "Exceptions"
+                    span.reason { (active) " active · " (unused) " without effect · " (count(namespaces.len(), "namespace")) }
+                }
+                ul.rows { @for namespace in namespaces.iter().take(MOST) { (row_with(view, namespace, "")) } }
+                @if namespaces.len() > MOST {
+                    (super::parts::command("kubectl get nscb -o custom-columns='NAME:metadata.name,EXCEPTIONS:status.exceptions[*].object'"))
+                }
+            }
+        }
+    }
+}
+
+fn group(view: &View<'_>, group: &NamespaceGroup<'_>) -> Markup {
+    let NamespaceGroup { state, class, reason, namespaces } = group;
+    let advice = group.advice().filter(|_| *state != State::Ready);
+    let other = match namespaces.iter().filter(|namespace| view.cluster.is_behind(namespace)).count() {
+        _ if *state != State::Ready => "Nothing is known yet.".to_owned(),
+        0 => "Everything is applied.".to_owned(),
+        behind => format!("Ready. The rollout has yet to reach {}.", count(behind, "namespace")),
+    };
+    html! {
+        section.group.(state.word()) #(reason) {
+            h3 {
+                (icon(state.word())) (advice.as_ref().map_or(&*other, |advice| advice.meaning))
+                span.reason { (reason) " · " (count(namespaces.len(), "namespace")) }
+            }
+            @if let Some(advice) = &advice { (remedy(advice)) }
+            ul.rows { @for namespace in namespaces.iter().take(MOST) { (row(view, namespace)) } }
+            @if namespaces.len() > MOST {
+                a.more data-row href=(view.list(&[("class", class), ("reason", reason)])) {
+                    "Show all " (number(namespaces.len()))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! A namespace: what is wrong, its inputs, access and quotas, its objects as a tree, and its last events.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use k8s_openapi::api::core::v1::Event;
+use maud::{Markup, html};
+use nsclass_shared::class::inputs::InputValue;
+use nsclass_shared::plan::Failure;
+
+use super::super::advice::{self, Advice};
+use super::super::cluster::{Namespace, State};
+use super::parts::{badge, callout, command, icon, remedy, sentence, time, without_remedy};
+use super::{Page, View};
+use crate::explanation::entitlements::{Row, Table};
+use crate::explanation::{Explained, Explanation, Verdict};
+
+pub(in super::super) fn namespace(view: &View<'_>, name: &str, explanation: &Result<Explanation>) -> Option<Page> {
+    let known = view.cluster.namespace(name);
+    let is_missing =
+        |error: &anyhow::Error| matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code == 404);
+    let content = match explanation {
+        Err(error) if is_missing(error) => return None,
+        Err(error) => callout(
+            "failing",
+            &html! { strong { "The namespace cannot be read." } p { (nsclass_shared::runtime::sentence(error.as_ref())) } },
+        ),
+        Ok(explanation) => details(view, explanation, known),
+    };
+    let content = html! {
+        h1 {
+            (name)
+            @if let Some(namespace) = known {
+                // The binding can be out of date.
+                @let is_refuted = namespace.state == State::Ready && !explanation.as_ref().is_ok_and(Explanation::is_fine);
+                @if !is_refuted { " " (badge(namespace.state)) }
+                @if let Some(at) = namespace.removal { " " small.soft { (time(view, at)) } }
+            } @else if explanation.as_ref().is_ok_and(|explanation| explanation.ready.is_some() && explanation.is_fine()) {
+                " " (badge(State::Ready))
+            }
+        }
+        (content)
+        h2 { "In a terminal" }
+        (command(&format!("nsclass explain {}", crate::escape::shell(name))))
+    };
+    let class = known
+        .map(|namespace| namespace.class.as_str())
+        .filter(|class| view.cluster.classes.by_name.contains_key(*class));
+    let (path, above) = class.map_or((view.home(), "Overview"), |class| (view.class(class), class));
+    Some(Page { namespace: Some(name.to_owned()), ..Page::new(name, content).below(path, above) })
+}
+
+fn details(view: &View<'_>, explanation: &Explanation, known: Option<&Namespace>) -> Markup {
+    let Explanation { name, class: choice, revision, ready, objects, failures, notes, .. } = explanation;
+    let problem = ready.as_ref().filter(|ready| ready.status != "True");
+    let events = explanation.other_events();
+    let unlisted = if problem.is_some_and(|ready| ready.status == "False") { State::Failing } else { State::Waiting };
+    let requested = explanation.class_name.as_deref().unwrap_or_default();
+    let (state, class) = known.map_or((unlisted, requested), |known| (known.state, known.class.as_str()));
+    html! {
+        p.soft {
+            @if let Some(choice) = choice { "Class: " (choice) }
+            @if let Some((revision, is_earlier)) = revision {
+                " · Revision " (revision) @if *is_earlier { ", until the rollout of the class reaches this namespace" }
+            }
+        }
+        @if let Some(ready) = problem {
+            (callout(state.word(), &html! {
+                strong { (without_remedy(&ready.message, &ready.reason)) }
+                @if let Some(advice) = advice::of_namespace(&ready.reason, &ready.message, class, name) {
+                    // This page says all that the command says.
+                    (remedy(&Advice { command: advice.command.filter(|command| !command.starts_with("nsclass explain")), ..advice }))
+                }
+            }))
+        }
+        (failed(failures, problem.map_or("", |ready| &ready.message)))
+        @if let Some(halt) = &explanation.halt { (callout("failing", &html! { strong { (halt) } })) }
+        @for note in notes { (callout("waiting", &html! { p { (sentence(note)) } })) }
+        (inputs(&explanation.inputs))
+        @if explanation.has_class() || !explanation.access.entries.is_empty() { (table(&explanation.access)) }
+        @if explanation.has_class() { (table(&explanation.quotas)) }
+        h2 { "Objects" }
+        @if objects.is_empty() {
+            p.soft { "The namespace has no objects of a class." }
+        } @else {
+            (tree(view, name, objects))
+        }
+        @if !explanation.skipped.is_empty() {
+            h2 { "Items that are left out" }
+            ul.rows.facts {
+                @for item in &explanation.skipped { li.row { strong { (item.name) } span.soft { (item.why) } span.kind { (item.kind.kind) } } }
+            }
+        }
+        @if !explanation.exceptions.is_empty() {
+            h2 { "Exceptions" }
+            @for exception in &explanation.exceptions {
+                p { strong { (exception.object) } " " span.soft { (exception.state.meaning()) } }
+            }
+        }
+        (super::homes::claims(view, &explanation.claims))
+        @if !events.is_empty() {
+            h2 { "Last events" }
+            ol.events { @for event in events.iter().rev() { (self::event(view, event)) } }
+        }
+        @if let Some(rights) = &explanation.lacking_rights { p.soft { (sentence(rights)) } }
+    }
+}
+
+fn inputs(inputs: &[InputValue]) -> Markup {
+    html! {
+        @if !inputs.is_empty() {
+            h2 { "Inputs" }
+            ul.rows.facts {
+                @for InputValue { name, description, value, source, bad, .. } in inputs {
+                    li.row {
+                        (icon(if bad.is_some() { "failing" } else { "ready" }))
+                        strong { (name) }
+                        @if let Some(value) = value { code { (value) } }
+                        span.soft { (description) }
+                        span.kind { (source) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn table<T: Row>(table: &Table<T>) -> Markup {
+    html! {
+        h2 { (T::TITLE) }
+        ul.rows.facts {
+            @for entry in &table.entries {
+                @let (name, value) = entry.row.cells();
+                li.row { strong { (name) } span { (value) } span.kind { (entry.source()) } }
+            }
+        }
+        @if let Some(remark) = table.remark() { p.soft { (sentence(&remark)) } }
+    }
+}
+
+/// The namespace, its class with the classes that this includes, and their objects.
+fn tree(view: &View<'_>, name: &str, objects: &[Explained]) -> Markup {
+    let mut classes: BTreeMap<&str, Vec<&Explained>> = BTreeMap::new();
+    for object in objects {
+        classes.entry(&object.class).or_default().push(object);
+    }
+    html! {
+        ul.tree { li {
+            span.node { span.kind { "Namespace" } (name) }
+            ul {
+                @for (class, objects) in classes {
+                    li {
+                        a.node data-row href=(view.class(class)) { span.kind { "Class" } (class) }
+                        ul { @for object in objects { (leaf(object, name)) } }
+                    }
+                }
+            }
+        } }
+    }
+}
+
+fn leaf(object: &Explained, home: &str) -> Markup {
+    let Explained { identity, verdict, faults, remarks, others, is_leaving, .. } = object;
+    let state = match verdict {
+        _ if *is_leaving => "leaving",
+        Verdict::Ok => "ready",
+        Verdict::Failing => "failing",
+        Verdict::Differs => "differs",
+        Verdict::Unknown => "unknown",
+    };
+    html! {
+        li #{ "object-" (identity) } {
+            div.node.object {
+                (icon(state))
+                span.kind { (identity.kind) }
+                strong { (identity.name) (identity.place(home)) }
+                @for fault in faults.iter().chain(remarks) { p { (sentence(fault)) } }
+                @for other in others { p.soft { (other) } }
+            }
+        }
+    }
+}
+
+/// The failures that are not in `said`, as when the operator does not run. Those with the same remedy stand together.
+fn failed(failures: &[Failure], said: &str) -> Markup {
+    let mut by_remedy: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for failure in failures.iter().filter(|failure| !said.contains(&failure.message)) {
+        by_remedy.entry(failure.remedy()).or_default().push(failure.phrase());
+    }
+    html! {
+        @for (remedy, causes) in by_remedy {
+            (callout("failing", &html! {
+                @for cause in causes { div { strong { (cause) } } }
+                @if !said.contains(remedy) { p.remedy { (sentence(remedy)) } }
+            }))
+        }
+    }
+}
+
+fn event(view: &View<'_>, event: &Event) -> Markup {
+    let repeated = event.series.as_ref().and_then(|series| series.last_observed_time.as_ref()).map(|time| time.0);
+    let reason = event.reason.as_deref().unwrap_or_default();
+    let last = repeated.or(event.metadata.creation_timestamp.as_ref().map(|time| time.0));
+    html! {
+        li {
+            @if let Some(last) = last { (time(view, last)) }
+            strong { (reason) }
+            span { (without_remedy(event.message.as_deref().unwrap_or_default(), reason)) }
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! `nsclass explain`: why a namespace has the objects that it has, and what is wrong with them (class.md C81). It works
+//! whether the operator runs or not, and shows as much as the permissions of the user allow.
+
+mod fields;
+mod print;
+
+use std::process::ExitCode;
+
+use anyhow::{Context, Result, anyhow, bail};
+use clap::Args as ClapArgs;
+use nsclass_shared::class::schema::Schemas;
+
+use crate::cluster::block_on;
+use crate::connection::connect;
+use crate::explanation::read;
+use crate::output::Output;
+use crate::preview::classes::Classes;
+use crate::preview::items;
+use crate::preview::reader::{Operator, Reader};
+use crate::{leader, words};
+
+#[derive(Debug, ClapArgs)]
+#[command(after_help = "\
+Examples:
+  nsclass explain payments                            # its inputs, access and quotas, and the state of every object
+  nsclass explain payments networkpolicy/allow-dns    # where each field of an object comes from
+  nsclass explain -n payments netpol/allow-dns        # the same
+
+The command only reads, with your own permissions, and says which permission would show more.
+It also lists the role bindings of the namespace, and marks those that the class does not manage.
+To tell the state, it needs get on the namespace, on its binding, and on its classes.
+An object is marked ok if it follows its class now, !! if it fails, -- if it is kept or differs from
+its class, and ?? if that is unknown.
+
+Exit code 0: everything is as it should be; 1: something is not, or you may not see enough to tell;
+2: the command failed.")]
+pub(crate) struct Explain {
+    /// The namespace; by default that of -n, or of the context
+    #[arg(value_name = "NAMESPACE")]
+    first: Option<String>,
+    /// An object of its class, to show where each field comes from
+    #[arg(value_name = "KIND/NAME")]
+    object: Option<String>,
+    /// The namespace, as with kubectl
+    #[arg(short, long, value_name = "NAME", value_parser = words::namespace)]
+    namespace: Option<String>,
+    #[command(flatten)]
+    operator: Operator,
+}
+
+impl Explain {
+    /// The namespace and the object.
+    fn subject(&self, default: &str) -> Result<(String, Option<&str>)> {
+        let chosen = self.namespace.as_deref().unwrap_or(default).to_owned();
+        let Some(first) = self.first.as_deref() else { return Ok((chosen, None)) };
+        match words::namespace(first) {
+            Ok(name) if self.namespace.is_some() && name != chosen => {
+                bail!("pass either the namespace {name} or -n {chosen}")
+            }
+            Ok(name) => Ok((name, self.object.as_deref())),
+            Err(_) if words::class(first).is_ok() => {
+                bail!("this command explains namespaces; for a class, run nsclass rollout status {first}")
+            }
+            Err(_) if first.contains('/') && self.object.is_none() => Ok((chosen, Some(first))),
+            Err(why) => Err(anyhow!("{first}: {why}")),
+        }
+    }
+}
+
+/// Prints the explanation.
+pub(crate) fn run(command: &Explain, out: &mut Output) -> Result<ExitCode> {
+    block_on(explain(command, out))
+}
+
+async fn explain(command: &Explain, out: &mut Output) -> Result<ExitCode> {
+    let mut reader = Reader::new(connect().await?);
+    let (namespace, object) = command.subject(reader.client.default_namespace())?;
+    let (seen, stored, environment) = read(&mut reader, &command.operator, &namespace).await?;
+    let classes = Classes::new(&stored, &environment);
+    if let Some(object) = object {
+        let found = fields::find_object(&reader, &seen.objects, object).await;
+        let found = found.with_context(|| {
+            let (word, name) = object.split_once('/').unwrap_or_default();
+            let mut skipped = seen.skipped(&classes).into_iter();
+            if let Some(item) =
+                skipped.find(|item| item.name == name && words::means(word, [&item.kind.group, &item.kind.kind, ""]))
+            {
+                return format!("namespace {} has no {} {name}: {}", seen.name, item.kind.kind, item.why);
+            }
+            let hint = fields::similar_name(&seen.objects, object).map(|similar| format!("; did you mean {similar}?"));
+            format!("no object {object} of a class was found in namespace {}{}", seen.name, hint.unwrap_or_default())
+        })?;
+        fields::print(found, seen.namespace.as_ref(), seen.binding.as_deref(), &classes, out)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let is_complete = seen.is_complete;
+    let installation = &command.operator.installation;
+    let is_elsewhere =
+        seen.binding.as_ref().is_some_and(|binding| !["", &installation.instance].contains(&&*binding.spec.instance));
+    let mut explanation = seen.explain(&classes, &mut reader);
+    if !is_elsewhere && let Some(absence) = leader::absence(&reader.client, installation).await {
+        explanation.notes.insert(0, absence);
+    }
+    if let Some(class) = explanation.class_name.as_ref()
+        && explanation.has_wrong_item()
+    {
+        let parts = stored.iter().filter(|(name, _)| classes.has_part(class, &[(*name).clone()].into()));
+        let parts = parts.map(|(name, class)| (name.clone(), class.clone())).collect();
+        items::check(&reader.client, &*environment.kinds, &parts, &parts, &Schemas::default(), &mut explanation.notes)
+            .await;
+    }
+    print::print(&explanation, out)?;
+    out.data(&explanation.data(is_complete))?;
+    Ok(ExitCode::from(u8::from(!(is_complete && explanation.is_fine()))))
+}

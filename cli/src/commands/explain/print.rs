@@ -1,0 +1,143 @@
+//! An explanation as text for a terminal.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use nsclass_shared::class::inputs::InputValue;
+use nsclass_shared::class::skipped::Skipped;
+use nsclass_shared::plan::failure_message;
+
+use crate::escape::one_line;
+use crate::explanation::entitlements::{Row, Table};
+use crate::explanation::{Explained, Explanation, Verdict};
+use crate::output::{Output, Style};
+
+pub(super) fn print(explanation: &Explanation, out: &mut Output) -> Result<()> {
+    let Explanation { name, class, revision, ready, removal, failures, notes, .. } = explanation;
+    out.line(out.paint(Style::Strong, &format!("Namespace {name}")))?;
+    if let Some(class) = class {
+        out.line(format!("Class: {class}"))?;
+    }
+    if let Some((revision, is_earlier)) = revision {
+        let until = explanation.class_name.as_ref().filter(|_| *is_earlier).map(|class| {
+            format!(", an earlier one, until the rollout of the class reaches this namespace (see nsclass rollout status {class})")
+        });
+        out.line(format!("Revision: {revision}{}", until.unwrap_or_default()))?;
+    }
+    // If the failures are all that the binding says, they have their own lines below, each with its remedy.
+    let message = ready
+        .as_ref()
+        .map(|ready| &*ready.message)
+        .filter(|message| failure_message(failures).as_deref() != Some(message));
+    if let Some(ready) = ready {
+        let style = if ready.status == "True" { Style::Good } else { Style::Bad };
+        let message = message.map(|message| format!(": {}", one_line(message))).unwrap_or_default();
+        out.line(format!("Ready: {} ({}){message}", out.paint(style, &ready.status), ready.reason))?;
+    }
+    if let Some(halt) = &explanation.halt {
+        out.line(format!("{} {}", out.paint(Style::Bad, "!!"), one_line(halt)))?;
+    }
+    if let Some(at) = removal {
+        out.line(format!("The objects are removed at {at:.0}, except those with onDelete: Orphan"))?;
+    }
+    if !explanation.inputs.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Inputs")))?;
+    }
+    for InputValue { name, class, description, value, source, bad, .. } in &explanation.inputs {
+        let mark = if bad.is_none() { out.paint(Style::Good, "ok") } else { out.paint(Style::Bad, "!!") };
+        let value = value.as_ref().map(|value| format!(": {value:?}")).unwrap_or_default();
+        let from = (explanation.class_name.as_ref() != Some(class)).then(|| format!(", for NamespaceClass {class}"));
+        out.line(format!("  {mark} {name}{value} ({source}){}", from.unwrap_or_default()))?;
+        if !description.is_empty() {
+            out.line(format!("       {}", one_line(description.trim())))?;
+        }
+    }
+    if explanation.has_class() || !explanation.access.entries.is_empty() {
+        table(&explanation.access, out)?;
+    }
+    if explanation.has_class() {
+        table(&explanation.quotas, out)?;
+    }
+    objects(explanation, message.unwrap_or_default(), out)?;
+    if !explanation.exceptions.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Exceptions")))?;
+    }
+    for exception in &explanation.exceptions {
+        out.line(format!("  {}: {}", one_line(&exception.object), exception.state.meaning()))?;
+    }
+    if !explanation.claims.lines.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Claims")))?;
+    }
+    let claimed = explanation.claims.namespaces.iter().map(|claimed| format!("{}: {}", claimed.name, claimed.state));
+    for line in explanation.claims.lines.iter().cloned().chain(claimed) {
+        out.line(format!("  {}", one_line(&line)))?;
+    }
+    let events = explanation.other_events();
+    if !events.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Last events")))?;
+    }
+    for event in events {
+        let reason = event.reason.as_deref().unwrap_or_default();
+        let message = event.message.as_deref().unwrap_or_default();
+        out.line(format!("  {reason}: {}", one_line(message)))?;
+    }
+    for note in notes.iter().chain(&explanation.lacking_rights) {
+        out.line(format!("\n{}: {}", out.paint(Style::Warning, "Note"), one_line(note)))?;
+    }
+    Ok(())
+}
+
+fn table<T: Row>(table: &Table<T>, out: &mut Output) -> Result<()> {
+    out.line(format!("\n{}", out.paint(Style::Strong, T::TITLE)))?;
+    for entry in &table.entries {
+        let (name, value) = entry.row.cells();
+        let object = entry.source();
+        out.line(format!("  {}", one_line(&format!("{name}: {value} ({object})"))))?;
+    }
+    if let Some(remark) = table.remark() {
+        out.line(format!("  {}", one_line(&remark)))?;
+    }
+    Ok(())
+}
+
+/// The objects, and the causes and remedies that are not in `said` already.
+fn objects(explanation: &Explanation, said: &str, out: &mut Output) -> Result<()> {
+    out.line(format!("\n{}", out.paint(Style::Strong, "Objects")))?;
+    for Explained { identity, verdict, faults, remarks, others, .. } in &explanation.objects {
+        let mark = match verdict {
+            Verdict::Ok => out.paint(Style::Good, "ok"),
+            Verdict::Failing => out.paint(Style::Bad, "!!"),
+            Verdict::Differs => out.paint(Style::Warning, "--"),
+            Verdict::Unknown => out.paint(Style::Warning, "??"),
+        };
+        out.line(format!("  {mark} {}{}", identity.readable(), identity.place(&explanation.name)))?;
+        for state in faults.iter().chain(remarks).chain(others) {
+            out.line(format!("       {}", one_line(state)))?;
+        }
+    }
+    if !explanation.skipped.is_empty() {
+        out.line(format!("\n{}", out.paint(Style::Strong, "Items that are left out")))?;
+    }
+    for Skipped { kind, name, why, .. } in &explanation.skipped {
+        out.line(format!("  {}", one_line(&format!("{} {name}: {why}", kind.kind))))?;
+    }
+    let mut lines = Vec::new();
+    let mut remedies = BTreeSet::new();
+    for failure in &explanation.failures {
+        let phrase = failure.phrase();
+        let remedy = failure.remedy();
+        let needs_remedy = !said.contains(remedy) && remedies.insert(remedy);
+        if !said.contains(&phrase) {
+            lines.push(format!("  {}", one_line(&phrase)));
+        } else if needs_remedy {
+            lines.push(format!("  {}, as above", failure.reason));
+        }
+        if needs_remedy {
+            lines.push(format!("    Remedy: {remedy}"));
+        }
+    }
+    if !lines.is_empty() {
+        out.line(format!("\n{}\n{}", out.paint(Style::Strong, "Causes"), lines.join("\n")))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,261 @@
+//! What an expression in a policy gives, as far as that is known without a namespace. Both languages of Kyverno are
+//! read into this.
+
+use std::collections::BTreeMap;
+
+use nsclass_shared::class::budget::MAX_CLASS_BYTES;
+use nsclass_shared::class::template::{OPEN, Variable};
+use nsclass_shared::names::NAMESPACE_NAME_LABEL;
+use serde_json::{Value, json};
+use wildmatch::WildMatch;
+
+use super::condition::Condition;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Term {
+    Text(String),
+    /// A number, a boolean or null.
+    Scalar(Value),
+    Variable(Variable, Option<Fallback>, Vec<String>),
+    /// Texts and variables, one after the other.
+    Joined(Vec<Term>),
+    List(Vec<Term>),
+    Map(BTreeMap<String, Term>),
+    /// All labels or all annotations, as the beginning of our variables for them.
+    Keys(&'static str),
+    /// The list in a label or an annotation.
+    Elements(Variable),
+    Test(Test),
+    /// The first term where the test holds, and the second where it does not.
+    Choice(Test, Box<[Term; 2]>),
+}
+
+/// The value of a missing variable.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Fallback {
+    text: String,
+    replaces_empty: bool,
+    /// Unless it is made part of a text, Kyverno writes a number or a boolean, which our variables never are.
+    is_text: bool,
+}
+
+/// In all other namespaces the test fails, because they lack a label. Kyverno generates nothing there.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Test {
+    pub(super) yes: Condition,
+    pub(super) no: Condition,
+}
+
+impl Test {
+    pub(super) fn constant(holds: bool) -> Self {
+        Self { yes: Condition::constant(holds), no: Condition::constant(!holds) }
+    }
+
+    pub(super) fn not(self) -> Self {
+        Self { yes: self.no, no: self.yes }
+    }
+
+    pub(super) fn and(&self, other: &Self) -> Option<Self> {
+        Some(Self { yes: self.yes.and(&other.yes).ok()?, no: self.no.or(&other.no).ok()? })
+    }
+}
+
+impl Term {
+    pub(super) fn variable(variable: Variable) -> Self {
+        Self::Variable(variable, None, Vec::new())
+    }
+
+    fn map<const N: usize>(fields: [(&str, Self); N]) -> Self {
+        Self::Map(fields.map(|(key, term)| (key.to_owned(), term)).into())
+    }
+
+    pub(super) fn namespace() -> Self {
+        let metadata = Self::map([
+            ("name", Self::variable(Variable::NamespaceName)),
+            ("uid", Self::variable(Variable::NamespaceUid)),
+            ("labels", Self::Keys(".Namespace.Labels.")),
+            ("annotations", Self::Keys(".Namespace.Annotations.")),
+        ]);
+        Self::map([("kind", Self::Text("Namespace".to_owned())), ("metadata", metadata)])
+    }
+
+    /// The request that creates a namespace. It has the name in two fields.
+    pub(super) fn request() -> Self {
+        let name = Self::variable(Variable::NamespaceName);
+        let operation = Self::Text("CREATE".to_owned());
+        Self::map([
+            ("name", name.clone()),
+            ("namespace", name),
+            ("operation", operation),
+            ("object", Self::namespace()),
+        ])
+    }
+
+    /// A value whose strings `text` reads.
+    pub(super) fn of(value: &Value, text: &dyn Fn(&str) -> Result<Self, String>) -> Result<Self, String> {
+        let field = |(key, value): (&String, _)| match text(key) {
+            Ok(Self::Text(key)) => Ok((key, Self::of(value, text)?)),
+            _ => Err(format!("the key {key} has a variable, but in a class only values can have variables")),
+        };
+        match value {
+            Value::String(string) => text(string),
+            Value::Array(list) => {
+                list.iter().map(|element| Self::of(element, text)).collect::<Result<_, _>>().map(Self::List)
+            }
+            Value::Object(map) => map.iter().map(field).collect::<Result<_, _>>().map(Self::Map),
+            scalar => Ok(Self::Scalar(scalar.clone())),
+        }
+    }
+
+    pub(super) fn literal(value: &Value) -> Option<Self> {
+        Self::of(value, &|text| Ok(Self::Text(text.to_owned()))).ok()
+    }
+
+    /// `None` if it is too large for a class. Terms that are built from each other can double with every step.
+    pub(super) fn bounded(self) -> Option<Self> {
+        (format!("{self:?}").len() <= MAX_CLASS_BYTES).then_some(self)
+    }
+
+    pub(super) fn field(&self, name: &str) -> Option<Self> {
+        match self {
+            Self::Map(fields) => fields.get(name).cloned(),
+            Self::Keys(prefix) => Variable::parse(&format!("{prefix}{name}")).ok().map(Self::variable),
+            _ => None,
+        }
+    }
+
+    /// The constant, as it is written inside of a longer text.
+    fn constant(&self) -> Option<String> {
+        match self {
+            Self::Text(text) => Some(text.clone()),
+            Self::Scalar(value) if !value.is_null() => Some(value.to_string()),
+            _ => None,
+        }
+    }
+
+    pub(super) fn joined(parts: Vec<Self>) -> Self {
+        let text = parts.iter().map(Self::constant).collect::<Option<_>>();
+        text.map_or_else(|| Self::Joined(parts.into_iter().map(Self::into_text).collect()), Self::Text)
+    }
+
+    /// A variable whose default is written as text.
+    pub(super) fn into_text(mut self) -> Self {
+        if let Self::Variable(_, Some(fallback), _) = &mut self {
+            fallback.is_text = true;
+        }
+        self
+    }
+
+    pub(super) fn or(self, other: &Self, replaces_empty: bool) -> Option<Self> {
+        match self {
+            Self::Variable(variable, None, functions) if functions.is_empty() => {
+                let is_text = matches!(other, Self::Text(_));
+                Some(Self::Variable(
+                    variable,
+                    Some(Fallback { text: other.constant()?, replaces_empty, is_text }),
+                    functions,
+                ))
+            }
+            Self::Text(ref text) if !text.is_empty() => Some(self),
+            Self::Keys(_) if *other == Self::map([]) => Some(self),
+            _ => None,
+        }
+    }
+
+    /// The result of one of our functions.
+    pub(super) fn through(&self, function: &str, arguments: &[Self]) -> Option<Self> {
+        let Self::Variable(variable, fallback, functions) = self else { return None };
+        let mut call = vec![function.to_owned()];
+        for argument in arguments {
+            call.push(match argument {
+                Self::Text(text) => json!(text).to_string(),
+                Self::Scalar(number) => number.as_u64()?.to_string(),
+                _ => return None,
+            });
+        }
+        Some(Self::Variable(variable.clone(), fallback.clone(), [functions, &[call.join(" ")][..]].concat()))
+    }
+
+    /// The list in a variable. Its default can only be the text for an empty list.
+    pub(super) fn elements(&self, empty: &str) -> Option<Self> {
+        let Self::Variable(variable, fallback, functions) = self else { return None };
+        let is_plain = functions.is_empty() && fallback.as_ref().is_none_or(|fallback| fallback.text == empty);
+        is_plain.then(|| Self::Elements(variable.clone()))
+    }
+
+    /// One text, or those of a list.
+    pub(super) fn texts(&self) -> Option<Vec<String>> {
+        let list = if let Self::List(list) = self { list } else { std::slice::from_ref(self) };
+        list.iter().map(|element| if let Self::Text(text) = element { Some(text.clone()) } else { None }).collect()
+    }
+
+    /// Whether it matches one of the patterns. Only the name and labels can be tested.
+    pub(super) fn matches(&self, patterns: &[String]) -> Option<Test> {
+        let is_match = |text: &str| patterns.iter().any(|pattern| WildMatch::new(pattern).matches(text));
+        let (key, fallback) = match self {
+            Self::Text(text) => return Some(Test::constant(is_match(text))),
+            Self::Variable(_, _, functions) if !functions.is_empty() => return None,
+            Self::Variable(Variable::NamespaceName, ..) => (NAMESPACE_NAME_LABEL, None),
+            Self::Variable(Variable::NamespaceLabel(key), fallback, _) => (key.as_str(), fallback.as_ref()),
+            _ => return None,
+        };
+        let test = || {
+            let set = Condition::matches(
+                key,
+                &[if fallback.is_some_and(|fallback| fallback.replaces_empty) { "?*" } else { "*" }.to_owned()],
+            )?;
+            let yes = set.and(&Condition::matches(key, patterns)?)?;
+            let no = set.and(&yes.not()?)?;
+            Ok::<_, String>(match fallback.map(|fallback| is_match(&fallback.text)) {
+                None => Test { yes, no },
+                Some(true) => Test { yes: no.not()?, no },
+                Some(false) => Test { no: yes.not()?, yes },
+            })
+        };
+        test().ok()
+    }
+
+    /// Whether it has this text, with `before` and `after` as patterns around it.
+    pub(super) fn has(&self, before: &str, text: &Self, after: &str) -> Option<Self> {
+        let pattern =
+            |text: String| (!text.contains(super::condition::WILDCARDS)).then(|| format!("{before}{text}{after}"));
+        self.matches(&text.texts()?.into_iter().map(pattern).collect::<Option<Vec<_>>>()?).map(Self::Test)
+    }
+
+    pub(super) fn as_test(&self) -> Option<Test> {
+        match self {
+            Self::Test(test) => Some(test.clone()),
+            Self::Scalar(value) => value.as_bool().map(Test::constant),
+            _ => None,
+        }
+    }
+
+    /// How a class writes it.
+    pub(super) fn manifest(&self) -> Option<Value> {
+        Some(match self {
+            Self::Text(text) => json!(text.replace(OPEN, r#"{{ "{{" }}"#)),
+            Self::Scalar(value) => value.clone(),
+            Self::Variable(variable, Some(fallback), _) if variable.key().is_some() && !fallback.is_text => {
+                return None;
+            }
+            Self::Variable(variable, fallback, functions) => {
+                let default = fallback
+                    .iter()
+                    .filter(|_| variable.key().is_some())
+                    .map(|fallback| format!("default {}", json!(fallback.text)));
+                let steps: Vec<_> =
+                    [variable.to_string()].into_iter().chain(default).chain(functions.clone()).collect();
+                json!(format!("{{{{ {} }}}}", steps.join(" | ")))
+            }
+            Self::Joined(parts) => {
+                let text = |part: &Self| part.manifest()?.as_str().map(str::to_owned).or_else(|| part.constant());
+                json!(parts.iter().map(text).collect::<Option<String>>()?)
+            }
+            Self::List(list) => list.iter().map(Self::manifest).collect::<Option<_>>()?,
+            Self::Map(map) => {
+                map.iter().map(|(key, term)| Some((key.clone(), term.manifest()?))).collect::<Option<_>>()?
+            }
+            Self::Keys(_) | Self::Elements(_) | Self::Test(_) | Self::Choice(..) => return None,
+        })
+    }
+}

@@ -1,0 +1,221 @@
+//! Chooses the items of the class, and writes it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, Result};
+use kube::ResourceExt;
+use nsclass_manifests::edit::new_file;
+use nsclass_shared::class::ReadClass;
+use nsclass_shared::class::budget::MAX_ITEMS;
+use nsclass_shared::class::finding::Finding;
+use nsclass_shared::class::guarded::GuardedKeys;
+use nsclass_shared::class::policy::Policy;
+use nsclass_shared::class::rank::Rank;
+use nsclass_shared::class::schema::Schemas;
+use nsclass_shared::identity::{GroupKind, Gvk, ObjectIdentity};
+use nsclass_shared::kinds::Scope;
+use nsclass_shared::names::{FOR_EACH_ANNOTATION, WHEN_ANNOTATION};
+use serde_json::{Value, json};
+
+use super::inputs::{MAX_INPUTS, declarations};
+use super::item::{Item, When};
+use super::keys::{Keys, reference};
+use super::peers::may_admit_team;
+use super::platform::{Member, Place, Platform};
+use super::votes::{is_common, spellings, tally};
+use crate::applier::{Applier, apply_commands, has_options};
+use crate::input;
+
+/// The longest line on which a map or a list is written in one piece.
+const WIDTH: usize = 120;
+/// The keys that come first in a map.
+const FIRST: [&str; 7] = [FOR_EACH_ANNOTATION, "apiVersion", "apiGroup", "kind", "metadata", "name", "type"];
+
+/// The objects with one kind and one template for their name. Those that the files do not define have no value.
+pub(super) type Groups<'p> = BTreeMap<(GroupKind, String), Vec<(&'p Place, &'p ObjectIdentity, Option<&'p Value>)>>;
+
+/// The class as it is printed, and what that text says.
+pub(super) struct Class {
+    pub(super) text: String,
+    pub(super) object: Value,
+}
+
+pub(super) fn groups<'p>(places: &[&'p Place]) -> Groups<'p> {
+    let objects =
+        || places.iter().flat_map(|place| place.objects.iter().map(move |(id, object)| (*place, id, object.as_ref())));
+    let names = |place: &Place, object: &ObjectIdentity| {
+        let kind = object.group_kind();
+        spellings(&object.name, &place.name).into_iter().map(move |name| (kind.clone(), name))
+    };
+    let votes = tally(objects().flat_map(|(place, object, _)| names(place, object)));
+    let mut groups = Groups::new();
+    for (place, object, value) in objects() {
+        let name = names(place, object).min_by_key(|name| std::cmp::Reverse(votes[name]));
+        if let Some(name) = name {
+            groups.entry(name).or_default().push((place, object, value));
+        }
+    }
+    groups
+}
+
+/// Whether so many of `all` namespaces make something frequent.
+pub(super) fn is_frequent(some: usize, all: usize) -> bool {
+    some * 10 >= all && (some >= 3 || some * 2 > all)
+}
+
+/// The items for these namespaces, and why frequent objects cannot be items. Objects in `wrong` are not reproduced.
+pub(super) fn items<'p>(
+    platform: &Platform,
+    places: &[&'p Place],
+    wrong: &BTreeSet<&ObjectIdentity>,
+) -> (Vec<Item<'p>>, Vec<String>) {
+    let taken =
+        places.iter().flat_map(|place| place.namespace.labels().keys().chain(place.namespace.annotations().keys()));
+    let mut names = Keys(taken.cloned().collect());
+    let mut items = Vec::<Item<'p>>::new();
+    let mut refused = Vec::new();
+    // Also those that the class has nothing for: without them, one team can look like everybody.
+    let selected = platform.places.len();
+    let mut groups = Vec::from_iter(groups(places));
+    groups.retain(|(_, objects)| is_frequent(objects.len(), selected));
+    groups.sort_by_key(|(_, objects)| std::cmp::Reverse(objects.len()));
+    for ((kind, name), objects) in groups.into_iter().take(MAX_ITEMS) {
+        let candidates = objects.iter().filter(|(_, identity, _)| !wrong.contains(identity));
+        let members = candidates.filter_map(|(place, identity, object)| {
+            Some(Member { identity, namespace: &place.name, object: (*object)?, keys: Vec::new() })
+        });
+        let mut with_keys = names.clone();
+        let item = Item::of(&kind, &name, members.collect(), selected, &mut with_keys);
+        let Some(mut item) = item.filter(|item| is_frequent(item.members.len(), selected)) else { continue };
+        if let Some(Finding { message, .. }) = mistake(&item, platform.is_live) {
+            refused.push(format!("{}: {message}", item.title()));
+            continue;
+        }
+        // It can need one more for its condition.
+        if declarations(items.iter().chain([&item]), 0).len() >= MAX_INPUTS {
+            refused.push(format!("{}: a class can have at most {MAX_INPUTS} inputs", item.title()));
+            continue;
+        }
+        names = with_keys;
+        let is_usual = if may_admit_team(&kind, &item.manifest) {
+            is_common(item.members.len(), selected)
+        } else {
+            item.members.len() * 2 > selected
+        };
+        if !is_usual || !is_common(objects.len(), selected) {
+            let is_guardrail = |item: &Item<'_>| Rank::of(&item.kind.group, &item.kind.kind) == Rank::Restriction;
+            // A role and its binding share a label.
+            let twin = items.iter().find(|other| {
+                other.when != When::Always
+                    && other.name == name
+                    && !is_guardrail(other)
+                    && other.members.keys().eq(item.members.keys())
+            });
+            let mut key = || names.take(&[&name, &format!("{name}-{}", kind.kind)]);
+            item.when = match twin {
+                _ if is_usual && is_guardrail(&item) => When::Unless(key()),
+                Some(twin) => twin.when.clone(),
+                None => When::Only(key()),
+            };
+        }
+        annotate(&mut item, &platform.appliers);
+        items.push(item);
+    }
+    items.sort_by_key(|item| (item.when != When::Always, Rank::of(&item.kind.group, &item.kind.kind)));
+    (items, refused)
+}
+
+/// Why the operator or the API server would refuse an item. What an API server has stored fits its schema.
+fn mistake(item: &Item<'_>, is_live: bool) -> Option<Finding> {
+    let spec = json!({ "inputs": declarations([item], 0), "resources": [item.manifest] });
+    let class = ReadClass::of_value("imported", spec).ok()?;
+    let findings = class.validate(&Policy::default(), &|_: &Gvk| Scope::Namespaced, &GuardedKeys::default());
+    let items = class.compiled.items().iter().filter(|_| !is_live);
+    let fields = items.flat_map(|item| Schemas::compiled_in().check(item, Scope::Namespaced));
+    findings.into_iter().chain(fields).find(Finding::is_error)
+}
+
+fn annotate(item: &mut Item<'_>, appliers: &BTreeSet<Applier>) {
+    let metadata = &mut item.manifest["metadata"];
+    for (key, needed) in appliers.iter().flat_map(|applier| applier.protections()) {
+        let had = metadata["annotations"][key].as_str().unwrap_or_default().to_owned();
+        let missing = needed.split(',').filter(|option| !has_options(&had, option));
+        let options: Vec<&str> = had.split(',').filter(|option| !option.is_empty()).chain(missing).collect();
+        metadata["annotations"][key] = json!(options.join(","));
+    }
+    if let Some(condition) = item.when.condition(reference) {
+        metadata["annotations"][WHEN_ANNOTATION] = json!(condition);
+    }
+}
+
+pub(super) fn about_patches() -> String {
+    let [first, second] = apply_commands();
+    format!(
+        "# The Namespaces below are patches. Apply them with both commands:\n#   {first}\n#   {second}\n\
+         # Never commit them: pruning a second manifest deletes its namespace. For Git, use --write."
+    )
+}
+
+impl Class {
+    pub(super) fn new(name: &str, items: &[Item<'_>], namespaces: usize) -> Result<Self> {
+        let mut text = format!(
+            "apiVersion: nsclass.io/v1alpha1\nkind: NamespaceClass\nmetadata: {{ name: {} }}\nspec:\n  adoption: Adopt\n  \
+             # The objects stay when a namespace leaves the class. Remove this when you have moved for good.\n  \
+             onDelete: Orphan",
+            flow(&json!(name))
+        );
+        let inputs = declarations(items, namespaces);
+        if !inputs.is_empty() {
+            text.extend(["\n  inputs:", &block(&inputs.into(), 4)]);
+        }
+        text.push_str("\n  resources:");
+        for item in items {
+            text.extend(["\n    - ", block(&item.manifest, 6).trim_start()]);
+        }
+        let document = input::parse("the class", &text)?.pop().context("the class is empty")?;
+        Ok(Self { text, object: document.value })
+    }
+}
+
+fn entries(map: &serde_json::Map<String, Value>) -> Vec<(String, &Value)> {
+    let mut entries: Vec<_> = map.iter().collect();
+    entries.sort_by_key(|(key, _)| FIRST.iter().position(|first| first == key).unwrap_or(FIRST.len()));
+    entries.into_iter().map(|(key, value)| (flow(&json!(key)), value)).collect()
+}
+
+/// A value on one line.
+fn flow(value: &Value) -> String {
+    match value {
+        Value::Object(map) if !map.is_empty() => {
+            let entries = entries(map).into_iter().map(|(key, value)| format!("{key}: {}", flow(value)));
+            format!("{{ {} }}", entries.collect::<Vec<_>>().join(", "))
+        }
+        Value::Object(_) => "{}".to_owned(),
+        Value::Array(items) => format!("[{}]", items.iter().map(flow).collect::<Vec<_>>().join(", ")),
+        // Single quotes keep the double ones of a default readable.
+        Value::String(text) if text.contains("{{") && text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) => {
+            format!("'{}'", text.replace('\'', "''"))
+        }
+        scalar => new_file(scalar).trim_end().to_owned(),
+    }
+}
+
+/// The lines of a map or a list at this indentation, each after a line break.
+fn block(value: &Value, indent: usize) -> String {
+    let line = |start: String, inner: &Value| {
+        let margin = " ".repeat(indent);
+        let short = flow(inner);
+        if indent + start.len() + short.len() < WIDTH || !short.starts_with(['{', '[']) || short.len() == 2 {
+            format!("\n{margin}{start} {short}")
+        } else if start == "-" {
+            format!("\n{margin}- {}", block(inner, indent + 2).trim_start())
+        } else {
+            format!("\n{margin}{start}{}", block(inner, indent + 2))
+        }
+    };
+    match value {
+        Value::Object(map) => entries(map).into_iter().map(|(key, inner)| line(key + ":", inner)).collect(),
+        Value::Array(items) => items.iter().map(|inner| line("-".to_owned(), inner)).collect(),
+        scalar => flow(scalar),
+    }
+}

@@ -1,0 +1,135 @@
+//! Lets the operator render the class for each namespace, and keeps only what comes out as it was read.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Result, ensure};
+use kube::ResourceExt;
+use nsclass_shared::class::copy::Sources;
+use nsclass_shared::config::Config;
+use nsclass_shared::identity::{Gvk, ObjectIdentity};
+use nsclass_shared::kinds::Scope;
+use nsclass_shared::names::{CLASS_LABEL, EXCEPT_ANNOTATION};
+use nsclass_shared::plan::ClassState;
+use serde_json::{Value, json};
+
+use super::class::{self, Class};
+use super::item::{Item, When};
+use super::platform::{Place, Platform};
+use super::stored::is_unchanged;
+use crate::output::progress;
+use crate::preview::classes::{Classes, Environment};
+use crate::preview::roles::KnownRoles;
+
+/// A class that changes nothing in its namespaces.
+pub(super) struct Import<'p> {
+    pub(super) class: Class,
+    pub(super) items: Vec<Item<'p>>,
+    /// The namespaces that get it. It has nothing for the others, or cannot reproduce them.
+    pub(super) places: Vec<&'p Place>,
+    /// Why frequent objects cannot be items.
+    pub(super) refused: Vec<String>,
+}
+
+/// Each round that does not end the loop takes an object or a namespace out for good.
+pub(super) fn import<'p>(platform: &'p Platform, name: &str) -> Result<Import<'p>> {
+    let environment = Environment {
+        roles: KnownRoles::default(),
+        settings: Config::default().settings()?,
+        kinds: Box::new(|_: &Gvk| Scope::Namespaced),
+        sources: Sources::new(),
+        revisions: BTreeMap::new(),
+        now: jiff::Timestamp::now(),
+    };
+    let mut places: Vec<&Place> = platform.places.iter().filter(|place| !place.objects.is_empty()).collect();
+    let mut wrong = BTreeSet::new();
+    loop {
+        let (items, refused) = class::items(platform, &places, &wrong);
+        let import = Import { class: Class::new(name, &items, places.len())?, items, places, refused };
+        if import.items.is_empty() {
+            return Ok(Import { places: Vec::new(), ..import });
+        }
+        let classes = Classes::new(
+            &[(name.to_owned(), serde_json::from_value(import.class.object.clone())?)].into(),
+            &environment,
+        );
+        let errors = classes.catalog.errors(name);
+        ensure!(errors.is_empty(), "the class would not be valid: {}. Name fewer kinds", errors.join("; "));
+        let known = wrong.len();
+        places = Vec::new();
+        for (done, place) in import.places.iter().enumerate() {
+            if done % 100 == 0 {
+                progress(&format!("comparing namespace {} of {}", done + 1, import.places.len()));
+            }
+            let differing = import.differing(place, name, &classes);
+            places.extend(differing.is_some().then_some(place));
+            wrong.extend(differing.into_iter().flatten());
+        }
+        progress("");
+        if wrong.len() == known && places.len() == import.places.len() {
+            return Ok(import);
+        }
+    }
+}
+
+impl<'p> Import<'p> {
+    /// The objects of a namespace that the class takes over.
+    pub(super) fn adopted(&self, place: &Place) -> impl Iterator<Item = &'p ObjectIdentity> {
+        self.items.iter().filter_map(|item| item.members.get(place.name.as_str())).map(|member| member.identity)
+    }
+
+    /// The items that a namespace gets unless it says otherwise, and that do not reproduce what it has.
+    pub(super) fn exceptions(&self, place: &Place) -> impl Iterator<Item = &Item<'p>> {
+        self.items.iter().filter(|item| item.when == When::Always && !item.members.contains_key(place.name.as_str()))
+    }
+
+    /// The patch for each Namespace. The class label never comes without the keys, because a missing list has no
+    /// subjects.
+    pub(super) fn patches(&self, class: &str) -> BTreeMap<String, Value> {
+        let patch = |place| json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": self.metadata(place, class) });
+        self.places.iter().map(|place| (place.name.clone(), patch(place))).collect()
+    }
+
+    fn metadata(&self, place: &Place, class: &str) -> Value {
+        let mut metadata = json!({ "name": place.name, "labels": { CLASS_LABEL: class } });
+        for item in &self.items {
+            let member = item.members.get(place.name.as_str());
+            match (&item.when, member) {
+                (When::Only(key), Some(_)) => metadata["labels"][key] = json!("true"),
+                (When::Unless(key), None) => metadata["labels"][key] = json!("false"),
+                _ => {}
+            }
+            for (key, value) in member.iter().flat_map(|member| &member.keys) {
+                metadata["annotations"][key] = json!(value);
+            }
+        }
+        let exceptions: Vec<String> =
+            self.exceptions(place).map(|item| format!("{}/{}", item.kind.kind, item.name_in(&place.name))).collect();
+        if !exceptions.is_empty() {
+            metadata["annotations"][EXCEPT_ANNOTATION] = json!(exceptions.join(","));
+        }
+        metadata
+    }
+
+    /// The objects that should be taken over and are not rendered as they were read. `None` if the namespace cannot get
+    /// the class: it has none of its objects, or would get another one.
+    fn differing(&self, place: &Place, class: &str, classes: &Classes<'_>) -> Option<Vec<&'p ObjectIdentity>> {
+        let mut namespace = place.namespace.clone();
+        let patch = self.metadata(place, class);
+        let keys =
+            |map: &str| serde_json::from_value::<BTreeMap<String, String>>(patch[map].clone()).unwrap_or_default();
+        namespace.labels_mut().extend(keys("labels"));
+        namespace.annotations_mut().extend(keys("annotations"));
+        let (_, ClassState::Accepted(_, rendering)) = classes.situation(&namespace, None).observed.requested? else {
+            return None;
+        };
+        let is_right = |object: &ObjectIdentity| {
+            let rendered = rendering.desired.iter().find(|desired| desired.identity == *object);
+            let read = place.objects.get(object).and_then(Option::as_ref);
+            rendered.zip(read).is_some_and(|(rendered, read)| is_unchanged(read, &rendered.manifest))
+        };
+        let (right, differing): (Vec<_>, Vec<_>) = self.adopted(place).partition(|object| is_right(object));
+        let gets_more = rendering.desired.len() > right.len() || rendering.account.is_some();
+        let is_clean = !gets_more && rendering.waiting.is_empty() && rendering.left_out.is_empty();
+        (!differing.is_empty() || (is_clean && !right.is_empty())).then_some(differing)
+    }
+}

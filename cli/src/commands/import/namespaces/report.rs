@@ -1,0 +1,393 @@
+//! What the import found: all of it for programs, and one screen for people.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use nsclass_shared::api::InputType;
+use nsclass_shared::class::rank::Rank;
+use nsclass_shared::identity::ObjectIdentity;
+use nsclass_shared::names::{FOR_EACH_ANNOTATION, GUARDED_PREFIX};
+use nsclass_shared::text::{counted, few, first_few};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::item::{Item, When};
+use super::kinds::{Kind, kinds};
+use super::omissions;
+use super::peers::admits_outsider;
+use super::platform::{Member, Place, Platform};
+use super::proof::Import;
+use super::read::USUAL;
+use super::votes::{NAME, tally};
+use crate::applier::{Handover, apply_commands};
+use crate::escape::{one_line, shell};
+use crate::output::{Output, Style};
+
+/// The most lines of a section, and the most characters of one of its lines.
+const MAX_LINES: usize = 7;
+const WIDTH: usize = 118;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Report {
+    class: String,
+    /// The selected namespaces that could get a class. Every share is one of these.
+    selected: usize,
+    /// Those that get the class.
+    namespaces: usize,
+    without_exception: usize,
+    items: Vec<Common>,
+    keys: Vec<Varying>,
+    outliers: Vec<Outlier>,
+    kinds: Vec<Kind>,
+    /// The namespaces that do not get the class, by reason.
+    left_out: BTreeMap<&'static str, Vec<String>>,
+    /// The documents of objects that the class takes over.
+    can_leave: Vec<ReportedManifest>,
+    must_stay: Vec<ReportedManifest>,
+    /// The files with only documents that can leave.
+    removable_files: BTreeSet<String>,
+    notes: Vec<String>,
+    #[serde(skip)]
+    adds_options: bool,
+    /// The files that `--write` has changed.
+    pub(super) written: Option<Vec<String>>,
+}
+
+#[derive(Serialize)]
+struct Common {
+    object: String,
+    namespaces: usize,
+    when: Option<String>,
+    /// Those that a namespace gets without a key.
+    subjects: Vec<String>,
+    /// Whether a namespace without a key gets peers outside of it.
+    #[serde(skip)]
+    has_peers: bool,
+    /// Whether it fails in a namespace without keys.
+    #[serde(skip)]
+    needs_key: bool,
+}
+
+#[derive(Serialize)]
+struct Varying {
+    key: String,
+    object: String,
+    default: Option<String>,
+    /// How many namespaces set which value.
+    values: BTreeMap<String, usize>,
+}
+
+#[derive(Serialize)]
+struct Outlier {
+    /// The difference, such as `no ResourceQuota`.
+    have: String,
+    namespaces: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct ReportedManifest {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<String>,
+    namespace: Option<String>,
+    kind: String,
+    name: String,
+    role: Role,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+enum Role {
+    Namespace,
+    Exception,
+    Unmanaged,
+    Adopted,
+}
+
+impl Report {
+    pub(super) fn of(platform: &Platform, import: &Import<'_>, class: &str) -> Self {
+        let Import { items, places, .. } = import;
+        let adopted: HashSet<&ObjectIdentity> = places.iter().flat_map(|place| import.adopted(place)).collect();
+        let excepted: HashSet<ObjectIdentity> =
+            places.iter().flat_map(|place| import.exceptions(place).map(|item| object_in(item, place))).collect();
+        let manifests = platform.manifests.iter().map(|(object, file)| {
+            let role = match object {
+                _ if adopted.contains(object) => Role::Adopted,
+                _ if excepted.contains(object) => Role::Exception,
+                _ if object.group_kind().is("", "Namespace") => Role::Namespace,
+                _ => Role::Unmanaged,
+            };
+            let ObjectIdentity { kind, namespace, name, .. } = object.clone();
+            ReportedManifest { file: file.clone(), namespace, kind, name, role }
+        });
+        let (can_leave, must_stay): (Vec<_>, Vec<_>) = manifests.partition(|manifest| manifest.role == Role::Adopted);
+        let files =
+            |all: &[ReportedManifest]| all.iter().filter_map(|manifest| manifest.file.clone()).collect::<BTreeSet<_>>();
+        let mut left_out = platform.left_out.clone();
+        let moving = places.iter().map(|place| &place.name).collect::<HashSet<_>>();
+        for place in platform.places.iter().filter(|place| !moving.contains(&place.name)) {
+            left_out.entry("that the class has nothing for").or_default().push(place.name.clone());
+        }
+        let mut notes: Vec<String> = import.refused.iter().map(|why| format!("No item for {why}")).collect();
+        notes.extend(omissions::subjects_and_peers(items));
+        notes.extend(omissions::labels(places));
+        let homeless = counted(platform.homeless, "object");
+        if platform.homeless > 0 {
+            notes.push(format!("Ignored: {homeless} without a Namespace in the input."));
+        }
+        let handover = handover(platform, import);
+        notes.extend(handover.steps().map(|step| step + "."));
+        if !platform.is_live && !items.is_empty() {
+            notes.push("Files do not say which tools have applied them. nsclass plan --adopt names these.".to_owned());
+        }
+        Self {
+            class: class.to_owned(),
+            selected: platform.places.len(),
+            namespaces: places.len(),
+            without_exception: places.iter().filter(|place| import.exceptions(place).next().is_none()).count(),
+            items: items.iter().map(common).collect(),
+            keys: items.iter().flat_map(varying).collect(),
+            outliers: outliers(platform, import),
+            kinds: kinds(&platform.places),
+            left_out,
+            removable_files: &files(&can_leave) - &files(&must_stay),
+            can_leave,
+            must_stay,
+            notes,
+            adds_options: handover.adds_options(),
+            written: None,
+        }
+    }
+
+    /// Takes back the advice to remove manifests.
+    pub(super) fn gives_up_no_file(&mut self, why: &str) {
+        self.removable_files.clear();
+        self.notes.push(format!("Remove no manifest yet: {why}"));
+    }
+
+    /// Names the namespaces whose keys `--write` could not put anywhere.
+    pub(super) fn lacks_manifests(&mut self, names: &[String]) {
+        let note = format!(
+            "No manifest for {}; a run without --write prints the patches. If an overlay or Flux makes these namespaces \
+             from a file that was written, they inherit its keys: do not commit it.",
+            first_few(names, ", ")
+        );
+        self.notes.extend((!names.is_empty()).then_some(note));
+    }
+
+    pub(super) fn text(&self, has_patches: bool, out: &Output) -> String {
+        let mut lines = vec![self.headline()];
+        let mut section = |title: &str, entries: Vec<String>| {
+            let shown = if entries.len() > MAX_LINES { MAX_LINES - 1 } else { MAX_LINES };
+            if !entries.is_empty() {
+                lines.push(out.paint_error(Style::Strong, title));
+            }
+            lines.extend(entries.iter().take(shown).map(|entry| format!("  {}", short(entry))));
+            if entries.len() > shown {
+                lines.push(format!("  and {} more", entries.len() - shown));
+            }
+        };
+        let common = |Common { object, namespaces, when, .. }: &Common| {
+            format!(
+                "{object}: {}{}",
+                counted(namespaces, "namespace"),
+                if when.is_some() { ", by a label" } else { "" }
+            )
+        };
+        section("Common", self.items.iter().map(common).collect());
+        section(
+            &format!("What varies (annotations under {GUARDED_PREFIX})"),
+            self.keys.iter().map(Varying::text).collect(),
+        );
+        let outlier = |Outlier { have, namespaces }: &Outlier| {
+            let verb = if namespaces.len() == 1 { "has" } else { "have" };
+            format!("{} {verb} {have}: {}", counted(namespaces.len(), "namespace"), few(namespaces, 2, ", "))
+        };
+        section("Outliers", self.outliers.iter().map(outlier).collect());
+        let left_out = self
+            .left_out
+            .iter()
+            .map(|(why, all)| format!("Left out: {} {why}: {}", counted(all.len(), "namespace"), first_few(all, ", ")));
+        lines.extend(left_out.map(|line| short(&line)));
+        lines.extend(self.for_new_namespaces().chain(self.notes.iter().cloned()).map(|note| one_line(&note)));
+        lines.extend(self.advice());
+        if self.namespaces > 0 {
+            lines.extend(self.next(has_patches));
+        }
+        lines.join("\n")
+    }
+
+    fn headline(&self) -> String {
+        if self.namespaces == 0 {
+            return "no object is in enough namespaces to make a class".to_owned();
+        }
+        let objects = counted(self.items.iter().map(|item| item.namespaces).sum::<usize>(), "object");
+        let changes = if self.adds_options { "only the options of Argo CD" } else { "no field" };
+        format!(
+            "NamespaceClass {} takes over {objects} in {}. It changes {changes}, and creates nothing.\n\
+             Without an exception: {} of {} selected ({} %).",
+            self.class,
+            counted(self.namespaces, "namespace"),
+            counted(self.without_exception, "namespace"),
+            self.selected,
+            self.without_exception * 100 / self.selected,
+        )
+    }
+
+    /// Who gets access without a key, and the labels that choose items. These lines are never cut.
+    fn for_new_namespaces(&self) -> impl Iterator<Item = String> {
+        self.items.iter().filter_map(|Common { object, when, subjects, has_peers, needs_key, .. }| {
+            let with = match (subjects.join(", "), has_peers) {
+                (_, true) => ", which allows traffic with peers outside of it".to_owned(),
+                (subjects, _) if subjects.is_empty() => subjects,
+                (subjects, _) => format!(" for {subjects}"),
+            };
+            let once = if *needs_key { ", once it has the keys of that item" } else { "" };
+            match when {
+                Some(when) => Some(format!("A namespace with {when} gets {object}{with}{once}.")),
+                None => (!with.is_empty()).then(|| format!("Every new namespace gets {object}{with}{once}.")),
+            }
+        })
+    }
+
+    fn advice(&self) -> Option<String> {
+        let kind = |Kind { namespaces, selector }: &Kind| match selector {
+            Some(selector) => format!("-l {} ({})", shell(selector), namespaces.len()),
+            None => format!("{} like {}", namespaces.len(), namespaces[0]),
+        };
+        if self.kinds.len() > 1 {
+            let count = self.kinds.len();
+            let kinds = first_few(self.kinds.iter().map(kind), "; ");
+            return Some(format!(
+                "There are {count} kinds of namespace. Run this for each with a selector and a --name: {kinds}."
+            ));
+        }
+        let advice = "If the namespaces are of several kinds, run this for each with a selector (-l) and a --name.";
+        (self.without_exception * 4 < self.selected * 3 || self.namespaces == 0).then(|| advice.to_owned())
+    }
+
+    fn next(&self, has_patches: bool) -> Vec<String> {
+        let count = |role| self.must_stay.iter().filter(|manifest| manifest.role == role).count();
+        let mut lines = vec![format!(
+            "Must stay in Git: {}, {} and {}. With -o json, mustStay lists them.",
+            counted(count(Role::Namespace), "Namespace"),
+            counted(count(Role::Exception), "exception"),
+            counted(count(Role::Unmanaged), "unmanaged object"),
+        )];
+        if self.items.iter().any(|item| item.object.starts_with("RoleBinding ")) {
+            lines.push(
+                "Review the subjects in the class and in the keys: tenants may have edited live bindings.".to_owned(),
+            );
+        }
+        lines.extend(
+            self.written.as_ref().map(|files| format!("Wrote the keys into {}.", counted(files.len(), "file"))),
+        );
+        lines.push("Next, with the output in FILE and the operator installed:".to_owned());
+        lines.push(format!(
+            "  nsclass plan --adopt -f FILE{}",
+            if self.written.is_some() { " -R -f DIRECTORY" } else { "" }
+        ));
+        if has_patches {
+            let [first, second] = apply_commands();
+            lines.extend([format!("  {first}   # do not commit the patches"), format!("  {second}")]);
+        } else {
+            lines.push("  Apply the class, and then commit the changed files.".to_owned());
+        }
+        lines
+    }
+}
+
+impl Varying {
+    fn text(&self) -> String {
+        let key = self.key.trim_start_matches(GUARDED_PREFIX);
+        let set = counted(self.values.values().sum::<usize>(), "namespace");
+        let values = counted(self.values.len(), "value");
+        match &self.default {
+            Some(default) => format!("{key}: {default} by default; {values} in {set}"),
+            None => format!("{key}: no default; {values} in {set}"),
+        }
+    }
+}
+
+fn short(text: &str) -> String {
+    let text = one_line(text);
+    if text.chars().count() > WIDTH { text.chars().take(WIDTH - 1).chain(['…']).collect() } else { text }
+}
+
+fn object_in(item: &Item<'_>, place: &Place) -> ObjectIdentity {
+    ObjectIdentity::new(&item.kind, Some(&place.name), &item.name_in(&place.name))
+}
+
+fn common(item: &Item<'_>) -> Common {
+    let subject = |subject: &Value| {
+        let [kind, name] = ["kind", "name"].map(|field| subject[field].as_str().unwrap_or_default());
+        let home = subject["namespace"].as_str().map(|home| format!("{home}/")).unwrap_or_default();
+        format!("{kind} {home}{name}").replace(NAME, "NAMESPACE")
+    };
+    let subjects = item.manifest["subjects"].as_array().into_iter().flatten();
+    let subjects = subjects.filter(|subject| subject[FOR_EACH_ANNOTATION].is_null()).map(subject).collect();
+    Common {
+        object: item.title(),
+        namespaces: item.members.len(),
+        when: item.when.condition(str::to_owned),
+        subjects,
+        has_peers: item.manifest["subjects"].is_null() && admits_outsider(&item.kind, &item.manifest),
+        needs_key: item.keys.iter().any(|key| key.default.is_none() && key.kind != InputType::List),
+    }
+}
+
+fn handover(platform: &Platform, import: &Import<'_>) -> Handover {
+    let mut handover = Handover::default();
+    for place in &import.places {
+        handover.add_namespace(&place.name, &json!(place.namespace.metadata), &platform.assumed);
+        for item in &import.items {
+            if let Some(Member { identity, .. }) = item.members.get(place.name.as_str()) {
+                handover.add(identity, &place.metadata[identity], &item.manifest["metadata"], &platform.assumed);
+            }
+        }
+    }
+    handover
+}
+
+fn varying<'i>(item: &'i Item<'_>) -> impl Iterator<Item = Varying> + 'i {
+    let all: Vec<_> = item.members.values().flat_map(|member| &member.keys).collect();
+    item.keys.iter().map(move |key| {
+        let values = tally(all.iter().filter(|(name, _)| *name == key.name).map(|(_, value)| value.clone()));
+        Varying { key: key.name.clone(), object: item.title(), default: key.default.clone(), values }
+    })
+}
+
+/// First the namespaces without any guardrail or binding of a kind that most have, then the others by their number.
+fn outliers(platform: &Platform, import: &Import<'_>) -> Vec<Outlier> {
+    let outlier = |have: String, places: &mut dyn Iterator<Item = &Place>| Outlier {
+        have,
+        namespaces: places.map(|place| place.name.clone()).collect(),
+    };
+    let lacks = |place: &Place, group: &str, kind: &str| {
+        !place.objects.keys().any(|object| object.group == group && object.kind == kind)
+    };
+    let vital = USUAL
+        .into_iter()
+        .filter(|[group, kind, _]| Rank::of(group, kind) == Rank::Restriction || *kind == "RoleBinding");
+    let bare = vital.map(|[group, kind, _]| {
+        outlier(format!("no {kind}"), &mut platform.places.iter().filter(|place| lacks(place, group, kind)))
+    });
+    let mut all: Vec<Outlier> = bare.filter(|outlier| outlier.namespaces.len() * 2 < platform.places.len()).collect();
+    let first = all.len();
+    for item in
+        import.items.iter().filter(|item| item.members.len() * 2 > platform.places.len() || item.when == When::Always)
+    {
+        let others = import.places.iter().copied().filter(|place| !item.members.contains_key(place.name.as_str()));
+        let has = |place: &&Place| place.objects.contains_key(&object_in(item, place));
+        let is_named = |place: &&Place| {
+            all.iter().take(first).any(|outlier| outlier.have == format!("no {}", item.kind.kind))
+                && lacks(place, &item.kind.group, &item.kind.kind)
+        };
+        let lacking = outlier(
+            format!("no {}", item.title()),
+            &mut others.clone().filter(|place| !has(place) && !is_named(place)),
+        );
+        all.extend([lacking, outlier(format!("a different {}", item.title()), &mut others.filter(has))]);
+    }
+    all[first..].sort_by_key(|outlier| std::cmp::Reverse(outlier.namespaces.len()));
+    all.retain(|outlier| !outlier.namespaces.is_empty());
+    all
+}

@@ -1,0 +1,71 @@
+//! Finds what is common: the commonest value, and where a text has the name of its namespace.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+pub(super) const NAME: &str = "{{ .Namespace.Name }}";
+
+/// With fewer namespaces, a subject or a peer that all of them have is probably their team. A new namespace must not
+/// get it.
+pub(super) const FEWEST_FOR_FIXED: usize = 4;
+
+/// Whether so many of `all` namespaces are enough to give a new namespace the same.
+pub(super) fn is_common(some: usize, all: usize) -> bool {
+    some * 10 >= all * 9
+}
+
+/// How often each value occurs.
+pub(super) fn tally<T: Ord>(values: impl IntoIterator<Item = T>) -> BTreeMap<T, usize> {
+    let mut counts = BTreeMap::new();
+    values.into_iter().for_each(|value| *counts.entry(value).or_default() += 1);
+    counts
+}
+
+/// The commonest value with its count. Of several, it is the least.
+pub(super) fn commonest<T: Ord>(values: impl IntoIterator<Item = T>) -> Option<(T, usize)> {
+    tally(values).into_iter().min_by_key(|(_, count)| Reverse(*count))
+}
+
+/// A template that gives this text in every namespace.
+pub(super) fn literal(text: &str) -> String {
+    text.replace("{{", r#"{{ "{{" }}"#)
+}
+
+/// The templates that give this text in a namespace, the most general first. The name can be there by chance, as in
+/// `allow-ingress` in the namespace `ingress`, so only the other namespaces can tell which one is meant.
+pub(super) fn spellings(text: &str, namespace: &str) -> Vec<String> {
+    let is_word = |at: &usize| {
+        !text[..*at].ends_with(char::is_alphanumeric)
+            && !text[at + namespace.len()..].starts_with(char::is_alphanumeric)
+    };
+    let places: Vec<usize> = text.match_indices(namespace).map(|(at, _)| at).filter(is_word).collect();
+    let with = |places: &[usize]| {
+        let mut template = String::new();
+        let mut done = 0;
+        for at in places {
+            template.extend([&literal(&text[done..*at]), NAME]);
+            done = at + namespace.len();
+        }
+        template + &literal(&text[done..])
+    };
+    let singles = places.chunks(1).filter(|_| (2..=4).contains(&places.len()));
+    [&places[..]].into_iter().chain(singles).chain((!places.is_empty()).then_some(&[][..])).map(with).collect()
+}
+
+/// The same for any value, as JSON text.
+pub(super) fn spellings_of(value: &Value, namespace: &str) -> Vec<String> {
+    match value {
+        Value::String(text) => {
+            spellings(text, namespace).into_iter().map(|spelling| Value::from(spelling).to_string()).collect()
+        }
+        other => vec![other.to_string()],
+    }
+}
+
+/// The template that most of these lists have, with their number. Of several, it is the most general.
+pub(super) fn elect(lists: impl IntoIterator<Item = Vec<String>>) -> Option<(String, usize)> {
+    let votes = tally(lists.into_iter().flatten());
+    votes.into_iter().min_by_key(|(template, count)| Reverse((*count, template.matches(NAME).count())))
+}

@@ -1,0 +1,544 @@
+//! `nsclass plan`: shows what a change of classes or namespaces would do (class.md C80).
+//!
+//! It runs the code of the operator over lists of the namespaces, the bindings and the classes:
+//!
+//! ```text
+//! lists ──▶ Classes (now) ──┐
+//!   └─────▶ Classes (next) ─┴─▶ a Simulation of each namespace ──▶ Effect ──▶ Report
+//! ```
+
+mod access;
+mod adopt;
+mod assumption;
+mod canaries;
+mod check;
+mod effect;
+mod files;
+mod homes;
+mod keys;
+mod lists;
+mod manifests;
+mod network;
+mod print;
+mod report;
+mod rights;
+mod steps;
+mod summary;
+mod timing;
+mod workloads;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::num::NonZero;
+use std::panic::resume_unwind;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::thread::{self, available_parallelism};
+
+use anyhow::{Context, Result, ensure};
+use clap::{Args as ClapArgs, ValueEnum};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use nsclass_shared::api::{NamespaceClassBinding, v1alpha1::ClassSpec};
+use nsclass_shared::claims::is_home;
+use nsclass_shared::names::{EXCEPT_ANNOTATION, HOME_LABEL, POD_SECURITY_LABEL};
+use nsclass_shared::scope::{Verdict, WatchedNamespace};
+use nsclass_shared::wanted::{Catalog, suspension};
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::cluster::block_on;
+use crate::connection::connect;
+use crate::output::{Color, Output, Style};
+use crate::preview::classes::{Classes, Environment, class_of, with_class};
+use crate::preview::existing::ExistingObjects;
+use crate::preview::items;
+use crate::preview::reader::{Operator, Reader};
+use crate::preview::roles::KnownRoles;
+use crate::words;
+use assumption::Assumption;
+use check::Server;
+use effect::Comparison;
+use files::{Files, InvalidClasses};
+use network::NetworkChanges;
+use report::{Groups, Report};
+use workloads::Restrictions;
+
+/// How many namespaces are checked at the same time.
+const CHECKED_AT_ONCE: usize = 16;
+
+#[derive(Debug, ClapArgs)]
+#[command(after_help = "\
+Examples:
+  nsclass plan -f team-standard.yaml                    # new or changed classes; also a directory
+  nsclass plan -f namespaces/payments.yaml              # new labels and keys: who gains and loses a role
+  nsclass plan -f classes/ --check                      # also ask the API server about one namespace of each kind
+  nsclass plan -f classes/ --adopt                      # which existing objects are taken over
+  nsclass plan --delete team-standard
+  nsclass plan --namespace payments --class team-large
+  nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
+  nsclass plan -f classes/ --fail-on blocked,removals   # for a pipeline
+  nsclass plan -f classes/ --check --fail-on workloads  # fail if the change would stop workloads
+  nsclass plan -f classes/ --fail-on network            # fail if it would cut DNS or an expected connection
+
+The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles,
+during a rollout also the revisions in the operator's namespace, and says what it could not see.
+If a quota gets stricter or a LimitRange changes, it also lists the workloads, and judges the next pod of each.
+If a NetworkPolicy or a label of a namespace changes, it lists all NetworkPolicies, and the DNS Service with its pods.
+It assumes that nobody changed the objects by hand, and that the API server accepts every change.
+With --check, it sends the changes as dry runs. This requires the permission to write the objects,
+and the verb manage on namespaceclassbindings. It also asks what nsclass rbac-check asks, and counts
+the roles in the files. Where the Pod Security level changes, it shows the pods that violate it, which
+needs patch on namespaces. With --adopt, it also reads the objects that the classes would create,
+and sends dry runs for those that differ.
+
+Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
+With --fail-on, 0: nothing that it names was found; 3: something was. With --fail-on workloads or network,
+the exit code is 2 if that could not be checked.")]
+pub(crate) struct Plan {
+    /// Files, directories or URLs with new or changed classes and Namespaces, which can contain other objects too; -
+    /// for standard input
+    #[arg(short = 'f', long = "filename", value_name = "FILE", required_unless_present_any = ["delete", "namespace", "adopt"])]
+    files: Vec<PathBuf>,
+    #[command(flatten)]
+    recursion: crate::input::Recursion,
+    /// A class to delete
+    #[arg(long, value_name = "CLASS", value_parser = words::class)]
+    delete: Vec<String>,
+    /// A namespace that gets another class
+    #[arg(short, long, value_name = "NAME", requires = "class", value_parser = words::namespace)]
+    namespace: Option<String>,
+    /// The new class of that namespace; an empty text for none
+    #[arg(long, value_name = "CLASS", requires = "namespace", value_parser = words::class)]
+    class: Option<String>,
+    /// Show the existing objects that the classes take over with `adoption: Adopt`; without -f, those of all classes
+    #[arg(long)]
+    adopt: bool,
+    /// Also send the changes to the API server as dry runs: for one namespace of each group, or for all
+    #[arg(long, value_enum, value_name = "WHICH", num_args = 0..=1, require_equals = true, default_missing_value = "one")]
+    check: Option<Check>,
+    /// Exit with 3 if the plan has one of these, and with 0 for other changes
+    #[arg(long, value_enum, value_name = "WHAT", value_delimiter = ',')]
+    fail_on: Vec<FailOn>,
+    /// Show all groups of a large plan, and whole differences
+    #[arg(long)]
+    all: bool,
+    #[command(flatten)]
+    operator: Operator,
+    /// The output format
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    output: Format,
+}
+
+/// The namespaces in which changes are checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Check {
+    One,
+    All,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    Text,
+    Markdown,
+    Json,
+    Yaml,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum FailOn {
+    /// An object cannot be applied
+    Blocked,
+    /// An object or a namespace is deleted, also if only a wrong order does that or if it is held back for now, --check
+    /// finds that an object is deleted and created again, a namespace loses its Pod Security level, a subject loses a
+    /// role that it gets back later, or an edit of a class takes the last subject from a role binding or empties a
+    /// repeated list
+    Removals,
+    /// A quota or a LimitRange would refuse the next pod of a workload, a new or lower limit is reached by what is in
+    /// use, or a pod violates a new Pod Security level, which needs --check
+    Workloads,
+    /// Pods lose DNS, a connection is cut that a network policy expects, or a selector of a policy is left without a
+    /// namespace
+    Network,
+}
+
+/// Prints the plan.
+pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
+    let report = block_on(plan(command))?;
+    match command.output {
+        Format::Text => out.line(print::readable(&report, false, command.all, out))?,
+        Format::Markdown => out.line(print::readable(&report, true, command.all, &Output::stdout(Color::Never)))?,
+        Format::Json | Format::Yaml => out.data(&report)?,
+    }
+    if command.fail_on.is_empty() {
+        return Ok(ExitCode::from(u8::from(report.has_changes())));
+    }
+    let gap = command.fail_on.iter().find_map(|what| match what {
+        FailOn::Workloads => report.workloads_not_checked.first(),
+        FailOn::Network => report.network_not_checked.first(),
+        FailOn::Blocked | FailOn::Removals => None,
+    });
+    if let Some(gap) = gap {
+        out.flush_now()?;
+        out.complain(Style::Bad, "error", &format!("{} (--fail-on)", crate::escape::one_line(gap)));
+        return Ok(ExitCode::from(2));
+    }
+    let any = |has: fn(&effect::Effect) -> bool| report.groups.iter().any(|group| has(&group.effect));
+    let found = command.fail_on.iter().find_map(|what| match what {
+        FailOn::Blocked if !report.blocked_items.is_empty() => Some("blocked items"),
+        FailOn::Blocked => any(effect::Effect::is_blocked).then_some("blocked namespaces"),
+        FailOn::Removals => (report.removed_keys.contains_key(POD_SECURITY_LABEL)
+            || !report.removals().is_empty()
+            || summary::other_removals(&report).next().is_some()
+            || any(|effect| effect.paced.is_some()))
+        .then_some("removals"),
+        FailOn::Workloads => (!report.workloads.is_empty()).then_some("workloads that would be stopped"),
+        FailOn::Network => {
+            report.network.iter().any(network::Finding::is_cut).then_some("network traffic that would be cut")
+        }
+    });
+    let Some(found) = found else { return Ok(ExitCode::SUCCESS) };
+    out.flush_now()?;
+    out.complain(Style::Bad, "error", &format!("the plan has {found} (--fail-on)"));
+    Ok(ExitCode::from(3))
+}
+
+async fn plan(command: &Plan) -> Result<Report> {
+    let files = Files::read(&command.files, command.recursion)?;
+    let mut changed = files.objects()?;
+    let mut reader = Reader::new(connect().await?);
+    // One namespace is enough if no class changes.
+    let only = command.namespace.as_deref().filter(|_| command.files.is_empty() && command.delete.is_empty());
+    let classes = reader.classes().await?;
+    let mut refusing = Vec::new();
+    if command.adopt {
+        reader.with_data = true;
+        if command.files.is_empty() {
+            changed = classes.clone();
+        }
+        refusing = adopt::set_adoption(&mut changed);
+    }
+    let (mut namespaces, (bindings, notes)) = tokio::try_join!(reader.namespaces(only), reader.bindings(only))?;
+    reader.notes.extend(notes);
+    if !changed.is_empty() {
+        reader.note_only_sources_of(changed.values());
+    }
+    let mut environment = reader.environment(&command.operator, classes.values().chain(changed.values())).await?;
+    let mut server = Server {
+        client: reader.client.clone(),
+        kinds: reader.kinds.clone(),
+        controller: None,
+        new_schemas: files.schemas.clone(),
+        new_namespaces: BTreeSet::new(),
+    };
+    if classes.values().chain(changed.values()).any(access::has_role_bindings) {
+        environment.roles = KnownRoles::read(&server.client, &files.rbac, |note| reader.notes.push(note)).await;
+    }
+    if command.check.is_some() {
+        server.controller = rights::Controller::find(&server.client, &environment.settings.config, &files.rbac).await;
+    }
+    let written = files.namespaces()?;
+    let guarded = &environment.settings.guarded;
+    let mut written = manifests::apply(&reader.client, written, &mut namespaces, guarded, &mut reader.notes).await?;
+    let new = namespaces.iter().filter(|namespace| namespace.creation_timestamp().is_none());
+    server.new_namespaces = new.map(ResourceExt::name_any).collect();
+    let removed = manifests::removed(&namespaces, &written, guarded);
+    reader.notes.extend(manifests::warning(&removed));
+    if !written.is_empty() {
+        homes::pass_keys_on(&namespaces, &mut written, &Classes::new(&classes, &environment));
+    }
+    let edit = Edit {
+        changed,
+        deleted: command.delete.clone(),
+        namespaces: written,
+        labelled: command.namespace.clone().zip(command.class.clone()),
+    };
+    let cluster = Cluster { classes, namespaces, bindings };
+    let adopt::Adoptions { existing, warnings } = if command.adopt {
+        adopt::find(&server, &cluster, &edit, &environment).await?
+    } else {
+        adopt::Adoptions::default()
+    };
+    let (mut report, next) = compare(&cluster, &edit, &environment, &existing).map_err(|error| files.locate(error))?;
+    report.wrong_orders = timing::wrong_orders(&cluster, &edit, &environment, &report, &next);
+    timing::on_resume(&cluster, &edit, &environment, &mut report);
+    report.blocked_items = items::check(
+        &server.client,
+        &*environment.kinds,
+        &cluster.classes,
+        &edit.changed,
+        &files.schemas,
+        &mut report.notes,
+    )
+    .await;
+    report.blocked_items.extend(items::missing_roles(&environment.roles, &edit.changed));
+    if command.adopt {
+        report.adoption = Some(report.adoption());
+    } else if cluster.namespaces.iter().any(|namespace| edit.may_adopt(namespace)) {
+        let why = "namespaces get a class, or their exceptions change";
+        report.notes.push(format!("{why}. An object that is shown as new may exist; to compare it, add --adopt"));
+    }
+    report.notes.extend(warnings);
+    report.skipped = files.skipped.clone();
+    report.removed_keys = removed;
+    if !refusing.is_empty() {
+        report.notes.push(format!("to take the objects over, set adoption: Adopt on {}", refusing.join(", ")));
+    }
+    if let Some(check) = command.check {
+        report.notes.extend(files.dry_run(&server.client, &report.blocked_items).await?);
+        check::ask(&mut report, check, &server, &cluster, &edit, &next).await;
+        check_rights(command, &mut report, &server, &edit, &next).await;
+    } else {
+        report.notes.extend(check::unchecked_recreations(&report));
+    }
+    let restrictions = std::mem::take(&mut report.restrictions);
+    let found = workloads::check(restrictions, &server.client, command.check.is_some(), &server.new_namespaces).await;
+    report.notes.extend(found.not_checked.iter().cloned());
+    report.workloads = found.findings;
+    report.workloads_not_checked = found.not_checked;
+    check_network(&mut report, &server, only.is_none().then_some(cluster.namespaces.as_slice())).await;
+    report.notes.append(&mut reader.notes);
+    Ok(report)
+}
+
+/// `listed` has all namespaces, unless the plan has read only one.
+async fn check_network(report: &mut Report, server: &Server, listed: Option<&[WatchedNamespace]>) {
+    let changes = std::mem::take(&mut report.network_changes);
+    let network = network::check(changes, &server.client, listed, &server.new_namespaces).await;
+    report.notes.extend(network.not_checked.iter().cloned());
+    report.network = network.findings;
+    report.network_not_checked = network.not_checked;
+}
+
+/// Asks what `nsclass rbac-check` asks, for the changed classes and those of changed namespaces.
+async fn check_rights(command: &Plan, report: &mut Report, server: &Server, edit: &Edit, next: &Classes<'_>) {
+    let unchecked =
+        |why: &str| format!("the controller's rights are not checked, because {why}; nsclass rbac-check checks them");
+    let Some(controller) = &server.controller else {
+        return report
+            .notes
+            .push(unchecked("you may not create SubjectAccessReviews, or its account is not that of the chart"));
+    };
+    let with_included = |class: &str| next.catalog.included_in(class);
+    let in_files: BTreeSet<String> = edit.changed.keys().map(String::as_str).flat_map(with_included).collect();
+    let requested =
+        edit.namespaces.values().filter_map(class_of).chain(edit.labelled.iter().map(|(_, class)| class.as_str()));
+    let names: BTreeSet<String> = requested.flat_map(with_included).chain(in_files.clone()).collect();
+    let spec = |name: String| next.catalog.get(&name).map(|class| (name, class.data["spec"].clone()));
+    let specs = names.into_iter().filter_map(spec).collect();
+    let missing = match controller.missing(&server.client, specs, &mut report.notes).await {
+        Ok(missing) => missing,
+        Err(error) => return report.notes.push(unchecked(&format!("a request failed ({error:#})"))),
+    };
+    let files = crate::input::flags(&command.files, command.recursion);
+    let remedies =
+        missing.iter().map(|item| controller.remedy(if in_files.contains(&item.class) { &files } else { "" }));
+    report.notes.extend(remedies.collect::<BTreeSet<_>>());
+    report.blocked_items.extend(missing);
+    report.blocked_items.sort_by(|a, b| a.class.cmp(&b.class));
+}
+
+/// The three lists.
+#[derive(Clone)]
+struct Cluster {
+    classes: BTreeMap<String, DynamicObject>,
+    namespaces: Vec<WatchedNamespace>,
+    bindings: HashMap<String, Arc<NamespaceClassBinding>>,
+}
+
+/// A change of the cluster.
+#[derive(Clone, Default)]
+struct Edit {
+    changed: BTreeMap<String, DynamicObject>,
+    deleted: Vec<String>,
+    /// The namespaces whose labels or annotations change, as they are afterwards.
+    namespaces: HashMap<String, WatchedNamespace>,
+    /// A namespace and its new class.
+    labelled: Option<(String, String)>,
+}
+
+impl Edit {
+    /// The classes after the change.
+    fn apply(
+        &self,
+        classes: &BTreeMap<String, DynamicObject>,
+        environment: &Environment,
+    ) -> Result<BTreeMap<String, DynamicObject>> {
+        let mut next = classes.clone();
+        let now = Time(environment.now);
+        for (name, class) in &self.changed {
+            let mut metadata = class.metadata.clone();
+            let old = classes.get(name).map(|class| &class.metadata);
+            metadata.creation_timestamp = old.map_or(Some(now.clone()), |old| old.creation_timestamp.clone());
+            metadata.generation = old.and_then(|old| old.generation).map(|generation| generation + 1);
+            // An apply keeps the status. A spec that differs only by the defaults of the API server is no new revision.
+            let mut data = classes.get(name).map(|old| old.data.clone()).unwrap_or_default();
+            let spec = |data: &Value| ClassSpec::deserialize(&data["spec"]).ok();
+            if spec(&data).is_none_or(|old| Some(old) != spec(&class.data)) {
+                data["spec"] = class.data["spec"].clone();
+            }
+            next.insert(name.clone(), DynamicObject { metadata, data, types: class.types.clone() });
+        }
+        for name in &self.deleted {
+            let class = next.get_mut(name).with_context(|| format!("NamespaceClass {name} does not exist"))?;
+            class.metadata.deletion_timestamp = Some(now.clone());
+        }
+        Ok(next)
+    }
+
+    /// The classes that change.
+    fn classes(&self) -> BTreeSet<String> {
+        self.changed.keys().chain(&self.deleted).cloned().collect()
+    }
+
+    /// The namespace after the change, if it is changed itself.
+    fn relabel(&self, namespace: &WatchedNamespace) -> Option<WatchedNamespace> {
+        let written = self.namespaces.get(&namespace.name_any());
+        match self.labelled.as_ref().filter(|(name, _)| *name == namespace.name_any()) {
+            Some((_, class)) => Some(with_class(written.unwrap_or(namespace), class)),
+            None => written.cloned(),
+        }
+    }
+
+    /// Whether the manifest of an existing namespace can make a class take objects over.
+    fn may_adopt(&self, namespace: &WatchedNamespace) -> bool {
+        self.namespaces.get(&namespace.name_any()).filter(|_| namespace.creation_timestamp().is_some()).is_some_and(
+            |after| {
+                let exceptions = [namespace, after].map(|namespace| namespace.annotations().get(EXCEPT_ANNOTATION));
+                (class_of(namespace).is_none() && class_of(after).is_some())
+                    || (exceptions[0].is_some() && exceptions[0] != exceptions[1])
+            },
+        )
+    }
+}
+
+/// Finds the effect of the change in every namespace. Also returns the classes after it.
+fn compare<'a>(
+    cluster: &Cluster,
+    edit: &Edit,
+    environment: &'a Environment,
+    existing: &ExistingObjects,
+) -> Result<(Report, Classes<'a>)> {
+    let now = Classes::new(&cluster.classes, environment);
+    let changed = edit.apply(&cluster.classes, environment)?;
+    let meanwhile = now.just_changed_to(&changed);
+    let next = now.changed_to(&changed);
+    let errors: Vec<_> = edit
+        .changed
+        .keys()
+        .flat_map(|name| next.catalog.errors(name).iter().map(move |error| (name.clone(), error.clone())))
+        .collect();
+    ensure!(errors.is_empty(), InvalidClasses(errors));
+    if let Some((name, _)) = &edit.labelled {
+        let exists = cluster.namespaces.iter().any(|namespace| namespace.name_any() == *name);
+        ensure!(exists, "namespace {name} does not exist");
+    }
+    let edited = edit.classes();
+    let part = |namespaces: &[WatchedNamespace]| {
+        let mut comparison = Comparison {
+            now: &now,
+            meanwhile: meanwhile.as_ref(),
+            next: &next,
+            existing,
+            diffs: HashMap::new(),
+            restrictions: Restrictions::default(),
+            network: NetworkChanges::default(),
+        };
+        let mut groups = Groups::default();
+        for namespace in namespaces {
+            let name = namespace.name_any();
+            let binding = cluster.bindings.get(&name);
+            let relabelled = edit.relabel(namespace);
+            let after = relabelled.as_ref().unwrap_or(namespace);
+            let old = now.labelled(namespace);
+            let new = next.labelled(after);
+            let bound = binding.map(|binding| binding.spec.class_name.as_str());
+            let mut classes = class_of(&old).into_iter().chain(bound);
+            let is_concerned = |class| now.has_part(class, &edited) || next.has_part(class, &edited);
+            let is_written = edit.namespaces.contains_key(&name) && (class_of(&new).is_some() || bound.is_some());
+            for class in next.selecting_in_vain(&new).filter(|class| edit.changed.contains_key(*class)) {
+                groups.other_class.entry(class.to_owned()).or_default().push(name.clone());
+            }
+            if is_written || class_of(&old) != class_of(&new) || classes.any(is_concerned) {
+                if let Some(assumption) =
+                    binding.and_then(|binding| Assumption::of([(&now, &old), (&next, &new)], binding))
+                {
+                    comparison.restrictions.add_assumption(&name, &assumption);
+                    comparison.network.add_assumption(&name, &assumption);
+                }
+                if let Some(other) = binding.and_then(|binding| now.other_instance(binding)) {
+                    groups.other_instance.entry(other.to_owned()).or_default().push(name.clone());
+                } else if environment.scope(after) != Verdict::InScope {
+                    groups.out_of_scope.push(name.clone());
+                } else if suspension(&next.catalog, &new, binding.map(Arc::as_ref)).is_some() {
+                    groups.suspended.push(name.clone());
+                }
+                let is_named = is_written || relabelled.is_some();
+                for note in keys::notes([(&now, &old), (&next, &new)], binding.map(Arc::as_ref), is_named) {
+                    groups.key_notes.entry(note).or_default().push(name.clone());
+                }
+                groups.add(&name, comparison.effect(&old, &new, binding));
+            } else {
+                comparison.restrictions.add_labels(namespace, after);
+                comparison.network.add_labels(namespace, after);
+            }
+        }
+        groups.restrictions = comparison.restrictions;
+        groups.network = comparison.network;
+        groups
+    };
+    // Each processor compares a part of the namespaces.
+    let threads = available_parallelism().map_or(1, NonZero::get);
+    let size = cluster.namespaces.len().div_ceil(threads).max(1);
+    let mut groups = Groups::default();
+    thread::scope(|scope| {
+        let parts: Vec<_> =
+            cluster.namespaces.chunks(size).map(|namespaces| scope.spawn(|| part(namespaces))).collect();
+        for part in parts {
+            groups.merge(part.join().unwrap_or_else(|panic| resume_unwind(panic)));
+        }
+    });
+    let bound = |class: &str| cluster.bindings.values().filter(|binding| binding.has_objects_of(class)).count();
+    let items = std::mem::take(&mut groups.items);
+    let mut report = groups.report(bound, environment.settings.config.removals.pace_percent);
+    add_notes(&mut report, &canaries::Change { cluster, edit, environment, now: &now, next: &next, items: &items });
+    Ok((report, next))
+}
+
+/// Adds what concerns whole classes, claims and rollouts.
+fn add_notes(report: &mut Report, change: &canaries::Change<'_>) {
+    let canaries::Change { cluster, edit, now, next, .. } = *change;
+    report.notes.extend(edit.changed.keys().flat_map(|class| next.warnings(class)));
+    if !report.emptied_lists.is_empty() || report.losses().next().is_some() {
+        let namespaces = cluster.namespaces.iter().chain(edit.namespaces.values());
+        report.notes.extend(keys::lacking_everywhere(&edit.changed, next, namespaces));
+    }
+    let named: BTreeSet<&String> =
+        cluster.namespaces.iter().filter_map(|namespace| namespace.labels().get(HOME_LABEL)).collect();
+    let is_of_claims = |namespace: &&WatchedNamespace| {
+        is_home(namespace) || namespace.labels().contains_key(HOME_LABEL) || named.contains(&namespace.name_any())
+    };
+    let of_claims = cluster.namespaces.iter().filter(is_of_claims);
+    let (before, after): (Vec<_>, Vec<_>) =
+        of_claims.map(|namespace| (namespace.clone(), edit.relabel(namespace).unwrap_or(namespace.clone()))).unzip();
+    report.notes.extend(homes::notes((&before, now), (&after, next)));
+    report.expired = timing::ending([&before, &after], [now, next]);
+    let classes: BTreeSet<&str> = report.groups.iter().map(|group| group.effect.class.as_str()).collect();
+    for class in &classes {
+        let note = timing::still_suspended(class, [now, next])
+            .or_else(|| steps::note(class, cluster, edit, [now, next]))
+            .or_else(|| timing::skipped_rollout(class, [now, next]));
+        report.notes.extend(note);
+    }
+    report.notes.extend(edit.changed.keys().filter_map(|class| timing::unfinished(&*next.catalog.get(class)?)));
+    let edited = edit.classes();
+    report
+        .notes
+        .extend(next.names.iter().filter(|class| next.has_part(class, &edited)).flat_map(|class| change.notes(class)));
+}
+
+#[cfg(test)]
+mod histories;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,309 @@
+//! The result of a plan: namespaces with the same effect together.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use nsclass_shared::plan::pace::{AT_ONCE, WINDOW, rate};
+use nsclass_shared::text::first_few;
+use serde::Serialize;
+
+use super::access::{Access, Direction, LeftBehind, Orphan, Shift};
+use super::effect::{Action, Compared, Effect};
+use super::network::{self, NetworkChanges};
+use super::timing::WrongOrder;
+use super::workloads::{Finding, Restrictions};
+use crate::preview::grant::Grant;
+use crate::preview::items::BlockedItem;
+
+/// The result of a plan.
+#[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Report {
+    /// By class, the largest group first.
+    pub(crate) groups: Vec<Group>,
+    /// Who gains and who loses which role.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) access: Vec<Access>,
+    /// Who keeps which role through a role binding that is no longer managed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) left_behind: Vec<LeftBehind>,
+    /// The workloads that the change would stop, the worst first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) workloads: Vec<Finding>,
+    /// Where that could not be checked, and why.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) workloads_not_checked: Vec<String>,
+    /// What is to be checked for that.
+    #[serde(skip)]
+    pub(crate) restrictions: Restrictions,
+    /// What the change does to the traffic between pods, the worst first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) network: Vec<network::Finding>,
+    /// Where the network could not be checked, and why.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) network_not_checked: Vec<String>,
+    /// The input of that check.
+    #[serde(skip)]
+    pub(crate) network_changes: NetworkChanges,
+    /// The role bindings from which an edit of a class takes the last subject, each with its namespaces.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) emptied: BTreeMap<String, Vec<String>>,
+    /// The repeated lists of other kinds that an edit of a class empties, each with its namespaces.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) emptied_lists: BTreeMap<String, Vec<String>>,
+    /// For each changed class, the namespaces that its selector matches and that have another class.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) other_class: BTreeMap<String, Vec<String>>,
+    /// The number of documents that are neither classes nor namespaces, by kind.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) skipped: BTreeMap<String, usize>,
+    /// New and changed items that can never be applied, by class.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) blocked_items: Vec<BlockedItem>,
+    /// The objects that exist already and are taken over, if they were looked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) adoption: Option<Adoption>,
+    /// Namespaces of the changed classes in which the operator writes nothing for now.
+    pub(crate) suspended: Vec<String>,
+    pub(crate) out_of_scope: Vec<String>,
+    /// For each other instance of the operator, its namespaces of the changed classes. The plan does not show what
+    /// happens there.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) other_instance: BTreeMap<String, Vec<String>>,
+    /// Namespaces that can get an earlier revision of their class first. Their groups say what that does.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) catching_up: Vec<String>,
+    /// What `--check` has asked the API server about.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) check: Option<Asked>,
+    /// The labels and annotations that Namespace manifests can remove, each with its namespaces.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) removed_keys: BTreeMap<String, BTreeSet<String>>,
+    /// The claimed namespaces that are deleted, because they get a ttl, or their time has passed after the change or
+    /// comes earlier.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) expired: BTreeSet<String>,
+    /// The objects that are deleted only when a suspension ends.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) removed_on_resume: Vec<String>,
+    /// The parts of the change that must not be applied first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) wrong_orders: Vec<WrongOrder>,
+    /// What else to know.
+    pub(crate) notes: Vec<String>,
+}
+
+/// The namespaces with changes that got dry runs, and the number of the others.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Asked {
+    pub(crate) asked: Vec<String>,
+    pub(crate) not_asked: usize,
+}
+
+/// How many objects are taken over in how many namespaces, and how many of their fields change.
+#[derive(Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Adoption {
+    pub(crate) objects: usize,
+    pub(crate) namespaces: usize,
+    pub(crate) fields: usize,
+}
+
+/// Namespaces in which the same happens.
+#[derive(Debug, Serialize)]
+pub(crate) struct Group {
+    pub(crate) namespaces: Vec<String>,
+    #[serde(flatten)]
+    pub(crate) effect: Effect,
+}
+
+/// Collects the effects of many namespaces.
+#[derive(Default)]
+pub(crate) struct Groups {
+    effects: HashMap<Effect, Vec<String>>,
+    pending: BTreeMap<String, Vec<String>>,
+    emptied: BTreeMap<String, Vec<String>>,
+    emptied_lists: BTreeMap<String, Vec<String>>,
+    pub(crate) key_notes: BTreeMap<String, Vec<String>>,
+    /// The namespaces in which an item changes something, by class and item.
+    pub(crate) items: BTreeMap<(String, String), Vec<String>>,
+    pub(crate) restrictions: Restrictions,
+    pub(crate) network: NetworkChanges,
+    access: BTreeMap<Shift, Vec<String>>,
+    orphans: BTreeMap<Orphan, Vec<String>>,
+    pub(crate) other_instance: BTreeMap<String, Vec<String>>,
+    pub(crate) other_class: BTreeMap<String, Vec<String>>,
+    pub(crate) suspended: Vec<String>,
+    pub(crate) out_of_scope: Vec<String>,
+}
+
+impl Groups {
+    pub(crate) fn add(
+        &mut self,
+        namespace: &str,
+        Compared { effect, pending, access, orphans, emptied, emptied_lists, items }: Compared,
+    ) {
+        for object in emptied {
+            self.emptied.entry(object).or_default().push(namespace.to_owned());
+        }
+        for list in emptied_lists {
+            self.emptied_lists.entry(list).or_default().push(namespace.to_owned());
+        }
+        for change in access {
+            self.access.entry(change).or_default().push(namespace.to_owned());
+        }
+        for orphan in orphans {
+            self.orphans.entry(orphan).or_default().push(namespace.to_owned());
+        }
+        if let Some(effect) = effect {
+            for item in items {
+                self.items.entry((effect.class.clone(), item)).or_default().push(namespace.to_owned());
+            }
+            self.effects.entry(effect).or_default().push(namespace.to_owned());
+        }
+        if let Some(reason) = pending {
+            self.pending.entry(reason).or_default().push(namespace.to_owned());
+        }
+    }
+
+    pub(crate) fn merge(&mut self, others: Self) {
+        self.suspended.extend(others.suspended);
+        self.out_of_scope.extend(others.out_of_scope);
+        for (effect, namespaces) in others.effects {
+            self.effects.entry(effect).or_default().extend(namespaces);
+        }
+        append(&mut self.pending, others.pending);
+        append(&mut self.emptied, others.emptied);
+        append(&mut self.emptied_lists, others.emptied_lists);
+        append(&mut self.key_notes, others.key_notes);
+        append(&mut self.items, others.items);
+        self.restrictions.merge(others.restrictions);
+        self.network.merge(others.network);
+        append(&mut self.access, others.access);
+        append(&mut self.orphans, others.orphans);
+        append(&mut self.other_class, others.other_class);
+        append(&mut self.other_instance, others.other_instance);
+    }
+
+    /// The report. `bound` counts the namespaces with objects of a class, and `percent` is the pace of removals.
+    pub(crate) fn report(self, bound: impl Fn(&str) -> usize, percent: u8) -> Report {
+        let groups = self.effects.into_iter().map(|(effect, namespaces)| Group { namespaces, effect });
+        let access = self.access.into_iter().map(|(shift, namespaces)| Access { shift, namespaces });
+        let mut report = Report {
+            groups: groups.collect(),
+            access: access.collect(),
+            left_behind: self
+                .orphans
+                .into_iter()
+                .map(|(orphan, namespaces)| LeftBehind { orphan, namespaces })
+                .collect(),
+            restrictions: self.restrictions,
+            network_changes: self.network,
+            emptied: self.emptied,
+            emptied_lists: self.emptied_lists,
+            notes: self
+                .key_notes
+                .iter()
+                .map(|(note, names)| format!("in {}, {note}", first_few(names, ", ")))
+                .collect(),
+            other_class: self.other_class,
+            other_instance: self.other_instance,
+            suspended: self.suspended,
+            out_of_scope: self.out_of_scope,
+            ..Report::default()
+        };
+        report.sort();
+        let catching_up = report.groups.iter().filter(|group| group.effect.earlier_revision.is_some());
+        report.catching_up = catching_up.flat_map(|group| group.namespaces.clone()).collect();
+        report.catching_up.sort();
+        if !report.catching_up.is_empty() {
+            report.notes.push(format!(
+                "an earlier revision is applied in {} until the rollout arrives there. To skip it, remove spec.rollout for \
+                 this change",
+                first_few(&report.catching_up, ", ")
+            ));
+        }
+        let mut paced: BTreeMap<&str, usize> = BTreeMap::new();
+        for group in &report.groups {
+            if let Some(class) = &group.effect.paced {
+                *paced.entry(class).or_default() += group.namespaces.len();
+            }
+        }
+        let at_once = usize::try_from(AT_ONCE).unwrap_or_default();
+        for (class, count) in paced.into_iter().filter(|(_, count)| *count > at_once) {
+            let windows = (count - at_once).div_ceil(rate(bound(class), percent));
+            let lasts = WINDOW * i32::try_from(windows).unwrap_or(i32::MAX);
+            report.notes.push(format!(
+                "{count} namespaces lose most of their objects of NamespaceClass {class}: {AT_ONCE} at once, and the others \
+                 one by one within {lasts:#}. To remove them faster: nsclass allow-removals {class} --for 1h"
+            ));
+        }
+        report.notes.extend(self.pending.into_iter().map(|(reason, namespaces)| {
+            format!(
+                "not up to date before this change ({reason}): {}. For the cause: nsclass explain {}",
+                first_few(&namespaces, ", "),
+                namespaces[0]
+            )
+        }));
+        report
+    }
+}
+
+fn append<K: Ord>(all: &mut BTreeMap<K, Vec<String>>, others: BTreeMap<K, Vec<String>>) {
+    for (key, namespaces) in others {
+        all.entry(key).or_default().extend(namespaces);
+    }
+}
+
+impl Report {
+    pub(crate) fn has_changes(&self) -> bool {
+        !self.groups.is_empty() || !self.expired.is_empty()
+    }
+
+    pub(crate) fn sort(&mut self) {
+        for group in &mut self.groups {
+            group.namespaces.sort();
+        }
+        self.groups.sort_by(|a, b| {
+            let size = |group: &Group| std::cmp::Reverse(group.namespaces.len());
+            (&a.effect.class, size(a), &a.namespaces).cmp(&(&b.effect.class, size(b), &b.namespaces))
+        });
+    }
+
+    /// Counts the objects that are taken over.
+    pub(crate) fn adoption(&self) -> Adoption {
+        let mut all = Adoption::default();
+        for Group { namespaces, effect } in &self.groups {
+            let fields: Vec<usize> = effect.changes.iter().filter_map(|change| change.fields).collect();
+            all.objects += fields.len() * namespaces.len();
+            all.fields += fields.iter().sum::<usize>() * namespaces.len();
+            all.namespaces += if fields.is_empty() { 0 } else { namespaces.len() };
+        }
+        all
+    }
+
+    /// How many namespaces lose which object.
+    pub(crate) fn removals(&self) -> BTreeMap<&str, usize> {
+        let mut removals = BTreeMap::new();
+        for (object, _) in self.deletions() {
+            *removals.entry(object).or_default() += 1;
+        }
+        removals
+    }
+
+    /// Each role that a subject loses, at the end or on the way, with its namespace.
+    pub(crate) fn losses(&self) -> impl Iterator<Item = (&Grant, &str)> {
+        let losses = self.access.iter().filter(|access| access.shift.change == Direction::Loses);
+        losses.flat_map(|Access { shift, namespaces }| namespaces.iter().map(|name| (&shift.grant, name.as_str())))
+    }
+
+    /// Each object that is deleted, with its namespace.
+    pub(crate) fn deletions(&self) -> BTreeSet<(&str, &str)> {
+        let mut all = BTreeSet::new();
+        for group in &self.groups {
+            for change in group.effect.all_changes().filter(|change| change.action == Action::Delete) {
+                all.extend(group.namespaces.iter().map(|namespace| (&*change.object, namespace.as_str())));
+            }
+        }
+        all
+    }
+}

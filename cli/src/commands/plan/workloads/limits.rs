@@ -1,0 +1,187 @@
+//! The quotas and LimitRanges of a namespace.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use nsclass_shared::claims::{self, Amounts};
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use super::pod::{Resources, Usage, amount, amounts, fill};
+
+pub(super) const QUOTA: &str = "ResourceQuota";
+pub(super) const RANGE: &str = "LimitRange";
+
+/// The kinds that a quota counts both as `KIND` and as `count/KIND`. Pods are not among them, because `pods` leaves out
+/// finished ones.
+const TWO_SPELLINGS: [&str; 6] =
+    ["configmaps", "persistentvolumeclaims", "replicationcontrollers", "resourcequotas", "secrets", "services"];
+
+/// Each by its name.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Limits {
+    pub(super) quotas: BTreeMap<String, Quota>,
+    pub(super) ranges: BTreeMap<String, Range>,
+}
+
+impl Limits {
+    /// Adds a quota or a LimitRange, or without a manifest removes it.
+    pub(super) fn set(&mut self, kind: &str, name: &str, manifest: Option<&Value>) -> serde_json::Result<()> {
+        let none = json!({});
+        match (kind, manifest.map(|manifest| manifest.get("spec").unwrap_or(&none))) {
+            (QUOTA, Some(spec)) => drop(self.quotas.insert(name.to_owned(), Quota::deserialize(spec)?)),
+            (QUOTA, None) => drop(self.quotas.remove(name)),
+            (_, Some(spec)) => drop(self.ranges.insert(name.to_owned(), Range::deserialize(spec)?)),
+            (_, None) => drop(self.ranges.remove(name)),
+        }
+        Ok(())
+    }
+
+    /// The lowest limit for a resource in the quotas with these scopes.
+    pub(super) fn lowest(&self, scopes: &BTreeSet<Scope>, key: &str) -> Option<i128> {
+        let limits = self.quotas.values().filter(|quota| quota.scopes == *scopes).flat_map(|quota| &quota.hard);
+        limits.filter(|limit| limit.key == key).map(|limit| limit.amount).min()
+    }
+
+    /// The limits that are new, or lower than `before`. Each comes with its quota and the name of that.
+    pub(super) fn stricter_than<'a>(
+        &'a self,
+        before: &'a Self,
+    ) -> impl Iterator<Item = (&'a str, &'a Quota, &'a Limit)> {
+        let all =
+            self.quotas.iter().flat_map(|(name, quota)| quota.hard.iter().map(move |limit| (&**name, quota, limit)));
+        all.filter(|(_, quota, limit)| before.lowest(&quota.scopes, &limit.key).is_none_or(|old| limit.amount < old))
+    }
+
+    /// The entries of all LimitRanges for one type of object.
+    pub(super) fn bounds<'a>(&'a self, of: &'a str) -> impl Iterator<Item = &'a Bounds> {
+        self.ranges.values().flat_map(|range| &range.limits).filter(move |bounds| bounds.of == of)
+    }
+}
+
+/// The spec of a quota.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(from = "QuotaSpec")]
+pub(super) struct Quota {
+    /// From both of the fields in which they can be written.
+    pub(super) scopes: BTreeSet<Scope>,
+    pub(super) hard: Vec<Limit>,
+}
+
+impl Quota {
+    pub(super) fn selects(&self, usage: &Usage) -> bool {
+        self.scopes.iter().all(|Scope { name, operator, values }| {
+            let mut own = usage.scopes.iter().filter(|(scope, _)| scope == name).map(|(_, value)| value);
+            match operator.as_str() {
+                "In" => own.any(|value| values.contains(value)),
+                "NotIn" => !own.any(|value| values.contains(value)),
+                "DoesNotExist" => own.next().is_none(),
+                _ => own.next().is_some(),
+            }
+        })
+    }
+
+    /// How much of a resource an object takes from this quota.
+    pub(super) fn takes(&self, usage: &Usage, key: &str) -> i128 {
+        usage.amounts.get(key).filter(|_| self.selects(usage)).copied().unwrap_or_default()
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+#[serde(default)]
+pub(super) struct Scope {
+    #[serde(rename = "scopeName")]
+    pub(super) name: String,
+    operator: String,
+    values: BTreeSet<String>,
+}
+
+/// An entry of a quota.
+#[derive(Clone, Debug)]
+pub(super) struct Limit {
+    /// Its name for people, with `requests.` if that was left out.
+    pub(super) resource: String,
+    /// The one name for all spellings of the resource.
+    pub(super) key: String,
+    pub(super) amount: i128,
+    pub(super) written: String,
+}
+
+impl Limit {
+    pub(super) fn new(resource: &str, quantity: &Value) -> Self {
+        let resource = claims::amount(resource, &json!(0)).map_or_else(|| resource.to_owned(), |(name, _)| name);
+        let key = if TWO_SPELLINGS.contains(&&*resource) { format!("count/{resource}") } else { resource.clone() };
+        let written = quantity.as_str().map_or_else(|| quantity.to_string(), str::to_owned);
+        Self { resource, key, amount: amount(quantity), written }
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct QuotaSpec {
+    hard: Map<String, Value>,
+    scopes: Vec<String>,
+    scope_selector: ScopeSelector,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct ScopeSelector {
+    match_expressions: Vec<Scope>,
+}
+
+impl From<QuotaSpec> for Quota {
+    fn from(QuotaSpec { hard, scopes, scope_selector }: QuotaSpec) -> Self {
+        let scopes = scopes.into_iter().map(|name| Scope { name, operator: "Exists".into(), values: BTreeSet::new() });
+        Self {
+            scopes: scopes.chain(scope_selector.match_expressions).collect(),
+            hard: hard.iter().map(|(resource, quantity)| Limit::new(resource, quantity)).collect(),
+        }
+    }
+}
+
+/// The spec of a LimitRange.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq)]
+pub(super) struct Range {
+    #[serde(default, deserialize_with = "list_or_null")]
+    limits: Vec<Bounds>,
+}
+
+fn list_or_null<'de, D: serde::Deserializer<'de>>(list: D) -> Result<Vec<Bounds>, D::Error> {
+    Ok(Option::deserialize(list)?.unwrap_or_default())
+}
+
+impl Range {
+    /// What a container gets. A manifest has not had the defaults of the API server yet: the maximum gives the default
+    /// limit, and that or the minimum gives the default request.
+    pub(super) fn defaults(&self) -> Resources {
+        let mut all = Resources::default();
+        for bounds in self.limits.iter().filter(|bounds| bounds.of == "Container") {
+            let mut requests = bounds.default_request.clone();
+            let mut limits = bounds.default.clone();
+            fill(&mut limits, &bounds.max);
+            fill(&mut requests, &limits);
+            fill(&mut requests, &bounds.min);
+            all.requests.extend(requests);
+            all.limits.extend(limits);
+        }
+        all
+    }
+}
+
+/// An entry of a LimitRange.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Bounds {
+    #[serde(rename = "type")]
+    of: String,
+    #[serde(deserialize_with = "amounts")]
+    pub(super) min: Amounts,
+    #[serde(deserialize_with = "amounts")]
+    pub(super) max: Amounts,
+    #[serde(deserialize_with = "amounts")]
+    pub(super) max_limit_request_ratio: Amounts,
+    #[serde(deserialize_with = "amounts")]
+    default: Amounts,
+    #[serde(deserialize_with = "amounts")]
+    default_request: Amounts,
+}

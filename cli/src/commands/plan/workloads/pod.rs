@@ -1,0 +1,209 @@
+//! The parts of a pod that LimitRanges and quotas look at. It has no field for the environment or the arguments.
+
+use std::collections::BTreeSet;
+
+use nsclass_manifests::live::nanos;
+use nsclass_shared::claims::Amounts;
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+use super::origin::Field;
+
+/// An amount of 1, in billionths.
+pub(super) const ONE: i128 = 1_000_000_000;
+/// The API server rounds amounts up to thousandths.
+pub(super) const MILLI: i128 = ONE / 1000;
+/// The API server caps amounts at this.
+const MOST: i128 = i64::MAX as i128 * ONE;
+
+/// Reads a map of quantities. One that is too large to read counts as the largest, so that it hides no other object of
+/// a list.
+pub(super) fn amounts<'de, D: Deserializer<'de>>(map: D) -> Result<Amounts, D::Error> {
+    let map = serde_json::Map::deserialize(map)?;
+    Ok(map.into_iter().map(|(resource, quantity)| (resource, amount(&quantity))).collect())
+}
+
+pub(super) fn amount(quantity: &Value) -> i128 {
+    nanos(quantity).map_or(MOST, |nanos| (nanos.clamp(0, MOST) + MILLI - 1) / MILLI * MILLI)
+}
+
+/// Adds each amount to the sum for its resource.
+pub(super) fn add(sums: &mut Amounts, amounts: &Amounts) {
+    for (resource, amount) in amounts {
+        *sums.entry(resource.clone()).or_default() += amount;
+    }
+}
+
+/// Gives `amounts` the defaults for the resources that it lacks.
+pub(super) fn fill(amounts: &mut Amounts, defaults: &Amounts) {
+    for (resource, default) in defaults {
+        amounts.entry(resource.clone()).or_insert(*default);
+    }
+}
+
+fn raise(peaks: &mut Amounts, amounts: &Amounts) {
+    for (resource, amount) in amounts {
+        let peak = peaks.entry(resource.clone()).or_default();
+        *peak = (*peak).max(*amount);
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq)]
+#[serde(default)]
+pub(super) struct Resources {
+    #[serde(deserialize_with = "amounts")]
+    pub(super) requests: Amounts,
+    #[serde(deserialize_with = "amounts")]
+    pub(super) limits: Amounts,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Container {
+    name: String,
+    pub(super) resources: Resources,
+    restart_policy: Option<String>,
+}
+
+/// The spec of a pod or a template.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Pod {
+    pub(super) containers: Vec<Container>,
+    init_containers: Vec<Container>,
+    /// Those of the pod as a whole.
+    pub(super) resources: Option<Resources>,
+    #[serde(deserialize_with = "amounts")]
+    overhead: Amounts,
+    pub(super) resource_claims: Vec<IgnoredAny>,
+    priority_class_name: String,
+    active_deadline_seconds: Option<i64>,
+    #[serde(rename = "affinity", deserialize_with = "names_other_namespaces")]
+    has_affinity_elsewhere: bool,
+}
+
+/// What an object costs in the quotas whose scopes select it.
+#[derive(Debug, Default)]
+pub(super) struct Usage {
+    /// By the names that quotas have for them.
+    pub(super) amounts: Amounts,
+    /// The scopes that the object is in, each with its value or an empty one.
+    pub(super) scopes: BTreeSet<(&'static str, String)>,
+}
+
+impl Pod {
+    pub(super) fn all_containers(&self) -> impl Iterator<Item = &Resources> {
+        self.containers.iter().chain(&self.init_containers).map(|container| &container.resources)
+    }
+
+    /// The pod that the API server makes of this spec. `defaults` are those of the LimitRanges, and the first one
+    /// counts.
+    pub(super) fn with_defaults<'d>(&self, defaults: impl Iterator<Item = &'d Resources>) -> Self {
+        let mut pod = self.clone();
+        for Container { resources, .. } in pod.containers.iter_mut().chain(&mut pod.init_containers) {
+            fill(&mut resources.requests, &resources.limits);
+        }
+        let mut requested = pod.of_containers().requests;
+        if let Some(whole) = pod.resources.as_mut().filter(|whole| !whole.limits.is_empty()) {
+            requested.retain(|resource, _| is_cpu_or_memory(resource));
+            fill(&mut whole.requests, &requested);
+            fill(&mut whole.requests, &whole.limits);
+        }
+        for defaults in defaults {
+            for Container { resources, .. } in pod.containers.iter_mut().chain(&mut pod.init_containers) {
+                fill(&mut resources.requests, &defaults.requests);
+                fill(&mut resources.limits, &defaults.limits);
+            }
+        }
+        pod
+    }
+
+    /// This pod without some requests and limits of its containers.
+    pub(super) fn without(&self, is_dropped: impl Fn(Field<'_>) -> bool) -> Self {
+        let mut pod = self.clone();
+        for Container { name, resources, .. } in pod.containers.iter_mut().chain(&mut pod.init_containers) {
+            for (part, amounts) in [("request", &mut resources.requests), ("limit", &mut resources.limits)] {
+                amounts.retain(|resource, _| !is_dropped(Field { container: name, part, resource }));
+            }
+        }
+        pod
+    }
+
+    /// The most that the containers need at one time. Sidecars go on running, and each other init container runs alone
+    /// beside them.
+    pub(super) fn of_containers(&self) -> Resources {
+        let most = |part: fn(&Resources) -> &Amounts| {
+            let mut running = Amounts::new();
+            let mut peak = Amounts::new();
+            for container in &self.init_containers {
+                let mut meanwhile = running.clone();
+                add(&mut meanwhile, part(&container.resources));
+                raise(&mut peak, &meanwhile);
+                if container.restart_policy.as_deref() == Some("Always") {
+                    running = meanwhile;
+                }
+            }
+            for container in &self.containers {
+                add(&mut running, part(&container.resources));
+            }
+            raise(&mut running, &peak);
+            running
+        };
+        Resources { requests: most(|resources| &resources.requests), limits: most(|resources| &resources.limits) }
+    }
+
+    /// What the pod needs: its own values, or else those of its containers.
+    pub(super) fn total(&self) -> Resources {
+        let mut total = self.of_containers();
+        let own = self.resources.clone().unwrap_or_default();
+        total.requests.extend(own.requests);
+        total.limits.extend(own.limits);
+        total
+    }
+
+    /// A finished pod counts only for `count/pods`.
+    pub(super) fn usage(&self, is_finished: bool) -> Usage {
+        let mut amounts = Amounts::from([("count/pods".to_owned(), ONE)]);
+        if !is_finished {
+            let Resources { mut requests, limits } = self.total();
+            add(&mut requests, &self.overhead);
+            amounts.insert("pods".to_owned(), ONE);
+            amounts.extend(requests.into_iter().map(|(resource, amount)| (format!("requests.{resource}"), amount)));
+            for (resource, limit) in limits {
+                if limit > 0 && (is_cpu_or_memory(&resource) || resource == "ephemeral-storage") {
+                    amounts.insert(format!("limits.{resource}"), limit + self.overhead.get(&resource).unwrap_or(&0));
+                }
+            }
+        }
+        let states_any = |resources: &Resources| {
+            let mut all = resources.requests.iter().chain(&resources.limits);
+            all.any(|(resource, amount)| is_cpu_or_memory(resource) && *amount > 0)
+        };
+        let has_resources = self.resources.as_ref().map_or_else(|| self.all_containers().any(states_any), states_any);
+        let scopes = [
+            Some(if self.active_deadline_seconds.is_some() { "Terminating" } else { "NotTerminating" }),
+            Some(if has_resources { "NotBestEffort" } else { "BestEffort" }),
+            self.has_affinity_elsewhere.then_some("CrossNamespacePodAffinity"),
+        ];
+        let priority =
+            (!self.priority_class_name.is_empty()).then(|| ("PriorityClass", self.priority_class_name.clone()));
+        Usage {
+            amounts,
+            scopes: scopes.into_iter().flatten().map(|scope| (scope, String::new())).chain(priority).collect(),
+        }
+    }
+}
+
+pub(super) fn is_cpu_or_memory(resource: &str) -> bool {
+    ["cpu", "memory"].contains(&resource)
+}
+
+/// Whether a term of an affinity looks at the pods of other namespaces.
+fn names_other_namespaces<'de, D: Deserializer<'de>>(affinity: D) -> Result<bool, D::Error> {
+    let affinity = Value::deserialize(affinity)?;
+    let lists = ["podAffinity", "podAntiAffinity"].into_iter().filter_map(|kind| affinity[kind].as_object());
+    let terms = lists.flat_map(serde_json::Map::values).filter_map(Value::as_array).flatten();
+    let mut terms = terms.map(|term| term.get("podAffinityTerm").unwrap_or(term));
+    Ok(terms.any(|term| term["namespaces"][0].is_string() || term["namespaceSelector"].is_object()))
+}

@@ -1,0 +1,157 @@
+//! Prints the missing permissions as comments, and the roles to apply. Each role has all permissions that its class
+//! needs and those that it has today, so applying it never removes a permission.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Result;
+use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule, Role, RoleBinding, RoleRef, Subject};
+use kube::core::ObjectMeta;
+use nsclass_shared::class::rights::grant::{Spelled, is_given, rules};
+use nsclass_shared::class::rights::own::AGGREGATE_LABEL;
+use nsclass_shared::class::rights::{RBAC_GROUP, Verb};
+use serde_json::{Value, json};
+
+use super::RbacCheck;
+use crate::output::{Output, Style, print_warning};
+use crate::permissions::{ClassPermissions, describe_missing};
+
+const ADMIN: &str = "with these roles, everyone who can write classes can become cluster admin";
+
+pub(super) fn name(command: &RbacCheck, class: &str) -> String {
+    format!("nsclass-{}-class-{class}", command.instance)
+}
+
+/// Prints every verdict, and the roles of each class.
+pub(super) fn print(command: &RbacCheck, verdicts: &[ClassPermissions], out: &mut Output) -> Result<()> {
+    let mut all = Vec::new();
+    let mut warnings = BTreeSet::new();
+    if verdicts.is_empty() {
+        out.line("# the cluster has no classes")?;
+    }
+    for verdict in verdicts {
+        comment(verdict, out)?;
+        for kind in &verdict.unknown {
+            print_warning(&format!("class {}: the kind {kind} is unknown, so no role has it", verdict.class));
+        }
+    }
+    // The files can have several versions of a class.
+    let mut by_class: BTreeMap<&str, Vec<&ClassPermissions>> = BTreeMap::new();
+    for verdict in verdicts {
+        by_class.entry(&verdict.class).or_default().push(verdict);
+    }
+    for (class, versions) in by_class {
+        let mut places: BTreeMap<_, _> = versions.iter().flat_map(|verdict| verdict.existing.clone()).collect();
+        let name = name(command, class);
+        for (place, existing) in &mut places {
+            let rights =
+                versions.iter().flat_map(|verdict| &verdict.requirements).map(|requirement| &requirement.right);
+            let rights = rights.filter(|right| right.namespace == *place);
+            let new: Vec<Spelled> = rights.filter(|right| !is_given(existing, right)).cloned().collect();
+            existing.extend(rules(&new));
+        }
+        out.line("---")?;
+        let roles = places.iter().flat_map(|(namespace, rules)| match namespace {
+            None => vec![cluster_role(command, &name, rules)],
+            Some(namespace) => role(command, &name, namespace, rules).to_vec(),
+        });
+        let roles: Vec<String> =
+            roles.inspect(|role| all.push(role.clone())).map(|role| nsclass_manifests::edit::new_file(&role)).collect();
+        out.line(roles.join("---\n").trim_end())?;
+        for (place, rules) in &places {
+            tell(&name, place.as_deref(), rules, out);
+            warnings.extend(dangers(place.as_deref(), rules));
+        }
+    }
+    for warning in warnings {
+        print_warning(&warning);
+    }
+    if !command.roles.is_empty() {
+        print_warning("the cluster was not read, so applying these roles can remove rules that they have there");
+    }
+    out.objects(&all)
+}
+
+/// What a person should know before these rules are granted.
+fn dangers(namespace: Option<&str>, rules: &[PolicyRule]) -> Vec<String> {
+    let mut all = Vec::new();
+    for rule in
+        rules.iter().filter(|rule| rule.api_groups.iter().flatten().any(|group| [RBAC_GROUP, "*"].contains(&&**group)))
+    {
+        let has = |verb: &str| rule.verbs.iter().any(|own| own == verb || own == "*");
+        let names = rule.resource_names.as_deref().unwrap_or_default();
+        if has("escalate") || (has("bind") && (names.is_empty() || names.iter().any(|name| name == "cluster-admin"))) {
+            all.push(ADMIN.to_owned());
+        } else if has("bind") {
+            all.extend(
+                names.iter().map(|name| format!("with these roles, a class can give the role {name} to anybody")),
+            );
+        }
+    }
+    let place = place(namespace);
+    let namespace = namespace.map(str::to_owned);
+    let secrets = Spelled { group: String::new(), resource: "secrets".into(), namespace, name: None, verb: Verb::List };
+    all.extend(
+        is_given(rules, &secrets).then(|| format!("with these roles, the controller can read every Secret in {place}")),
+    );
+    all
+}
+
+fn place(namespace: Option<&str>) -> String {
+    namespace.map_or("all namespaces".to_owned(), |namespace| format!("namespace {namespace}"))
+}
+
+/// Says what a role grants where a pipe does not hide it.
+fn tell(role: &str, namespace: Option<&str>, rules: &[PolicyRule], out: &Output) {
+    let place = place(namespace);
+    for rule in rules {
+        let names = rule.resource_names.as_ref().map(|names| format!(" named {}", names.join(", ")));
+        let verbs = rule.verbs.join(", ");
+        let resources = rule.resources.clone().unwrap_or_default().join(", ");
+        out.complain(Style::Strong, role, &format!("{verbs} on {resources}{} in {place}", names.unwrap_or_default()));
+    }
+}
+
+/// A role for all namespaces. Its label grants it to the controller.
+fn cluster_role(command: &RbacCheck, name: &str, rules: &[PolicyRule]) -> Value {
+    json!(ClusterRole {
+        metadata: ObjectMeta {
+            name: Some(name.to_owned()),
+            labels: Some([(AGGREGATE_LABEL.to_owned(), command.instance.clone())].into()),
+            ..ObjectMeta::default()
+        },
+        rules: Some(rules.to_vec()),
+        aggregation_rule: None,
+    })
+}
+
+/// A role for one namespace, and the binding that grants it to the controller.
+fn role(command: &RbacCheck, name: &str, namespace: &str, rules: &[PolicyRule]) -> [Value; 2] {
+    let [of_account, account] = &command.service_account;
+    let metadata =
+        ObjectMeta { name: Some(name.to_owned()), namespace: Some(namespace.to_owned()), ..ObjectMeta::default() };
+    let subject = Subject {
+        kind: "ServiceAccount".to_owned(),
+        name: account.clone(),
+        namespace: Some(of_account.clone()),
+        ..Subject::default()
+    };
+    let role_ref = RoleRef { api_group: RBAC_GROUP.to_owned(), kind: "Role".to_owned(), name: name.to_owned() };
+    [
+        json!(Role { metadata: metadata.clone(), rules: Some(rules.to_vec()) }),
+        json!(RoleBinding { metadata, role_ref, subjects: Some(vec![subject]) }),
+    ]
+}
+
+fn comment(verdict: &ClassPermissions, out: &mut Output) -> Result<()> {
+    let mut say = |text: String| out.line(crate::escape::comment(&format!("class {}: {text}", verdict.class)));
+    for kind in &verdict.unknown {
+        say(format!(
+            "the kind {kind} is unknown, so its permissions cannot be checked; install its CRD, or \
+             pass --api-resources"
+        ))?;
+    }
+    if verdict.is_fine(false) {
+        return say("no permissions are missing".to_owned());
+    }
+    describe_missing(verdict).into_iter().try_for_each(say)
+}

@@ -1,0 +1,103 @@
+//! `nsclass rollout pause` and `nsclass rollout resume` (class.md C72, C74).
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use kube::api::{DynamicObject, Patch, PatchParams};
+use kube::{Api, Client, ResourceExt};
+use nsclass_shared::names::UNDO_ANNOTATION;
+use nsclass_shared::rollout::undo::UndoMark;
+use nsclass_shared::wanted::Catalog;
+use serde_json::{Value, json};
+
+use super::appliers::{Applied, PAUSED};
+use crate::classes::{classes, including};
+use crate::cluster::with_managers;
+use crate::managers::by_hand;
+use crate::output::{Output, Style};
+
+pub(super) async fn run(client: &Client, name: &str, paused: bool, out: &mut Output) -> Result<ExitCode> {
+    let api = classes(client);
+    let what = || format!("NamespaceClass {name}");
+    let class = with_managers(client, &api, name).await.with_context(what)?;
+    ensure!(
+        class.data["spec"].get("rollout").is_some(),
+        "NamespaceClass {name} has no spec.rollout, so its edits have no steps"
+    );
+    let word = if paused { "paused" } else { "resumed" };
+    let is_paused = class.data["spec"]["rollout"]["paused"] == true;
+    let is_halted = !paused && class.data["status"]["haltedBy"].is_array();
+    ensure!(
+        is_paused != paused || is_halted,
+        "NamespaceClass {name} is {} paused",
+        if paused { "already" } else { "not" }
+    );
+    if is_paused != paused {
+        api.patch(name, &by_hand(), &Patch::Merge(pause_patch(&class, paused))).await.with_context(what)?;
+        if let Some(warning) = gitops_warning(&class, paused) {
+            out.complain(Style::Warning, "warning", &warning);
+        }
+    }
+    if is_halted {
+        // The controller adds those again that still fail.
+        let note = match api
+            .patch_status(name, &PatchParams::default(), &Patch::Merge(json!({ "status": { "haltedBy": null } })))
+            .await
+        {
+            // Ending a pause needs no right on the status.
+            Err(kube::Error::Api(status)) if is_paused && status.code == 403 => {
+                "the rollout stays halted; to lift that, you need patch on namespaceclasses/status"
+            }
+            lifted => {
+                until_written_again(&api, &lifted.with_context(what)?).await;
+                "namespaces that still fail halt the rollout again"
+            }
+        };
+        out.line(format!("{}: {note}", out.paint(Style::Warning, "Note")))?;
+    }
+    out.data(&json!({ "class": name, "paused": paused }))?;
+    out.line(format!("NamespaceClass {name} {word}"))?;
+    let known = including::RelatedClasses::with_includes(client, name).await.ok().filter(|_| !paused);
+    if let Some(part) = known.and_then(|known| known.suspended_part(name)) {
+        out.line(format!("Its rollout still takes no step until you run nsclass resume {part}"))?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Also keeps the mark of an undo in effect. Whoever may pause a class has the rights for that.
+pub(super) fn pause_patch(class: &DynamicObject, paused: bool) -> Value {
+    let mut patch = json!({ "spec": { "rollout": { "paused": paused } } });
+    if let Some(mark) = UndoMark::of(class) {
+        patch["metadata"]["annotations"][UNDO_ANNOTATION] = mark.renewed().to_string().into();
+    }
+    patch
+}
+
+/// What to say if Git has the other value, or may have it.
+fn gitops_warning(class: &DynamicObject, paused: bool) -> Option<String> {
+    let applied = Applied::of(class)?;
+    let verb = match applied.value(&PAUSED) {
+        Some(in_git) if *in_git != paused => "manages",
+        None if paused && applied.may_have_lost_pause(class) => "may manage",
+        _ => return None,
+    };
+    let tool = applied.tool.name;
+    let name = class.name_any();
+    let suspend = format!(". To stop the rollout until then, run nsclass suspend {name}");
+    Some(format!(
+        "{tool} {verb} spec.rollout.paused of NamespaceClass {name}, and can take this back at any time. \
+         Commit spec.rollout.paused: {paused}{}",
+        if paused { &suspend } else { "" }
+    ))
+}
+
+/// Gives the controller ten seconds to answer, so that the next `rollout status` does not report the old halt.
+async fn until_written_again(api: &Api<DynamicObject>, class: &DynamicObject) {
+    for _ in 0..50 {
+        if !api.get(&class.name_any()).await.is_ok_and(|now| now.data["status"] == class.data["status"]) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}

@@ -1,0 +1,132 @@
+//! `nsclass rollout promote` (class.md C125). It stores a request in the status of the class, and the controller acts
+//! on it.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail, ensure};
+use kube::api::{DynamicObject, Patch, PatchParams};
+use kube::{Client, ResourceExt};
+use nsclass_shared::api::{ClassStatus, FullClassStatus, Promotion, Revision};
+use nsclass_shared::wanted::Catalog;
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+
+use super::left_scope;
+use crate::classes::including::RelatedClasses;
+use crate::classes::{class, classes};
+use crate::conflict::write_while_unchanged;
+use crate::escape::one_line;
+use crate::output::{Output, Style};
+
+/// How long the command waits for the controller, which looks at a class every five seconds.
+const PATIENCE: Duration = Duration::from_secs(20);
+const POLL_EVERY: Duration = Duration::from_millis(250);
+
+pub(super) async fn run(
+    client: &Client,
+    name: &str,
+    wanted: Option<Revision>,
+    full: bool,
+    out: &mut Output,
+) -> Result<ExitCode> {
+    let class = promotable(client, name, wanted).await?;
+    let request = |class: &DynamicObject| Promotion::of(&ClassStatus::of(class)?, full);
+    let Some(promotion) = request(&class) else {
+        out.data(
+            &json!({ "class": name, "revision": class.data["status"]["revision"], "promoted": false, "passed": [] }),
+        )?;
+        out.line(format!(
+            "NamespaceClass {name} has no rollout in progress: all its namespaces get the latest revision{}",
+            left_scope(&FullClassStatus::of(&class).unwrap_or_default())
+        ))?;
+        return Ok(ExitCode::SUCCESS);
+    };
+    ensure!(
+        class.data["spec"]["rollout"]["paused"] != true,
+        "the rollout of NamespaceClass {name} is paused; run nsclass rollout resume {name} first"
+    );
+    let api = classes(client);
+    let write = async |class: DynamicObject| {
+        let patch = json!({ "metadata": { "resourceVersion": class.resource_version() }, "status": { "promotion": promotion } });
+        api.patch_status(name, &PatchParams::default(), &Patch::Merge(patch)).await
+    };
+    let basis = |class: &DynamicObject| (class.metadata.generation, request(class));
+    let written = write_while_unchanged(class, async || api.get(name).await, basis, write).await;
+    let written = written.with_context(|| format!("NamespaceClass {name} was not promoted"))?;
+    ensure!(
+        written.data["status"]["promotion"].is_object(),
+        "promotions need version 0.5.0 of the operator and its CRDs"
+    );
+
+    let Promotion { revision, step, passes, .. } = &promotion;
+    let status = answer(client, name).await?;
+    let is_promoted = status.revision == Some(*revision) && status.rollout.as_ref().is_none_or(|now| now.step > *step);
+    let passed = if is_promoted { passes.as_slice() } else { &[] };
+    out.data(&json!({ "class": name, "revision": revision, "promoted": is_promoted, "passed": passed }))?;
+    if !is_promoted {
+        let why = match status.halt() {
+            _ if status.promotion.is_some() => {
+                "the controller has not answered yet. The request is stored and will take effect, so do not run this again; see nsclass check"
+            }
+            Some(halt) => halt,
+            None => "the class was edited meanwhile",
+        };
+        out.complain(Style::Bad, "error", &format!("NamespaceClass {name} is not promoted: {}", one_line(why)));
+        return Ok(ExitCode::FAILURE);
+    }
+    if !passed.is_empty() {
+        out.line(format!(
+            "These namespaces had halted the rollout, and no longer count: {}",
+            one_line(&passed.join(", "))
+        ))?;
+    }
+    let to = status.rollout.as_ref().map_or_else(|| "all namespaces".to_owned(), |now| format!("step {}", now.step));
+    out.line(format!("NamespaceClass {name}: revision {revision} promoted to {to}{}", left_scope(&status)))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The class, if its status is about its latest revision. An older status can still be about the edit that was just
+/// taken back.
+async fn promotable(client: &Client, name: &str, wanted: Option<Revision>) -> Result<DynamicObject> {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        let known = RelatedClasses::with_includes(client, name).await?;
+        let class = known.get(name).with_context(|| format!("NamespaceClass {name} was deleted"))?;
+        ensure!(
+            class.data["spec"].get("rollout").is_some(),
+            "NamespaceClass {name} has no spec.rollout, so its edits have no steps"
+        );
+        if let Some(part) = known.suspended_part(name) {
+            bail!("NamespaceClass {part} is suspended; run nsclass resume {part} first");
+        }
+        let latest = known.revision(name);
+        if let Some(wanted) = wanted {
+            ensure!(
+                wanted == latest,
+                "the latest revision of NamespaceClass {name} is {latest}, not {wanted}; nothing was promoted"
+            );
+        }
+        if known.is_accepted(&class) && ClassStatus::of(&class).is_some_and(|status| status.revision == Some(latest)) {
+            return Ok(DynamicObject::clone(&class));
+        }
+        // With a revision, it is safe to wait: no other one can be promoted.
+        ensure!(
+            wanted.is_some() && Instant::now() < deadline,
+            "the controller has not accepted the latest edit of NamespaceClass {name} or of a class that it includes; see nsclass rollout status {name}"
+        );
+        sleep(POLL_EVERY).await;
+    }
+}
+
+/// The status once the controller has taken the request, or the time is over.
+async fn answer(client: &Client, name: &str) -> Result<FullClassStatus> {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        let status = FullClassStatus::of(&class(client, name).await?).unwrap_or_default();
+        if status.promotion.is_none() || Instant::now() >= deadline {
+            return Ok(status);
+        }
+        sleep(POLL_EVERY).await;
+    }
+}

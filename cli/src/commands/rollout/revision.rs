@@ -1,0 +1,176 @@
+//! The two names of a stored revision: its number and its hash (class.md C74).
+
+use std::fmt;
+
+use k8s_openapi::api::apps::v1::ControllerRevision;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use nsclass_shared::api::Revision;
+use nsclass_shared::names::{FIRST_NUMBER_ANNOTATION, TAKEN_BACK_ANNOTATION, UNFINISHED_ANNOTATION};
+
+/// A revision as a flag names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RevisionName {
+    Number(i64),
+    Hash(Revision),
+}
+
+impl RevisionName {
+    pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
+        let named =
+            if text.len() == 8 { text.parse().ok().map(Self::Hash) } else { text.parse().ok().map(Self::Number) };
+        named.ok_or("expected a number, or a hash of eight characters, as nsclass rollout history lists them")
+    }
+
+    pub(super) fn find(self, all: &[ControllerRevision]) -> Option<&ControllerRevision> {
+        all.iter().find(|stored| match self {
+            Self::Number(number) => stored.revision == number,
+            Self::Hash(wanted) => hash(stored) == Some(wanted),
+        })
+    }
+}
+
+impl fmt::Display for RevisionName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Number(number) => number.fmt(f),
+            Self::Hash(hash) => hash.fmt(f),
+        }
+    }
+}
+
+/// It is the end of the object's name.
+pub(crate) fn hash(stored: &ControllerRevision) -> Option<Revision> {
+    stored.metadata.name.as_ref()?.rsplit('-').next()?.parse().ok()
+}
+
+/// Whether its rollout has taken the last step. The revisions of earlier releases do not say, and count as finished.
+pub(super) fn is_finished(stored: &ControllerRevision) -> bool {
+    !stored.annotations().contains_key(UNFINISHED_ANNOTATION)
+}
+
+/// Both names, such as `3 (5f0c91ab)`.
+pub(crate) fn title(stored: &ControllerRevision) -> String {
+    format!("{}{}", stored.revision, hash(stored).map(|hash| format!(" ({hash})")).unwrap_or_default())
+}
+
+/// The number that a revision had when it was first stored.
+pub(super) fn first_number(stored: &ControllerRevision) -> i64 {
+    let number = stored.annotations().get(FIRST_NUMBER_ANNOTATION).and_then(|number| number.parse().ok());
+    number.unwrap_or(stored.revision)
+}
+
+/// Whether the class has gone back to an older revision since it last had this one. The controller may not have stored
+/// `current` as the latest one yet.
+pub(super) fn was_taken_back(
+    revision: &ControllerRevision,
+    all: &[ControllerRevision],
+    current: Option<Revision>,
+) -> bool {
+    let mut later =
+        all.iter().filter(|other| other.revision > revision.revision || (current.is_some() && hash(other) == current));
+    later.any(|other| first_number(other) < first_number(revision))
+}
+
+/// The value of `nsclass.io/taken-back` for an undo that restores `target`. The history alone is not enough: it lacks
+/// the undo if the class is edited before a controller has stored it. A revision that comes back gets a new number, and
+/// so is no longer listed.
+pub(super) fn list_taken_back(target: &ControllerRevision, all: &[ControllerRevision]) -> String {
+    let others = all.iter().filter(|stored| stored.revision != target.revision);
+    others.filter(|stored| was_taken_back(stored, all, hash(target))).map(title).collect::<Vec<_>>().join(", ")
+}
+
+/// Whether the last undo that changed this class has listed the revision as taken back.
+pub(super) fn is_listed_as_taken_back(revision: &ControllerRevision, class: &DynamicObject) -> bool {
+    listed_number(revision, class) == Some(revision.revision)
+}
+
+/// The number under which that undo has listed the revision, also if the revision has come back since.
+pub(super) fn listed_number(revision: &ControllerRevision, class: &DynamicObject) -> Option<i64> {
+    let suffix = format!(" ({})", hash(revision)?);
+    let mut titles = class.annotations().get(TAKEN_BACK_ANNOTATION)?.split(", ");
+    let number = titles.find_map(|title| title.strip_suffix(&suffix))?.parse().ok()?;
+    // A class that was copied from another cluster has the numbers of that cluster.
+    (first_number(revision)..=revision.revision).contains(&number).then_some(number)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The revisions that the controller stores for these versions of a class, by their hashes.
+    fn history(versions: &[u8]) -> Vec<ControllerRevision> {
+        let stored = |version: &u8| {
+            let numbers = || (1..).zip(versions).filter(|(_, other)| *other == version).map(|(number, _)| number);
+            let first = (numbers().count() > 1)
+                .then(|| json!({ FIRST_NUMBER_ANNOTATION: numbers().min().unwrap_or(0).to_string() }));
+            let metadata = json!({ "name": format!("std-{version:08}"), "annotations": first });
+            serde_json::from_value(json!({ "metadata": metadata, "revision": numbers().max() })).unwrap()
+        };
+        versions.iter().map(stored).collect()
+    }
+
+    #[test]
+    fn c74_a_revision_is_taken_back_until_somebody_asks_for_it_again() {
+        for (versions, current, target, expected) in [
+            (&[1, 2][..], 2, 1, false),
+            (&[1, 2, 1], 1, 2, true),
+            // The controller has not seen the first undo.
+            (&[1, 2], 1, 2, true),
+            (&[1, 2, 1, 3], 3, 2, true),
+            (&[1, 2, 1, 3], 3, 1, false),
+            (&[1, 2, 1, 2], 2, 1, false),
+            (&[1, 2, 1, 2, 3], 3, 2, false),
+            (&[1, 2, 1, 2, 1], 1, 2, true),
+        ] {
+            let all = history(versions);
+            let named = |version: u8| RevisionName::parse(&format!("{version:08}")).unwrap();
+            let current = named(current).find(&all).and_then(hash);
+            assert_eq!(
+                was_taken_back(named(target).find(&all).unwrap(), &all, current),
+                expected,
+                "{target} of {versions:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn c74_an_undo_lists_what_it_takes_back_until_that_comes_back() {
+        let find = |all: &[ControllerRevision], version: u8| {
+            RevisionName::parse(&format!("{version:08}")).unwrap().find(all).unwrap().clone()
+        };
+        for (before, target, later, expected) in [
+            (&[1, 2, 3][..], 1, &[4][..], &[2, 3][..]),
+            (&[1, 2, 3], 1, &[1, 2], &[3]),
+            (&[1, 2, 1, 3], 1, &[], &[2, 3]),
+            // To bring a revision back does not take back the earlier one that the class had meanwhile.
+            (&[1, 2, 1], 2, &[], &[]),
+        ] {
+            let list = list_taken_back(&find(&history(before), target), &history(before));
+            let metadata = json!({ "annotations": { TAKEN_BACK_ANNOTATION: list } });
+            let class = serde_json::from_value(json!({ "metadata": metadata })).unwrap();
+            let versions = [before, later].concat();
+            let is_listed = |version: &u8| {
+                versions.contains(version) && is_listed_as_taken_back(&find(&history(&versions), *version), &class)
+            };
+            assert_eq!((1..=4).filter(is_listed).collect::<Vec<_>>(), expected, "{versions:?}");
+        }
+    }
+
+    #[test]
+    fn c74_the_list_keeps_the_form_in_which_classes_store_it() {
+        let all = history(&[1, 2, 3]);
+        assert_eq!(list_taken_back(&all[0], &all), "2 (00000002), 3 (00000003)");
+    }
+
+    #[test]
+    fn c74_eight_characters_are_a_hash() {
+        assert_eq!(RevisionName::parse("12"), Ok(RevisionName::Number(12)));
+        assert!(
+            matches!(RevisionName::parse("00000012"), Ok(RevisionName::Hash(_)))
+                && RevisionName::parse("5f0c").is_err()
+        );
+    }
+}

@@ -1,0 +1,103 @@
+//! What to commit in place of an undo, if Flux or Argo CD manages the class (class.md C74).
+
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use nsclass_manifests::appliers::{TOOLS, Tool};
+use nsclass_shared::names::{RESTORED_ANNOTATION, TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION};
+use serde_json::Value;
+use similar::TextDiff;
+
+use crate::commands::rollout::appliers::{Applied, PAUSED, handover_patch};
+use crate::managers::LAST_APPLIED;
+use crate::revisions::{manifest, object};
+
+/// A revert comes first, because the class in the cluster can be made of several files.
+pub(super) fn advice(tool: &str, class: &DynamicObject, spec: &Value) -> String {
+    let name = class.name_any();
+    let [now, restored] = [&class.data["spec"], spec].map(|spec| manifest(&name, spec));
+    let difference = TextDiff::from_lines(&now, &restored).unified_diff().context_radius(3).to_string();
+    let handover = handover_patch(class).map(|patch| {
+        format!(
+            "\nOthers have written this class too. If {tool} no longer applies it, remove its field manager, and run the undo again:\n  \
+             kubectl patch namespaceclass {name} --type=json --patch='{patch}'"
+        )
+    });
+    format!(
+        "{tool} manages NamespaceClass {name}, so it was not changed. Revert the commit that made the edit, which can also be \
+         in a patch for this cluster. The revert must change these lines:\n{difference}\
+         If you cannot revert, commit the manifest on standard output. It includes the patches of this cluster.{}",
+        handover.unwrap_or_default()
+    )
+}
+
+/// The class with this spec, and with the labels, the annotations and the pause that Git has.
+pub(super) fn manifest_for_git(class: &DynamicObject, applied: &Applied, spec: &Value) -> Value {
+    let mut manifest = object(&class.name_any(), spec);
+    let is_added = |key: &str| {
+        [LAST_APPLIED, RESTORED_ANNOTATION, TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION].contains(&key)
+            || applied.tool.adds(key)
+            || TOOLS.iter().flat_map(Tool::own_keys).any(|(_, own)| *own == key)
+    };
+    for (map, live) in [("labels", class.labels()), ("annotations", class.annotations())] {
+        for key in live.keys().filter(|key| !is_added(key)) {
+            if let Some(value) = applied.value(&["metadata", map, key]) {
+                manifest["metadata"][map][key] = value.clone();
+            }
+        }
+    }
+    if let Some(rollout) = manifest["spec"].get_mut("rollout").and_then(Value::as_object_mut) {
+        rollout.remove("paused");
+        rollout.extend(applied.value(&PAUSED).map(|paused| ("paused".to_owned(), paused.clone())));
+    }
+    manifest
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The manifest for a paused and suspended class, of which `manager` has these keys and fields.
+    fn printed(manager: &str, annotations: &[&str], rollout: &Value, last_applied: &Value) -> Value {
+        let annotations: Value = annotations.iter().map(|key| (format!("f:{key}"), json!({}))).collect();
+        let labels =
+            json!({ "f:team": {}, "f:app.kubernetes.io/instance": {}, "f:kustomize.toolkit.fluxcd.io/name": {} });
+        let fields = json!({
+            "f:metadata": { "f:labels": labels, "f:annotations": annotations }, "f:spec": { "f:rollout": rollout },
+        });
+        let metadata = json!({
+            "name": "std", "managedFields": [{ "manager": manager, "fieldsV1": fields }],
+            "labels": { "team": "a", "by-hand": "a", "app.kubernetes.io/instance": "a", "kustomize.toolkit.fluxcd.io/name": "a" },
+            "annotations": {
+                "wave": "1", "nsclass.io/suspend": "true", "argocd.argoproj.io/tracking-id": "a", LAST_APPLIED: last_applied.to_string(),
+            },
+        });
+        let spec = json!({ "rollout": { "paused": true } });
+        let class = serde_json::from_value(json!({ "metadata": metadata, "spec": spec })).unwrap();
+        let manifest = manifest_for_git(&class, &Applied::of(&class).unwrap(), &spec);
+        json!([manifest["metadata"]["labels"], manifest["metadata"]["annotations"], manifest["spec"]["rollout"]])
+    }
+
+    #[test]
+    fn c74_the_manifest_has_what_git_has_and_nothing_that_a_tool_or_a_person_has_added() {
+        let none = json!({});
+        let tracking = "argocd.argoproj.io/tracking-id";
+        let in_git =
+            json!({ "metadata": { "annotations": { "wave": "1" } }, "spec": { "rollout": { "paused": false } } });
+        assert_eq!(
+            printed("argocd-controller", &["wave", tracking], &none, &in_git),
+            json!([{ "team": "a" }, { "wave": "1" }, {}]),
+            "a person has run kubectl apply"
+        );
+        assert_eq!(
+            printed("argocd-controller", &[LAST_APPLIED, tracking], &none, &in_git),
+            json!([{ "team": "a" }, { "wave": "1" }, { "paused": false }]),
+            "a client-side apply"
+        );
+        assert_eq!(
+            printed("kustomize-controller", &["nsclass.io/suspend"], &json!({ "f:paused": {} }), &none),
+            json!([{ "team": "a", "app.kubernetes.io/instance": "a" }, { "nsclass.io/suspend": "true" }, { "paused": true }])
+        );
+    }
+}

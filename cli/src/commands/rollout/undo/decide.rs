@@ -1,0 +1,240 @@
+//! Decides what an undo restores, and whether its removals keep their pace. The rules have the numbers of class.md C74.
+
+use std::sync::Arc;
+
+use k8s_openapi::api::apps::v1::ControllerRevision;
+use kube::api::{ApiResource, DynamicObject};
+use nsclass_shared::api::{Revision, v1alpha1::NamespaceClass};
+use nsclass_shared::wanted::Catalog;
+use serde_json::Value;
+
+use super::facts::{Facts, Specs, contains_spec};
+use super::history::History;
+use super::refusal::{Choice, Refusal};
+use crate::classes::including::RelatedClasses;
+use crate::commands::rollout::revision::{RevisionName, first_number, hash, list_taken_back};
+use crate::revisions::specs;
+
+/// What an undo does.
+pub(super) struct Undo<'a> {
+    /// The revision to restore.
+    pub(super) target: &'a ControllerRevision,
+    pub(super) changes: Vec<ClassChange>,
+    /// The classes of the target that stay as they are, because they were no longer included.
+    pub(super) left_alone: Vec<String>,
+    /// The unfinished revisions between the target and the last edit.
+    pub(super) skipped: Vec<&'a ControllerRevision>,
+    /// The revisions that namespaces can lose, the latest first.
+    pub(super) undone: Vec<Specs>,
+    /// The value of `nsclass.io/taken-back`.
+    pub(super) taken_back: String,
+    /// All classes after the undo.
+    pub(super) after: RelatedClasses,
+    pub(super) pace: Pace,
+}
+
+/// A class that gets another spec.
+pub(super) struct ClassChange {
+    pub(super) name: String,
+    /// `None` if the class was deleted.
+    pub(super) before: Option<Arc<DynamicObject>>,
+    pub(super) after: DynamicObject,
+}
+
+/// Whether the removals of an undo wait for their turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pace {
+    Lifted,
+    /// The target was taken back or did not finish. It may be the very mistake that the pace protects from.
+    KeptForRedo,
+    /// The undo may delete objects that the class has not created.
+    KeptForAdoption,
+}
+
+/// `named` is the value of `--to-revision`.
+pub(super) fn decide(facts: &Facts, named: Option<RevisionName>) -> Result<Undo<'_>, Refusal<'_>> {
+    let history = History::of(facts, &facts.name);
+
+    // 1. Choose the revision.
+    let target = match named {
+        Some(named) => named.find(history.stored).ok_or(Refusal::NoSuchRevision)?,
+        None => before_last_edit(&history).ok_or(Refusal::NothingFinished)?,
+    };
+    // 2. Choose the classes.
+    let mut undo = restore(facts, &history, target, named)?;
+
+    if named.is_none() {
+        // 3. Nothing comes back that was taken back.
+        refuse_taken_back(facts, &history, &undo)?;
+        // 4. A second undo goes no further back.
+        refuse_second_undo(&history, &undo)?;
+        // 5. No class gets an unfinished revision.
+        refuse_unfinished(facts, &history, &undo)?;
+        // 6. No half of a change is taken back.
+        refuse_half_a_change(facts, &history, &undo)?;
+    }
+
+    if !history.is_finished(target) || history.is_taken_back(target) {
+        // 7. A return to a doubtful revision keeps the pace.
+        undo.pace = Pace::KeptForRedo;
+    } else if facts.revisions.keys().any(|class| may_have_adopted(facts, class, &undo)) {
+        // 8. What may have been adopted keeps the pace.
+        undo.pace = Pace::KeptForAdoption;
+    }
+    Ok(undo)
+}
+
+/// The last finished revision before the edit, or the revision to which an undo has returned since then.
+fn before_last_edit<'a>(history: &History<'a>) -> Option<&'a ControllerRevision> {
+    let finished = history.finished_before_edit();
+    let restored = history.restored_after(finished.map_or(0, |finished| finished.revision));
+    restored.filter(|restored| history.is_finished(restored)).or(finished)
+}
+
+/// The undo that gives each class its spec from the target.
+fn restore<'a>(
+    facts: &'a Facts,
+    history: &History<'a>,
+    target: &'a ControllerRevision,
+    named: Option<RevisionName>,
+) -> Result<Undo<'a>, Refusal<'a>> {
+    let included = history.stored.last().map(specs).unwrap_or_default();
+    let mut changes = Vec::new();
+    let mut left_alone = Vec::new();
+    for (name, spec) in specs(target) {
+        if let Some(answer) = facts.forbidden.get(&name) {
+            return Err(Refusal::Forbidden { answer });
+        }
+        let class = facts.classes.get(&name);
+        // The edits of a class that was no longer included were no edits of the named class.
+        if named.is_none() && class.is_some() && !included.contains_key(&name) {
+            left_alone.push(name);
+        } else if !facts.has_spec(&name, &spec) {
+            changes.push(ClassChange::new(name, class, spec));
+        }
+    }
+    let mut after = facts.classes.clone();
+    after.extend(changes.iter().map(|change| change.after.clone()));
+
+    let mut undone = Vec::new();
+    let mut skipped = Vec::new();
+    for revision in history.stored {
+        let is_later = revision.revision > target.revision;
+        // Namespaces that an earlier undo has not reached still have the revision that it took back.
+        if is_later || (hash(revision) == history.before_rollout() && history.is_taken_back(revision)) {
+            undone.insert(0, specs(revision));
+        }
+        if named.is_none() && is_later && !history.is_finished(revision) && hash(revision) != Some(history.current) {
+            skipped.push(revision);
+        }
+    }
+    let taken_back = list_taken_back(target, history.stored);
+    Ok(Undo { target, changes, left_alone, skipped, undone, taken_back, after, pace: Pace::Lifted })
+}
+
+/// An edit can have been taken back in the named class, in a class that it includes, or in one that includes it.
+fn refuse_taken_back<'a>(facts: &'a Facts, history: &History<'a>, undo: &Undo<'a>) -> Result<(), Refusal<'a>> {
+    let target = undo.target;
+    if history.is_taken_back(target) {
+        let rolling_back_to = history.is_rolling_back_from(target).then_some(history.current);
+        return Err(Refusal::TakenBack { target, rolling_back_to });
+    }
+    for class in facts.revisions.keys() {
+        let history = History::of(facts, class);
+        let whole = undo.next_revision(class, &history).filter(|next| history.is_taken_back(next));
+        let part = undo.changes.iter().find_map(|change| history.taken_back_with(&change.name, change.spec()));
+        if let Some(revision) = whole.or(part) {
+            return Err(Refusal::EditTakenBack { target, class, revision });
+        }
+    }
+    Ok(())
+}
+
+/// Rule 3 stops most second undos, but not if the edit had no revision, or an unfinished one.
+fn refuse_second_undo<'a>(history: &History<'a>, undo: &Undo<'a>) -> Result<(), Refusal<'a>> {
+    let is_restored = history.find(history.current).is_some_and(|current| history.was_restored(current));
+    let is_rest_of_undo = undo.changes.iter().all(|change| history.was_left_alone(&change.name, undo.target));
+    if (is_restored || is_rest_of_undo) && !undo.changes.is_empty() {
+        return Err(Refusal::UndoneAlready { target: undo.target });
+    }
+    Ok(())
+}
+
+/// Without `rollout`, each revision of a class is finished, also if a class that includes it has stopped that edit at
+/// its canaries.
+fn refuse_unfinished<'a>(facts: &'a Facts, history: &History<'a>, undo: &Undo<'a>) -> Result<(), Refusal<'a>> {
+    let repeats_undo = history.was_restored(undo.target);
+    for class in facts.revisions.keys() {
+        let history = History::of(facts, class);
+        let Some(revision) = undo.next_revision(class, &history) else { continue };
+        // The earlier undo has started a rollout in this class too.
+        let is_finished = history.is_finished(revision) || (repeats_undo && history.has_finished_earlier(revision));
+        if !is_finished {
+            return Err(Refusal::Unfinished { target: undo.target, class, revision });
+        }
+    }
+    Ok(())
+}
+
+/// With `rollout`, the first half of a change is an unfinished revision, which rule 1 skips.
+fn refuse_half_a_change<'a>(facts: &Facts, history: &History<'a>, undo: &Undo<'a>) -> Result<(), Refusal<'a>> {
+    if facts.classes.get(&facts.name).is_some_and(|class| class.data["spec"].get("rollout").is_some()) {
+        return Ok(());
+    }
+    let choice = |target| Choice { target, classes: facts.edited_since(target) };
+    match history.before_last_apply() {
+        Some(before) if before.revision < undo.target.revision => {
+            Err(Refusal::HalfAChange { all: choice(before), last: choice(undo.target) })
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Whether the undo takes a spec with `adoption: Adopt` from the named class, or from one that includes a restored
+/// class. All revisions since the first use of the restored one count, because an earlier undo may not have removed
+/// their objects yet. If the class gets a revision that it never had, all of its revisions count.
+fn may_have_adopted(facts: &Facts, class: &str, undo: &Undo<'_>) -> bool {
+    let history = History::of(facts, class);
+    let next = undo.after.revision(class);
+    let target = if class == facts.name {
+        Some(undo.target)
+    } else if next == history.current {
+        return false;
+    } else {
+        history.find(next)
+    };
+    let restored = target.map_or_else(|| undo.after.specs(class).into_iter().collect(), specs);
+    let since_target = history.stored.iter().filter(|revision| revision.revision > target.map_or(0, first_number));
+    let mut undone = since_target.flat_map(specs).chain(facts.classes.specs(class));
+    undone.any(|(class, spec)| spec["adoption"] == "Adopt" && !contains_spec(&restored, &class, &spec))
+}
+
+impl<'a> Undo<'a> {
+    /// The stored revision that the undo gives to a class, unless the class has it already.
+    fn next_revision(&self, class: &str, history: &History<'a>) -> Option<&'a ControllerRevision> {
+        let next = self.after.revision(class);
+        if next == history.current { None } else { history.find(next) }
+    }
+}
+
+impl ClassChange {
+    /// The class keeps the fields that are in no revision.
+    fn new(name: String, before: Option<Arc<DynamicObject>>, mut spec: Value) -> Self {
+        let mut after = match &before {
+            Some(class) => DynamicObject::clone(class),
+            None => DynamicObject::new(&name, &ApiResource::erase::<NamespaceClass>(&())),
+        };
+        for field in Revision::OTHER_FIELDS {
+            if let Some(value) = after.data["spec"].get(field) {
+                spec[field] = value.clone();
+            }
+        }
+        after.data["spec"] = spec;
+        Self { name, before, after }
+    }
+
+    /// The spec after the undo.
+    pub(super) fn spec(&self) -> &Value {
+        &self.after.data["spec"]
+    }
+}

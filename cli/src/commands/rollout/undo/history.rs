@@ -1,0 +1,202 @@
+//! What the marks say about the past of a class. The rules of an undo ask here, and read no mark themselves.
+//!
+//! | mark | on | meaning |
+//! | --- | --- | --- |
+//! | `status.rollout.previous` | the class | what the namespaces had before the rollout that is going |
+//! | `nsclass.io/unfinished` | a revision | its last rollout has not taken the last step |
+//! | `nsclass.io/first-number` | a revision | the class has returned to it, and so has taken back the newer ones |
+//! | `nsclass.io/restored` | each class that an undo has changed | the revision that the undo has restored |
+//! | `nsclass.io/taken-back` | the same classes, since 0.7.0 | the revisions that the undo has taken back |
+//! | `nsclass.io/undo` | the same classes, since 0.7.0 | the undo has lifted the pace of removals |
+//!
+//! The revisions alone are not enough: they lack an undo if the class was edited again before a controller saw it.
+//! Nothing here counts generations, because a pause raises the generation too.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use jiff::SignedDuration;
+use k8s_openapi::api::apps::v1::ControllerRevision;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use nsclass_shared::api::{FullClassStatus, Revision};
+use nsclass_shared::rollout::undo::{UndoMark, restored_revision, revision_to_restore};
+use nsclass_shared::wanted::Catalog;
+use serde_json::Value;
+
+use super::facts::{Facts, contains_spec, is_same_spec};
+use crate::commands::rollout::revision::{
+    RevisionName, first_number, hash, is_finished, is_listed_as_taken_back, listed_number, was_taken_back,
+};
+use crate::revisions::specs;
+
+/// Edits of different classes that follow each other within this time can come from one apply.
+const ONE_APPLY: SignedDuration = SignedDuration::from_secs(10);
+
+/// The past of one class.
+pub(super) struct History<'a> {
+    facts: &'a Facts,
+    /// Its revisions, the latest at the end.
+    pub(super) stored: &'a [ControllerRevision],
+    /// The class as it is. That revision is not stored if the class is not accepted, or not yet.
+    pub(super) current: Revision,
+    status: FullClassStatus,
+    /// The undos of this class that have left their marks.
+    undos: Vec<PastUndo<'a>>,
+}
+
+/// An earlier undo, as one of the classes that it has changed records it.
+struct PastUndo<'a> {
+    changed: Arc<DynamicObject>,
+    /// `None` if that revision is no longer stored.
+    restored: Option<&'a ControllerRevision>,
+    /// The latest revision that the undo has taken back, with its number at that time.
+    last_undone: Option<(i64, &'a ControllerRevision)>,
+}
+
+impl<'a> PastUndo<'a> {
+    /// `None` if the marks name none of these revisions. They are then those of the undo of another class.
+    fn of(changed: Arc<DynamicObject>, stored: &'a [ControllerRevision]) -> Option<Self> {
+        let restored = RevisionName::Hash(restored_revision(&changed)?).find(stored);
+        let undone = stored.iter().filter_map(|revision| Some((listed_number(revision, &changed)?, revision)));
+        let last_undone = undone.max_by_key(|(number, _)| *number);
+        (restored.is_some() || last_undone.is_some()).then_some(Self { changed, restored, last_undone })
+    }
+
+    fn has_lifted_pace(&self) -> bool {
+        let restored = self.restored.map(specs).unwrap_or_default();
+        let spec = restored.get(&self.changed.name_any());
+        spec.is_some_and(|spec| UndoMark::was_set_for(&self.changed, Revision::of_spec(spec)))
+    }
+}
+
+impl<'a> History<'a> {
+    pub(super) fn of(facts: &'a Facts, class: &str) -> Self {
+        let stored = facts.revisions.get(class).map(Vec::as_slice).unwrap_or_default();
+        Self {
+            facts,
+            stored,
+            current: facts.classes.revision(class),
+            status: facts.classes.get(class).and_then(|class| FullClassStatus::of(&class)).unwrap_or_default(),
+            undos: facts.classes.all().into_iter().filter_map(|changed| PastUndo::of(changed, stored)).collect(),
+        }
+    }
+
+    pub(super) fn find(&self, revision: Revision) -> Option<&'a ControllerRevision> {
+        RevisionName::Hash(revision).find(self.stored)
+    }
+
+    /// What the namespaces had before the rollout, if one is going.
+    pub(super) fn before_rollout(&self) -> Option<Revision> {
+        self.status.rollout.as_ref().map(|progress| progress.previous)
+    }
+
+    /// Whether the rollout that is going returns to a revision which is older than this one.
+    pub(super) fn is_rolling_back_from(&self, revision: &ControllerRevision) -> bool {
+        let is_older = self.find(self.current).is_some_and(|current| first_number(current) < first_number(revision));
+        is_older && self.status.rollout.is_some() && self.status.revision == Some(self.current)
+    }
+
+    fn is_last_edit_stored(&self) -> bool {
+        self.stored.last().is_some_and(|last| self.facts.edited_since(last).is_empty())
+    }
+
+    /// The last revision before the edit whose rollout has finished.
+    pub(super) fn finished_before_edit(&self) -> Option<&'a ControllerRevision> {
+        let stored = self.stored.iter().filter_map(|revision| Some((hash(revision)?, is_finished(revision))));
+        self.find(revision_to_restore(&stored.collect::<Vec<_>>(), &self.status, self.is_last_edit_stored())?)
+    }
+
+    /// What the last undo has restored, if that undo came after the revision with this number, and edits have followed.
+    pub(super) fn restored_after(&self, number: i64) -> Option<&'a ControllerRevision> {
+        let undos = self.undos.iter().filter_map(|undo| Some((undo.last_undone?, undo.restored?)));
+        // Of two undos in a row, the second goes further back.
+        let ((undone_number, undone), restored) =
+            undos.max_by_key(|((number, _), restored)| (*number, -first_number(restored)))?;
+        let differing = self.facts.edited_since(restored);
+        // That undo has left a class alone which was no longer included. Such a difference is no later edit.
+        let included = specs(undone);
+        let is_edited = !differing.is_empty() && differing.iter().all(|class| included.contains_key(class));
+        (undone_number >= number && is_edited).then_some(restored)
+    }
+
+    fn undos_to(&self, revision: &ControllerRevision) -> impl Iterator<Item = &PastUndo<'a>> {
+        let number = revision.revision;
+        self.undos.iter().filter(move |undo| undo.restored.is_some_and(|restored| restored.revision == number))
+    }
+
+    /// Whether an undo has restored this revision.
+    pub(super) fn was_restored(&self, revision: &ControllerRevision) -> bool {
+        self.undos_to(revision).next().is_some()
+    }
+
+    /// Whether an undo to this revision has left the class as it was, because it was no longer included.
+    pub(super) fn was_left_alone(&self, class: &str, revision: &ControllerRevision) -> bool {
+        let mut undone = self.undos_to(revision).filter_map(|undo| undo.last_undone);
+        // A revision that has come back as a whole has a higher number than those that were taken back.
+        undone.any(|(number, undone)| revision.revision < number && !specs(undone).contains_key(class))
+    }
+
+    /// Whether the rollout of a revision has finished. An undo to a finished revision starts another rollout of it,
+    /// which does not count.
+    pub(super) fn is_finished(&self, revision: &ControllerRevision) -> bool {
+        // An undo lifts the pace only for a finished revision.
+        is_finished(revision)
+            || self.undos_to(revision).any(|undo| undo.has_lifted_pace() || self.has_finished_earlier(revision))
+    }
+
+    /// Whether the status remembers that all namespaces once had this revision.
+    pub(super) fn has_finished_earlier(&self, revision: &ControllerRevision) -> bool {
+        let mut earlier = self.status.rollout_record.iter().flat_map(|record| &record.earlier_revisions);
+        earlier.any(|earlier| hash(revision) == Some(*earlier))
+    }
+
+    /// Whether an undo or a revert has taken this revision back, and nobody has asked for it again.
+    pub(super) fn is_taken_back(&self, revision: &ControllerRevision) -> bool {
+        was_taken_back(revision, self.stored, Some(self.current))
+            || self.undos.iter().any(|undo| is_listed_as_taken_back(revision, &undo.changed))
+    }
+
+    /// The revision with which an undo has taken back this spec of a class, unless a later revision has the spec again.
+    pub(super) fn taken_back_with(&self, class: &str, spec: &Value) -> Option<&'a ControllerRevision> {
+        let undo = self.undos.iter().find(|undo| undo.changed.name_any() == class)?;
+        let has_spec = |revision: &ControllerRevision| contains_spec(&specs(revision), class, spec);
+        let last = self.stored.iter().rfind(|revision| has_spec(revision))?;
+        (is_listed_as_taken_back(last, &undo.changed) && !has_spec(undo.restored?)).then_some(last)
+    }
+
+    /// The revision before the last edits, if there are several that can come from one apply. An apply writes each
+    /// class once.
+    pub(super) fn before_last_apply(&self) -> Option<&'a ControllerRevision> {
+        if !self.is_last_edit_stored() {
+            return None;
+        }
+        let mut edited = BTreeSet::new();
+        let mut edits: Vec<&ControllerRevision> = Vec::new();
+        for (before, edit) in self.stored.iter().zip(&self.stored[1..]).rev() {
+            let classes = edited_between(before, edit);
+            // A reused revision still has the time of its first use.
+            let is_reused = first_number(edit) != edit.revision;
+            let is_close = edits.last().is_none_or(|next| follows_closely(edit, next));
+            if is_reused || !is_close || !edited.is_disjoint(&classes) {
+                break;
+            }
+            edited.extend(classes);
+            edits.push(edit);
+        }
+        if edits.len() > 1 { self.stored.iter().nth_back(edits.len()) } else { None }
+    }
+}
+
+/// The classes that both revisions have, with different specs.
+fn edited_between(before: &ControllerRevision, after: &ControllerRevision) -> BTreeSet<String> {
+    let before = specs(before);
+    let mut edited = specs(after);
+    edited.retain(|class, spec| before.get(class).is_some_and(|earlier| !is_same_spec(earlier, spec)));
+    edited.into_keys().collect()
+}
+
+fn follows_closely(first: &ControllerRevision, second: &ControllerRevision) -> bool {
+    let times = first.creation_timestamp().zip(second.creation_timestamp());
+    times.is_some_and(|(first, second)| second.0.duration_since(first.0).abs() <= ONE_APPLY)
+}

@@ -1,0 +1,154 @@
+//! Prints what an undo has done, and how to go on.
+
+use std::collections::BTreeSet;
+use std::process::ExitCode;
+
+use anyhow::Result;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use nsclass_shared::api::{ClassStatus, FullClassStatus, Revision};
+use nsclass_shared::plan::is_suspended;
+use nsclass_shared::rollout::promote_command;
+use nsclass_shared::wanted::Catalog;
+
+use super::decide::{Pace, Undo};
+use super::facts::Facts;
+use super::history::History;
+use super::write::WriteOutcome;
+use super::{commit, guardrails};
+use crate::commands::rollout::appliers::notes_on_writers;
+use crate::commands::rollout::revision::title;
+use crate::escape::one_line;
+use crate::output::{Output, Style};
+use crate::revisions::specs;
+
+pub(super) fn print(
+    facts: &Facts,
+    undo: &Undo<'_>,
+    outcomes: &[WriteOutcome],
+    dry_run: bool,
+    out: &mut Output,
+) -> Result<ExitCode> {
+    let is_to_commit = outcomes.iter().any(|outcome| matches!(outcome, WriteOutcome::ToCommit(_)));
+    if is_to_commit {
+        out.reserve_for_manifests();
+    }
+    let suffix = if dry_run { " (dry run)" } else { "" };
+    let mut manifests = Vec::new();
+    let mut paced = BTreeSet::new();
+    for (change, outcome) in undo.changes.iter().zip(outcomes) {
+        let name = &change.name;
+        match (outcome, &change.before) {
+            (WriteOutcome::Created, _) | (_, None) => {
+                out.line(format!("NamespaceClass {name} created again{suffix}"))?;
+            }
+            (WriteOutcome::ToCommit(applied), Some(class)) => {
+                out.line(commit::advice(applied.tool.name, class, change.spec()))?;
+                manifests.push(commit::manifest_for_git(class, applied, change.spec()));
+                paced.insert(name.clone());
+            }
+            (WriteOutcome::Restored { missing_right, is_handed_back }, Some(class)) => {
+                out.line(format!("NamespaceClass {name} restored{suffix}"))?;
+                let mut notes = Vec::new();
+                if let Some(why) = why_paced(undo, missing_right.as_deref()) {
+                    notes.push(format!("the undo does not lift the pace of removals, because {why}"));
+                    paced.insert(name.clone());
+                }
+                notes.extend(notes_on_writers(class, *is_handed_back));
+                notes.extend(note_on_other_classes(facts, name));
+                for note in notes {
+                    out.line(format!("{}: {}", out.paint(Style::Warning, "Note"), one_line(&note)))?;
+                }
+            }
+        }
+    }
+    summarise(facts, undo, suffix, out)?;
+    advise(undo, &paced, if is_to_commit { " once the commit is applied" } else { "" }, out)?;
+    if is_to_commit {
+        out.manifests(&manifests)?;
+    }
+    Ok(ExitCode::from(u8::from(is_to_commit)))
+}
+
+fn why_paced(undo: &Undo<'_>, missing_right: Option<&str>) -> Option<String> {
+    match undo.pace {
+        Pace::Lifted => missing_right.map(|answer| format!("you lack a right for that: {answer}")),
+        Pace::KeptForRedo => Some(format!("revision {} was taken back or did not finish", title(undo.target))),
+        Pace::KeptForAdoption => Some(
+            "an undone edit may have adopted objects or labels that existed before it. The undo deletes those too"
+                .to_owned(),
+        ),
+    }
+}
+
+/// Names the other classes that get the restored spec of an included class.
+fn note_on_other_classes(facts: &Facts, restored: &str) -> Option<String> {
+    let others: Vec<&str> = facts.classes.including(restored).filter(|other| *other != facts.name).collect();
+    if restored == facts.name || others.is_empty() {
+        return None;
+    }
+    Some(format!("it is also included by {}", others.join(", ")))
+}
+
+/// Says which revision the named class has now, and which guardrails it loses.
+fn summarise(facts: &Facts, undo: &Undo<'_>, suffix: &str, out: &mut Output) -> Result<()> {
+    let name = &facts.name;
+    for class in &undo.left_alone {
+        out.line(format!("NamespaceClass {class} stays as it is, because it was no longer included"))?;
+    }
+    for revision in &undo.skipped {
+        out.line(format!("Revision {} is skipped, because its rollout did not finish", title(revision)))?;
+    }
+    let result = format!("NamespaceClass {name}: revision {}", title(undo.target));
+    if undo.changes.is_empty() {
+        return out.line(format!("{result}; it has that already, so nothing was changed"));
+    }
+    out.line(format!("{result}{suffix}"))?;
+
+    let mut in_namespaces = undo.undone.clone();
+    // Only during a rollout can namespaces have each of the undone revisions.
+    if History::of(facts, name).before_rollout().is_none() {
+        in_namespaces.truncate(1);
+    }
+    in_namespaces.push(facts.classes.specs(name));
+    for line in guardrails::describe(name, &in_namespaces, &undo.after.specs(name)) {
+        out.line(one_line(&line))?;
+    }
+    Ok(())
+}
+
+/// Says what holds the undo up in each class that it concerns. The removals of the `paced` classes keep their pace.
+fn advise(undo: &Undo<'_>, paced: &BTreeSet<String>, when: &str, out: &mut Output) -> Result<()> {
+    let restored = specs(undo.target);
+    for class in undo.after.all() {
+        let name = class.name_any();
+        if restored.contains_key(&name) && is_suspended(class.annotations()) {
+            out.line(format!("NamespaceClass {name} is suspended, so the undo waits for nsclass resume {name}"))?;
+        }
+        let parts = undo.after.included_in(&name);
+        let status = FullClassStatus::of(&class).unwrap_or_default();
+        let has_namespaces = status.namespaces.total > 0 || status.out_of_scope.is_some();
+        if !has_namespaces || !undo.changes.iter().any(|change| parts.contains(&change.name)) {
+            continue;
+        }
+        let revision = undo.after.revision(&name);
+        if goes_in_steps(&class, &status, revision) {
+            if class.data["spec"]["rollout"]["paused"] == true {
+                out.line(format!("The rollout of {name} is paused. To go on, run nsclass rollout resume {name}"))?;
+            }
+            out.line(format!("The undo reaches the namespaces of {name} in steps. To skip these{when}, run:"))?;
+            out.line(format!("  {} --full", promote_command(&name, revision)))?;
+        }
+        if !parts.is_disjoint(paced) {
+            out.line(format!("Large removals in the namespaces of {name} keep their pace. To lift it{when}, run:"))?;
+            out.line(format!("  nsclass allow-removals {name} --for 1h"))?;
+        }
+    }
+    Ok(())
+}
+
+/// Only the revision that last reached all namespaces comes back at once.
+fn goes_in_steps(class: &DynamicObject, status: &ClassStatus, revision: Revision) -> bool {
+    let completed = status.rollout.as_ref().map(|progress| progress.previous).or(status.revision);
+    class.data["spec"].get("rollout").is_some() && completed != Some(revision)
+}

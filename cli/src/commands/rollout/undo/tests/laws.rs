@@ -1,0 +1,232 @@
+//! The laws of the undo in random histories (class.md C47, C74). The model remembers what happened, and reads no mark.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use nsclass_histories::model::NAMESPACES;
+use nsclass_histories::{Law, Suite, check_premises, play_random};
+use nsclass_shared::api::Revision;
+use nsclass_shared::wanted::Catalog;
+use proptest::prelude::*;
+use proptest::sample::select;
+use serde_json::Value;
+
+use super::world::Content::{Adopting, Alone, Guarded, Invalid, Plain};
+use super::world::Event::{
+    self, Controller, Edit, Failing, HealthyCanary, InScope, Pause, PauseInFile, Promote, Suspend, SuspendClass, Undo,
+    UndoTo, Wait,
+};
+use super::world::{BASE, CLASSES, ONE, STEP, World};
+use crate::commands::rollout::undo::facts::Specs;
+
+/// So many of five namespaces can lose a guardrail at once.
+const AT_ONCE: usize = 3;
+const FINISH: Event = Promote { full: true };
+
+/// One event, or a few that often follow each other.
+fn events() -> impl Strategy<Value = Vec<Event>> {
+    let class = || select(&[ONE, ONE, BASE][..]);
+    let content = || select(&[Plain(0), Plain(1), Plain(2), Guarded(0), Guarded(1), Guarded(2), Alone, Invalid][..]);
+    let namespace = || select(&NAMESPACES[..]);
+    let seldom = || prop::bool::weighted(0.35);
+    let single = prop_oneof![
+        6 => (class(), content()).prop_map(|(class, content)| Edit(class, content)),
+        1 => class().prop_map(|class| Edit(class, Adopting)),
+        8 => class().prop_map(Undo),
+        2 => (class(), 0..6_usize).prop_map(|(class, place)| UndoTo(class, place)),
+        3 => seldom().prop_map(Pause),
+        2 => seldom().prop_map(PauseInFile),
+        3 => any::<bool>().prop_map(|full| Promote { full }),
+        4 => any::<bool>().prop_map(Controller),
+        1 => seldom().prop_map(SuspendClass),
+        1 => (namespace(), any::<bool>()).prop_map(|(name, is_suspended)| Suspend(name, is_suspended)),
+        1 => (namespace(), any::<bool>()).prop_map(|(name, is_in)| InScope(name, is_in)),
+        1 => (namespace(), any::<bool>()).prop_map(|(name, fails)| Failing(name, fails)),
+        1 => any::<bool>().prop_map(HealthyCanary),
+        3 => select(&[20, STEP, 5 * STEP][..]).prop_map(Wait),
+    ];
+    prop_oneof![
+        20 => single.prop_map(|event| vec![event]),
+        6 => (class(), content()).prop_map(|(class, content)| vec![Edit(class, content), FINISH]),
+        4 => (class(), class(), content()).prop_map(|(named, edited, content)| vec![Undo(named), Edit(edited, content)]),
+        1 => class().prop_map(|class| vec![Edit(class, Adopting), FINISH, Edit(class, Guarded(0)), UndoTo(ONE, 0)]),
+    ]
+}
+
+#[derive(Default)]
+struct Model {
+    /// The revisions that `one` has accepted, the latest at the end.
+    accepted: Vec<(Revision, Specs)>,
+    /// Those whose last rollout has not taken its last step.
+    unfinished: BTreeSet<Revision>,
+    /// Those of which some rollout has.
+    once_finished: BTreeSet<Revision>,
+    /// The revisions of either class that undos have restored.
+    restored: BTreeSet<Revision>,
+    /// The specs that a plain undo has replaced, and that nobody has written again.
+    taken_back: Vec<Value>,
+    /// For each class, the revisions from before it first had `adoption: Adopt`.
+    before_adoption: BTreeMap<&'static str, BTreeSet<Revision>>,
+    adopting: BTreeSet<&'static str>,
+    /// If the last change was an undo across an adoption, the classes that have adopted.
+    must_keep_pace: Vec<&'static str>,
+    /// If the last change was a plain undo, the policies of the undone edits, by class and namespace.
+    must_go: Vec<(&'static str, &'static str)>,
+}
+
+fn changed_classes(before: &World, after: &World) -> Vec<&'static str> {
+    CLASSES.into_iter().filter(|class| before.spec(class) != after.spec(class)).collect()
+}
+
+fn has_policy(specs: &Specs, class: &str) -> bool {
+    specs.get(class).is_some_and(|spec| spec["resources"][1].is_object())
+}
+
+impl Model {
+    /// Notes what a user has done.
+    fn note_event(&mut self, before: &World, event: Event, after: &World) {
+        let changed = changed_classes(before, after);
+        if !changed.is_empty() || matches!(event, Edit(..) | PauseInFile(_)) {
+            self.must_go.clear();
+            self.must_keep_pace.clear();
+        }
+        self.taken_back.retain(|spec| CLASSES.iter().all(|class| after.spec(class) != *spec));
+        match (event, &after.answer) {
+            (Edit(class, Adopting), _) => _ = self.adopting.insert(class),
+            (Undo(_) | UndoTo(..), Ok(undo)) if !changed.is_empty() => {
+                self.restored.insert(undo.revision);
+                let is_undone = |class: &&str| self.before_adoption[class].contains(&undo.revision);
+                self.must_keep_pace = self.adopting.iter().copied().filter(is_undone).collect();
+                self.must_keep_pace.retain(|class| before.count_policies(class) == NAMESPACES.len());
+                // Only the loss of the last policy is a large removal, and others have no pace to keep (C47).
+                let restored = after.operator.classes.specs(ONE);
+                if CLASSES.iter().any(|class| has_policy(&restored, class)) {
+                    self.must_keep_pace.clear();
+                }
+                if matches!(event, Undo(_)) {
+                    self.taken_back.extend(changed.iter().map(|class| before.spec(class)));
+                }
+                if matches!(event, Undo(ONE)) && self.adopting.is_empty() {
+                    self.must_go = self.undone_policies(before, after);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn undone_policies(&self, before: &World, after: &World) -> Vec<(&'static str, &'static str)> {
+        let Some(place) = self.accepted.iter().rposition(|(revision, _)| *revision == after.revision(ONE)) else {
+            return Vec::new();
+        };
+        let restored = &self.accepted[place].1;
+        let changed = changed_classes(before, after);
+        let mut policies = Vec::new();
+        for namespace in NAMESPACES {
+            let has = before.operator.servers[namespace].status().and_then(|status| status.revision);
+            let Some((_, undone)) = self.accepted[place..].iter().find(|(revision, _)| Some(*revision) == has) else {
+                continue;
+            };
+            // What a revert of another class removes at the same time keeps its pace (C47).
+            if CLASSES.iter().all(|class| changed.contains(class) || undone.get(*class) == restored.get(*class)) {
+                let added =
+                    CLASSES.into_iter().filter(|class| has_policy(undone, class) && !has_policy(restored, class));
+                policies.extend(added.map(|class| (class, namespace)));
+            }
+        }
+        policies
+    }
+
+    /// Notes what the operator has done.
+    fn observe(&mut self, world: &World) {
+        let status = world.status();
+        let latest = status.revision.unwrap();
+        if self.accepted.last().is_none_or(|(last, _)| *last != latest) {
+            self.accepted.push((latest, world.operator.classes.specs(ONE)));
+        }
+        if status.rollout.is_some() {
+            self.unfinished.insert(latest);
+        } else {
+            self.unfinished.remove(&latest);
+            self.once_finished.insert(latest);
+        }
+        for class in CLASSES.into_iter().filter(|class| !self.adopting.contains(class)) {
+            let revisions = self.before_adoption.entry(class).or_default();
+            revisions.insert(latest);
+            revisions.extend(world.operator.revisions[BASE].keys());
+        }
+    }
+
+    /// The laws about what a plain undo of either class would restore now.
+    fn check_choice(&self, before: &World) {
+        for named in CLASSES {
+            let mut after = before.clone();
+            after.has_controller = false;
+            after.play([Undo(named)]);
+            let subject = format!("an undo of {named}");
+            let changed = changed_classes(before, &after);
+
+            let brings_back = changed.iter().any(|class| self.taken_back.contains(&after.spec(class)));
+            Law::TakenBackStaysAway.assert(&subject, !self.taken_back.is_empty(), !brings_back);
+
+            let [had, gets] = [before, &after].map(|world| world.revision(ONE));
+            // The rollout of an earlier undo does not make a finished revision unfinished (C74, rule 1).
+            let repeats_undo = self.restored.contains(&gets)
+                || after.answer.as_ref().is_ok_and(|undo| self.restored.contains(&undo.revision));
+            let is_finished = !self.unfinished.contains(&gets) || (repeats_undo && self.once_finished.contains(&gets));
+            let has_unfinished = self.unfinished.iter().any(|revision| *revision != had);
+            Law::UndoSkipsUnfinished.assert(&subject, has_unfinished, gets == had || is_finished);
+        }
+    }
+
+    fn check_removals(&self, before: &World, after: &World, has_older_policies: bool) {
+        for class in &self.must_keep_pace {
+            let deleted = before.count_policies(class).saturating_sub(after.count_policies(class));
+            Law::AdoptedKeepsPace.assert(class, has_older_policies && deleted > 0, deleted <= AT_ONCE);
+        }
+        for (class, namespace) in &self.must_go {
+            let is_reached = after.is_managed(namespace) && after.status().rollout.is_none();
+            let is_gone = after.policy(class, namespace).is_none();
+            Law::UndoneObjectsDoNotWait.assert(namespace, is_reached && !has_older_policies, is_gone);
+        }
+    }
+}
+
+/// The laws that need no memory.
+fn check_event(before: &World, event: Event, after: &World) {
+    match event {
+        Pause(_) | PauseInFile(_) => {
+            for class in CLASSES {
+                let is_same = before.specs_after_undo(class) == after.specs_after_undo(class);
+                Law::PauseChangesNoUndo.assert(class, before.has_rollout(), is_same);
+            }
+        }
+        Undo(class) => {
+            let stays = after.specs_after_undo(class) == CLASSES.map(|class| after.spec(class));
+            Law::SecondUndoChangesNothing.assert(class, !changed_classes(before, after).is_empty(), stays);
+        }
+        _ => {}
+    }
+}
+
+#[test]
+fn c47_c74_an_undo_keeps_its_promises_in_every_history() {
+    let events = prop::collection::vec(events(), 0..20).prop_map(|groups| groups.concat());
+    let histories = (prop::bool::weighted(0.6), prop::bool::weighted(0.4), events);
+    play_random(nsclass_testkit::size(60, 200), &histories, |(has_rollout, has_older_policies, events)| {
+        let mut world = World::new(has_rollout);
+        if has_older_policies {
+            world.create_older_policies();
+        }
+        let mut model = Model::default();
+        model.observe(&world);
+        for event in events {
+            let before = world.clone();
+            world.play([event]);
+            model.note_event(&before, event, &world);
+            model.observe(&world);
+            check_event(&before, event, &world);
+            model.check_removals(&before, &world, has_older_policies);
+            model.check_choice(&world);
+        }
+    });
+    check_premises(Suite::Undo);
+}

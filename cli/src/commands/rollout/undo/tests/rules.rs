@@ -1,0 +1,170 @@
+//! Examples for the rules of an undo (class.md C74).
+
+use kube::ResourceExt;
+use nsclass_shared::api::get_condition;
+use nsclass_shared::names::{TAKEN_BACK_ANNOTATION, UNDO_ANNOTATION};
+
+use super::undo;
+use super::world::Content::{self, Adopting, Alone, Guarded, Invalid, Plain};
+use super::world::Event::{self, Controller, Edit, Pause, PauseInFile, Promote, Undo, UndoTo, Wait};
+use super::world::{BASE, ONE, World, spec};
+use crate::commands::rollout::revision::RevisionName;
+use crate::commands::rollout::undo::decide::Pace;
+
+const FINISH: Event = Promote { full: true };
+
+impl World {
+    #[track_caller]
+    fn assert_has(&self, one: Content, base: Content) {
+        assert_eq!([self.spec(ONE), self.spec(BASE)], [spec(ONE, one), spec(BASE, base)], "{:?}", self.answer);
+    }
+
+    #[track_caller]
+    fn refusal(&self) -> &str {
+        self.answer.as_ref().unwrap_err()
+    }
+
+    #[track_caller]
+    fn pace(&self) -> Pace {
+        self.answer.as_ref().unwrap().pace
+    }
+}
+
+#[test]
+fn c74_edits_and_pauses_during_an_undo_do_not_change_where_the_next_undo_goes() {
+    for (named, edited) in [(ONE, ONE), (ONE, BASE), (BASE, BASE)] {
+        for between in [Pause(true), PauseInFile(true), FINISH] {
+            for (bad, pace) in [(Guarded(0), Pace::Lifted), (Adopting, Pace::KeptForAdoption)] {
+                let mut world = World::new(true);
+                world.play([Edit(edited, bad), FINISH, Undo(named), Edit(edited, Plain(1)), between, Undo(named)]);
+                world.assert_has(Plain(0), Plain(0));
+                assert_eq!(world.pace(), pace);
+            }
+        }
+    }
+}
+
+#[test]
+fn c74_a_refusal_offers_to_promote_a_revert_and_no_later_edit() {
+    let mut world = World::new(true);
+    world.play([Edit(ONE, Plain(1)), FINISH, Edit(ONE, Plain(0)), Undo(ONE)]);
+    assert!(world.refusal().contains("rollout promote"), "{}", world.refusal());
+    world.play([Edit(ONE, Plain(2)), Undo(ONE)]);
+    assert!(world.refusal().ends_with("see nsclass rollout history one"), "{}", world.refusal());
+}
+
+#[test]
+fn c74_an_undo_that_no_controller_has_seen_also_counts_for_the_included_class() {
+    let mut world = World::new(false);
+    world.play([Edit(BASE, Plain(1)), Controller(false), Undo(ONE), Edit(BASE, Plain(2)), Edit(ONE, Plain(2))]);
+    world.play([Controller(true), Undo(BASE)]);
+    assert!(world.refusal().contains("was taken back with revision 2"), "{}", world.refusal());
+    world.play([Undo(ONE)]).assert_has(Plain(0), Plain(0));
+}
+
+#[test]
+fn c74_a_second_undo_does_not_restore_the_class_that_the_first_has_left_alone() {
+    for has_rollout in [false, true] {
+        let mut world = World::new(has_rollout);
+        world.play([Edit(ONE, Alone), Edit(BASE, Plain(1)), Undo(ONE), Undo(ONE)]).assert_has(Plain(0), Plain(1));
+        let mut world = World::new(has_rollout);
+        world.play([Edit(ONE, Alone), Undo(ONE), Edit(BASE, Plain(1)), Undo(ONE)]).assert_has(Plain(0), Plain(0));
+    }
+}
+
+#[test]
+fn c74_the_mark_of_release_0_6_stops_a_second_undo() {
+    for (edit, refusal) in [(Plain(2), "was taken back"), (Invalid, "was undone already")] {
+        let mut world = World::new(false);
+        world.play([Edit(ONE, Plain(1)), Edit(ONE, edit), Undo(ONE)]);
+        world.operator.classes.change(ONE, |class| {
+            class.annotations_mut().retain(|key, _| key != TAKEN_BACK_ANNOTATION && key != UNDO_ANNOTATION);
+        });
+        assert!(world.play([Undo(ONE)]).refusal().contains(refusal), "{}", world.refusal());
+    }
+}
+
+#[test]
+fn c47_c74_what_an_earlier_undone_revision_has_adopted_keeps_the_pace_and_the_status_advises_no_undo() {
+    for class in [ONE, BASE] {
+        let mut world = World::new(false);
+        world.create_older_policies();
+        world.play([Edit(class, Adopting), Edit(class, Guarded(0)), UndoTo(class, 0)]);
+        assert_eq!(world.count_policies(class), 2);
+
+        let mut all = vec![world.status().basic.conditions];
+        all.extend(world.operator.servers.values().map(|server| server.status().unwrap().conditions.clone()));
+        let waiting: Vec<_> =
+            all.iter().filter_map(|conditions| get_condition(conditions, "RemovalsWaiting")).collect();
+        assert_eq!(waiting.len(), 3);
+        for message in waiting.iter().map(|condition| &condition.message) {
+            assert!(message.contains("nsclass allow-removals one") && !message.contains("undo"), "{message}");
+        }
+        assert_eq!(world.play([Edit(class, Guarded(1)), Undo(class)]).pace(), Pace::KeptForAdoption);
+    }
+}
+
+#[test]
+fn c47_a_small_removal_of_adopted_objects_is_as_quick_after_an_undo_as_after_an_edit() {
+    let mut undone = World::new(false);
+    undone.create_older_policies();
+    undone.play([Edit(ONE, Adopting), Wait(20), Edit(BASE, Adopting), Edit(BASE, Guarded(0))]);
+    let mut edited = undone.clone();
+
+    assert_eq!(undone.play([UndoTo(BASE, 0)]).pace(), Pace::KeptForAdoption);
+    edited.play([Edit(BASE, Plain(0))]);
+    for world in [undone, edited] {
+        assert_eq!([world.count_policies(ONE), world.count_policies(BASE)], [5, 0]);
+    }
+}
+
+#[test]
+fn c74_an_item_can_have_moved_to_the_undone_class_from_an_including_class_that_adopted_it() {
+    for without_item in [Plain(0), Plain(1)] {
+        let mut world = World::new(false);
+        world.play([Edit(ONE, Adopting), Edit(BASE, Guarded(0)), Edit(ONE, without_item), Undo(BASE)]);
+        assert_eq!(world.pace(), Pace::KeptForAdoption);
+    }
+    let mut world = World::new(false);
+    world.play([Edit(ONE, Adopting), Edit(ONE, Guarded(0)), Edit(BASE, Guarded(0)), Undo(BASE)]);
+    assert_eq!(world.pace(), Pace::Lifted, "the adoption was over before the edit");
+}
+
+#[test]
+fn c74_an_adoption_that_is_not_undone_does_not_keep_the_pace() {
+    let mut world = World::new(false);
+    assert_eq!(world.play([Edit(BASE, Adopting), Wait(20), Edit(ONE, Guarded(0)), Undo(ONE)]).pace(), Pace::Lifted);
+}
+
+#[test]
+fn c74_after_close_edits_of_two_classes_the_user_chooses_between_two_commands() {
+    let mut world = World::new(false);
+    world.play([Edit(BASE, Plain(1)), Wait(10), Edit(ONE, Plain(1)), Wait(600), Undo(ONE)]);
+    world.assert_has(Plain(1), Plain(1));
+    assert_eq!(
+        world.refusal().lines().skip(1).collect::<Vec<_>>(),
+        [
+            "To take back the edits of base, one, run:",
+            "  nsclass rollout undo one --to-revision 1",
+            "To take back only the edit of one, run:",
+            "  nsclass rollout undo one --to-revision 2",
+        ]
+    );
+    for (number, base) in [(1, Plain(0)), (2, Plain(1))] {
+        let mut world = world.clone();
+        assert_eq!(undo(&mut world.operator, ONE, Some(RevisionName::Number(number))).unwrap().pace, Pace::Lifted);
+        world.assert_has(Plain(0), base);
+    }
+    world.play([Undo(BASE)]).assert_has(Plain(1), Plain(0));
+}
+
+#[test]
+fn c74_other_edits_are_not_half_of_a_change() {
+    let last = [Edit(ONE, Plain(2)), Undo(ONE)];
+    World::new(false).play(last).assert_has(Plain(0), Plain(0));
+    World::new(false).play([Edit(BASE, Plain(1)), Wait(11)]).play(last).assert_has(Plain(0), Plain(1));
+    World::new(false).play([Edit(ONE, Plain(1))]).play(last).assert_has(Plain(1), Plain(0));
+    World::new(false).play([Edit(BASE, Plain(1)), Edit(BASE, Plain(0))]).play(last).assert_has(Plain(0), Plain(0));
+    World::new(true).play([Edit(BASE, Plain(1))]).play(last).assert_has(Plain(0), Plain(0));
+    World::new(true).play([Edit(BASE, Plain(1)), FINISH]).play(last).assert_has(Plain(0), Plain(1));
+}

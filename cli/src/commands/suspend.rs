@@ -1,0 +1,145 @@
+//! `nsclass suspend` and `nsclass resume`: stop and continue the operator's writes (class.md C39).
+
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::Args as ClapArgs;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::api::{ApiResource, DynamicObject, ListParams, Patch};
+use kube::{Api, Client, ResourceExt};
+use nsclass_shared::api::{GitTarget, v1alpha1::NamespaceClass};
+use nsclass_shared::names::{CLASS_LABEL, SUSPEND_ANNOTATION};
+use nsclass_shared::plan::is_suspended;
+use nsclass_shared::text::{counted, url_segment};
+use nsclass_shared::wanted::{Catalog, class_of};
+use serde_json::json;
+
+use crate::classes::including::RelatedClasses;
+use crate::cluster::{block_on, matching_namespaces};
+use crate::connection::connect;
+use crate::managers::by_hand;
+use crate::output::{Output, Style};
+use crate::{errors, escape, words};
+
+const WRITE_BACK_NOTE: &str = "if you use write-back, only the GitTargets in a suspended namespace stop. Those in other \
+    namespaces go on, and can commit its objects. To stop one, annotate it with nsclass.io/suspend=true";
+
+#[derive(Debug, ClapArgs)]
+#[command(after_help = "\
+Examples:
+  nsclass suspend team-standard                         # all namespaces of a class
+  nsclass suspend --namespace payments,checkout
+  nsclass resume team-standard
+
+While a class or a namespace is suspended, the operator changes, repairs and deletes nothing there.
+The GitTargets of a suspended namespace make no commits. GitTargets in other namespaces go on.
+The commands set and remove the annotation nsclass.io/suspend. Flux and Argo CD leave it alone,
+unless a manifest has that annotation itself. For a namespace, you need the verb manage on its
+NamespaceClassBinding.")]
+pub(crate) struct Target {
+    /// The name of the class
+    #[arg(required_unless_present = "namespace", conflicts_with = "namespace", value_parser = words::class)]
+    class: Option<String>,
+    /// The names of namespaces, instead of a class
+    #[arg(short, long, value_name = "NAME", value_delimiter = ',', value_parser = words::namespace)]
+    namespace: Vec<String>,
+}
+
+/// Sets or removes the annotation. One namespace that fails does not keep it from the others.
+pub(crate) fn run(target: &Target, suspends: bool, out: &mut Output) -> Result<ExitCode> {
+    let (resource, kind) = match target.class {
+        Some(_) => (ApiResource::erase::<NamespaceClass>(&()), "NamespaceClass"),
+        None => (ApiResource::erase::<Namespace>(&()), "namespace"),
+    };
+    let names: Vec<&String> = target.class.iter().chain(&target.namespace).collect();
+    let results = block_on(async {
+        let client = connect().await?;
+        let mut results = Vec::new();
+        for name in &names {
+            let result = annotate(&client, &resource, name, suspends).await;
+            let holds =
+                if suspends || result.is_err() { Vec::new() } else { what_still_holds(&client, target, name).await };
+            results.push(result.map(|is_changed| (is_changed, holds)));
+        }
+        Ok(results)
+    })?;
+    let mut done = Vec::new();
+    for (name, result) in names.iter().zip(results) {
+        let what = format!("{kind} {}", escape::one_line(name));
+        match result {
+            Ok((is_changed, holds)) => {
+                let state = match (suspends, is_changed) {
+                    (true, true) => "is suspended",
+                    (true, false) => "is suspended already; nothing was changed",
+                    (false, true) => "is no longer marked as suspended",
+                    (false, false) => "was not marked as suspended; nothing was changed",
+                };
+                out.line(format!("{what} {state}"))?;
+                holds.iter().try_for_each(|hold| out.line(format!("{}: {hold}", out.paint(Style::Warning, "Note"))))?;
+                done.push(name);
+            }
+            Err(error) => {
+                out.complain(Style::Bad, "error", &errors::describe(&anyhow::Error::from(error).context(what)));
+            }
+        }
+    }
+    if suspends && target.class.is_none() && !done.is_empty() {
+        out.line(format!("{}: {WRITE_BACK_NOTE}", out.paint(Style::Warning, "Note")))?;
+    }
+    out.data(&json!({ "kind": resource.kind, "names": done, "suspended": suspends }))?;
+    Ok(if done.len() == names.len() { ExitCode::SUCCESS } else { ExitCode::from(2) })
+}
+
+/// Returns whether that has changed anything, as far as the user may read the object.
+async fn annotate(client: &Client, resource: &ApiResource, name: &str, suspends: bool) -> kube::Result<bool> {
+    let patch =
+        Patch::Merge(json!({ "metadata": { "annotations": { SUSPEND_ANNOTATION: suspends.then_some("true") } } }));
+    let api = Api::<DynamicObject>::all_with(client.clone(), resource);
+    let name = url_segment(name);
+    let before = api.get_metadata(&name).await.ok();
+    api.patch_metadata(&name, &by_hand(), &patch).await?;
+    Ok(before.is_none_or(|before| is_suspended(before.annotations()) != suspends))
+}
+
+/// The other suspensions that stop this class or namespace. It is only advice, so errors are ignored.
+async fn what_still_holds(client: &Client, target: &Target, name: &str) -> Vec<String> {
+    let mut holds = Vec::new();
+    let mut class = target.class.clone();
+    if class.is_some() {
+        let namespaces = matching_namespaces(client, &format!("{CLASS_LABEL}={name}")).await.unwrap_or_default();
+        let suspended: Vec<_> = namespaces
+            .iter()
+            .filter(|namespace| is_suspended(namespace.annotations()))
+            .map(ResourceExt::name_any)
+            .collect();
+        if !suspended.is_empty() {
+            let count = counted(suspended.len(), "namespace");
+            holds.push(format!(
+                "still suspended: {count} of it; run nsclass resume --namespace {}",
+                suspended.join(",")
+            ));
+        }
+    } else if let Ok(namespace) = Api::<Namespace>::all(client.clone()).get_metadata(&url_segment(name)).await {
+        class = class_of(&namespace).map(str::to_owned);
+        holds.extend(suspended_targets(client, name).await);
+    }
+    if let Some(class) = class
+        && let Some(part) =
+            RelatedClasses::with_includes(client, &class).await.ok().and_then(|known| known.suspended_part(&class))
+    {
+        holds.push(format!("nothing is written while NamespaceClass {part} is suspended; run nsclass resume {part}"));
+    }
+    holds
+}
+
+/// Names each `GitTarget` of the namespace that has the annotation itself.
+async fn suspended_targets(client: &Client, namespace: &str) -> Vec<String> {
+    let api = Api::<GitTarget>::namespaced(client.clone(), namespace);
+    let targets = api.list_metadata(&ListParams::default()).await.map(|list| list.items).unwrap_or_default();
+    let suspended = targets.iter().filter(|target| is_suspended(target.annotations())).map(ResourceExt::name_any);
+    let advice = |name| {
+        let command = format!("kubectl annotate gittarget {name} -n {namespace} {SUSPEND_ANNOTATION}-");
+        format!("GitTarget {name} is still suspended; run {command}")
+    };
+    suspended.map(advice).collect()
+}

@@ -1,0 +1,99 @@
+//! What a home may claim and has claimed, or which home a namespace belongs to.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use kube::{Api, Client, ResourceExt};
+use nsclass_shared::api::NamespaceClaim;
+use nsclass_shared::claims::{Home, Life, Rules, Usage, is_home, is_kept};
+use nsclass_shared::names::HOME_LABEL;
+use nsclass_shared::scope::WatchedNamespace;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::cluster::matching_namespaces;
+use crate::pages;
+
+/// Empty for a namespace that has nothing to do with claims.
+#[derive(Default, Serialize)]
+pub(crate) struct Claims {
+    /// The limits of a home and their use, or the home and the expiry of a namespace.
+    #[serde(skip)]
+    pub(crate) lines: Vec<String>,
+    home: Option<String>,
+    usage: Value,
+    pub(crate) namespaces: Vec<Claimed>,
+}
+
+/// A claim, its namespace, or both.
+#[derive(Serialize)]
+pub(crate) struct Claimed {
+    pub(crate) name: String,
+    pub(crate) exists: bool,
+    pub(crate) state: String,
+}
+
+/// `None` if the namespace is not a home.
+pub(super) async fn read(client: &Client, namespace: Option<&WatchedNamespace>) -> Result<Option<Home>> {
+    let Some(name) = namespace.filter(|namespace| is_home(namespace)).map(ResourceExt::name_any) else {
+        return Ok(None);
+    };
+    let api = Api::<NamespaceClaim>::namespaced(client.clone(), &name);
+    let claims = pages::all(async |page| api.list(&page).await)
+        .await?
+        .into_iter()
+        .map(|claim| (claim.name_any(), claim))
+        .collect();
+    let members = matching_namespaces(client, &format!("{HOME_LABEL}={name}"))
+        .await?
+        .into_iter()
+        .map(|member| (member.name_any(), member));
+    let members = members.filter(|(member, _)| *member != name).collect();
+    Ok(Some(Home { name, namespace: namespace.cloned(), members, claims, ..Home::default() }))
+}
+
+impl Claims {
+    pub(super) fn of(namespace: Option<&WatchedNamespace>, home: Option<&Home>, rules: Rules<'_>) -> Self {
+        let Some(home) = home else {
+            let home = namespace.and_then(|namespace| namespace.labels().get(HOME_LABEL));
+            let lines = home
+                .zip(namespace)
+                .map(|(home, namespace)| format!("claimed by {home}, {}", expiry(namespace)))
+                .into_iter()
+                .collect();
+            return Self { lines, home: home.cloned(), ..Self::default() };
+        };
+        let usage = Usage::of(home, rules);
+        let names: BTreeSet<_> = home.members.keys().chain(home.claims.keys()).collect();
+        let claimed = |name: &String| {
+            let state = match home.claims.get(name).map(NamespaceClaim::ready) {
+                None => "has no claim, but counts".to_owned(),
+                Some(None) => "the operator has not answered yet".to_owned(),
+                Some(Some(ready)) if ready.status == "True" => "ready".to_owned(),
+                Some(Some(ready)) => format!("{}: {}", ready.reason, ready.message),
+            };
+            let member = home.members.get(name);
+            Claimed {
+                name: name.clone(),
+                exists: member.is_some(),
+                state: member.map(|member| format!("{state}; {}", expiry(member))).unwrap_or(state),
+            }
+        };
+        Self {
+            lines: usage.lines(),
+            home: None,
+            usage: usage.data(),
+            namespaces: names.into_iter().map(claimed).collect(),
+        }
+    }
+}
+
+fn expiry(namespace: &WatchedNamespace) -> String {
+    match Life::of(namespace) {
+        _ if namespace.metadata.deletion_timestamp.is_some() => "being deleted".to_owned(),
+        Some(Life { expires: Some(at), .. }) => format!("expires at {at:.0}"),
+        Some(Life { ttl, .. }) => format!("ttl {ttl}"),
+        None if is_kept(namespace) => "kept for good by an admin".to_owned(),
+        None => "permanent".to_owned(),
+    }
+}

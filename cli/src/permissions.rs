@@ -1,0 +1,150 @@
+//! Finds the permissions that classes need and that the controller lacks, for `rbac-check`, `check` and `plan`.
+
+pub(crate) mod classes;
+pub(crate) mod holder;
+pub(crate) mod kinds;
+pub(crate) mod recorded;
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result};
+use k8s_openapi::api::rbac::v1::PolicyRule;
+use kube::Client;
+use nsclass_shared::class::rights::grant::Spelled;
+use nsclass_shared::class::rights::{Object, Verb, needed_by_controller};
+
+use classes::NamedClass;
+use holder::Holder;
+use kinds::ResourceNames;
+
+/// A permission that a class needs, the items that need it, and whether the controller has it.
+pub(crate) struct NeededPermission {
+    pub(crate) right: Spelled,
+    pub(crate) purposes: Vec<String>,
+    pub(crate) is_granted: bool,
+}
+
+/// The permissions that one class needs.
+#[derive(Default)]
+pub(crate) struct ClassPermissions {
+    pub(crate) class: String,
+    pub(crate) requirements: Vec<NeededPermission>,
+    /// Kinds whose resource is unknown.
+    pub(crate) unknown: Vec<String>,
+    /// The rules that its roles have today, by namespace. The `ClusterRole` has none.
+    pub(crate) existing: BTreeMap<Option<String>, Vec<PolicyRule>>,
+}
+
+impl ClassPermissions {
+    pub(crate) fn is_fine(&self, will_be_granted: bool) -> bool {
+        self.unknown.is_empty() && self.requirements.iter().all(|requirement| will_be_granted || requirement.is_granted)
+    }
+}
+
+/// The classes of a cluster that need a permission which the account lacks.
+pub(crate) async fn classes_without_rights(client: &Client, account: &[String; 2]) -> Result<Vec<String>> {
+    let resources = ResourceNames::of_cluster(client);
+    let holder = Holder::Account(client.clone(), account.clone());
+    let mut names = Vec::new();
+    for class in classes::of_cluster(client).await.context("cannot list NamespaceClasses")? {
+        let requirements = judge(&class, &resources, &holder).await?.requirements;
+        // A controller that holds what a role grants does without `escalate` and `bind`.
+        if requirements.iter().any(|needed| !needed.is_granted && !is_grant(&needed.right)) {
+            names.push(class.name);
+        }
+    }
+    Ok(names)
+}
+
+/// What the check finds in these specs, as a class and a sentence each. The rights of `added` count too. An unknown
+/// kind is only a note, because its CRD can come with the same change.
+pub(crate) async fn missing_rights(
+    client: &Client,
+    instance: &str,
+    specs: BTreeMap<String, serde_json::Value>,
+    holder: &Holder,
+    added: &Holder,
+    notes: &mut Vec<String>,
+) -> Result<Vec<(String, String)>> {
+    let resources = ResourceNames::of_cluster(client);
+    let mut verdicts = Vec::new();
+    for (name, spec) in specs {
+        verdicts.push(judge(&NamedClass::of(&name, spec)?, &resources, holder).await?);
+    }
+    recorded::add(&mut verdicts, instance, false, client, &resources, holder).await?;
+    let mut missing = Vec::new();
+    for mut verdict in verdicts {
+        for requirement in &mut verdict.requirements {
+            requirement.is_granted |= added.has(&requirement.right).await?;
+        }
+        notes.extend(verdict.unknown.iter().map(|kind| {
+            format!(
+                "NamespaceClass {}: the kind {kind} is unknown, so the rights for it are not checked",
+                verdict.class
+            )
+        }));
+        missing.extend(describe_missing(&verdict).into_iter().map(|sentence| (verdict.class.clone(), sentence)));
+    }
+    Ok(missing)
+}
+
+/// Finds the permissions that a class needs, and whether the holder has each of them.
+pub(crate) async fn judge(class: &NamedClass, resources: &ResourceNames, holder: &Holder) -> Result<ClassPermissions> {
+    let mut verdict = ClassPermissions { class: class.name.clone(), ..ClassPermissions::default() };
+    for needed in needed_by_controller(&class.compiled) {
+        // invariant: the controller only needs permissions for kinds.
+        let Object::Kind { gvk, namespace, name } = &needed.right.object else { continue };
+        let Some(resource) = resources.find(gvk).await.context("cannot discover the kinds of the API server")? else {
+            let kind = gvk.group_kind().to_string();
+            if !verdict.unknown.contains(&kind) {
+                verdict.unknown.push(kind);
+            }
+            continue;
+        };
+        let group = gvk.group.clone();
+        let namespace = namespace.clone();
+        let name = name.clone();
+        let right = Spelled { group, resource, namespace, name, verb: needed.right.verb };
+        // Instead of escalate or bind, the controller could have all permissions that the role grants. But these change
+        // with the class.
+        let is_granted = holder.has(&right).await?;
+        let purposes = needed.items.into_iter().map(|item| item.label).collect();
+        verdict.requirements.push(NeededPermission { right, purposes, is_granted });
+    }
+    Ok(verdict)
+}
+
+/// Whether the permission lets its holder grant permissions that it does not have.
+fn is_grant(right: &Spelled) -> bool {
+    matches!(right.verb, Verb::Escalate | Verb::Bind)
+}
+
+/// The missing verbs for a resource, and the items that need them.
+#[derive(Default)]
+struct MissingVerbs<'a> {
+    verbs: Vec<&'a str>,
+    items: Vec<&'a str>,
+}
+
+/// A sentence for each resource on which the controller lacks a permission.
+pub(crate) fn describe_missing(verdict: &ClassPermissions) -> Vec<String> {
+    let mut missing: BTreeMap<String, MissingVerbs<'_>> = BTreeMap::new();
+    for requirement in verdict.requirements.iter().filter(|requirement| !requirement.is_granted) {
+        let Spelled { group, resource, namespace, name, .. } = &requirement.right;
+        let resource = if group.is_empty() { resource.clone() } else { format!("{resource}.{group}") };
+        let named = name.as_ref().map_or(resource.clone(), |name| format!("{resource}/{name}"));
+        let named = namespace.as_ref().map_or(named.clone(), |namespace| format!("{named} in namespace {namespace}"));
+        let MissingVerbs { verbs, items } = missing.entry(named).or_default();
+        verbs.extend(requirement.right.verbs());
+        for item in &requirement.purposes {
+            if !items.contains(&item.as_str()) {
+                items.push(item);
+            }
+        }
+    }
+    let sentence = |(resource, MissingVerbs { verbs, items })| {
+        let purpose = if items.is_empty() { "spec.namespaceSelector".to_owned() } else { items.join(", ") };
+        format!("the controller cannot {} {resource}, which is needed for {purpose}", verbs.join(", "))
+    };
+    missing.into_iter().map(sentence).collect()
+}

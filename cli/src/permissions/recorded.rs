@@ -1,0 +1,74 @@
+//! The permissions for objects that bindings still record, although no class has their kind any more.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Result;
+use kube::Client;
+use nsclass_shared::class::rights::Verb;
+use nsclass_shared::class::rights::grant::Spelled;
+use nsclass_shared::identity::Gvk;
+
+use super::holder::Holder;
+use super::kinds::ResourceNames;
+use super::{ClassPermissions, NeededPermission};
+use crate::output::print_warning;
+use crate::preview::reader::Reader;
+
+/// What it takes to watch an object, and to delete or release it.
+const VERBS: [Verb; 5] = [Verb::Get, Verb::List, Verb::Watch, Verb::Patch, Verb::Delete];
+
+/// Adds the missing permissions to the verdict of each class. With `of_all_classes`, a class that is gone gets a
+/// verdict too.
+pub(crate) async fn add(
+    verdicts: &mut Vec<ClassPermissions>,
+    instance: &str,
+    of_all_classes: bool,
+    client: &Client,
+    resources: &ResourceNames,
+    holder: &Holder,
+) -> Result<()> {
+    let of_classes: Vec<Spelled> = verdicts
+        .iter()
+        .flat_map(|verdict| &verdict.requirements)
+        .map(|requirement| requirement.right.clone())
+        .collect();
+    for (gvk, mut classes) in kinds(client, instance).await {
+        classes.retain(|class| of_all_classes || verdicts.iter().any(|verdict| verdict.class == *class));
+        let Some(resource) = resources.find(&gvk).await.ok().flatten().filter(|_| !classes.is_empty()) else {
+            continue;
+        };
+        for verb in VERBS {
+            let right =
+                Spelled { group: gvk.group.clone(), resource: resource.clone(), namespace: None, name: None, verb };
+            if of_classes.contains(&right) || holder.has(&right).await? {
+                continue;
+            }
+            for class in &classes {
+                let at = verdicts.iter().position(|verdict| verdict.class == *class).unwrap_or_else(|| {
+                    verdicts.push(ClassPermissions { class: class.clone(), ..ClassPermissions::default() });
+                    verdicts.len() - 1
+                });
+                let purposes = vec!["objects that wait for their removal".to_owned()];
+                verdicts[at].requirements.push(NeededPermission { right: right.clone(), purposes, is_granted: false });
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The recorded kinds, each with the classes that gave its objects.
+async fn kinds(client: &Client, instance: &str) -> BTreeMap<Gvk, BTreeSet<String>> {
+    let (bindings, _) = Reader::new(client.clone()).bindings(None).await.unwrap_or_else(|error| {
+        print_warning(&format!("objects that wait for their removal are not checked: {error}"));
+        Default::default()
+    });
+    let mut kinds: BTreeMap<Gvk, BTreeSet<String>> = BTreeMap::new();
+    for binding in bindings.values().filter(|binding| binding.spec.instance == instance) {
+        for entry in binding.status.iter().flat_map(|status| &status.inventory) {
+            let gvk = Gvk { group: entry.group.clone(), version: entry.version.clone(), kind: entry.kind.clone() };
+            let class = [&entry.class, &binding.spec.class_name].into_iter().find(|class| !class.is_empty());
+            kinds.entry(gvk).or_default().extend(class.cloned());
+        }
+    }
+    kinds
+}

@@ -1,0 +1,359 @@
+//! Checks each class and renders it for its namespaces. Prints errors and warnings as it finds them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use anyhow::Result;
+use kube::ResourceExt;
+use kube::api::{ApiResource, DynamicObject};
+use nsclass_manifests::kinds::{KindTable, Kinds};
+use nsclass_shared::api::v1alpha1::NamespaceClass;
+use nsclass_shared::class::finding::{Finding, Reason};
+use nsclass_shared::class::render::Rendered;
+use nsclass_shared::class::schema::{add_mistakes, as_warnings, nearest};
+use nsclass_shared::class::selection::{Choice, Selecting};
+use nsclass_shared::class::{CompiledClass, CompiledItem, ReadClass};
+use nsclass_shared::config::{Config, Settings};
+use nsclass_shared::identity::Gvk;
+use nsclass_shared::names::{CLASS_LABEL, GUARDED_PREFIX};
+use nsclass_shared::plan::Exceptions;
+use nsclass_shared::scope::WatchedNamespace;
+use nsclass_shared::wanted::{Catalog, ClassSnapshot, Lookups, Target, Version, class_label, class_of, selecting};
+use serde_json::{Value, json};
+
+use super::{Input, Knowledge, Mode, scope};
+use crate::input::{self, Document, schema};
+use crate::output::{Output, Style};
+use crate::preview::keys::{ReadKeys, SCHEMAS, mistyped_class_label};
+
+#[derive(Default)]
+pub(crate) struct RenderOutcome {
+    /// Each with the comment above it.
+    pub(crate) objects: Vec<(String, Value)>,
+    pub(crate) has_errors: bool,
+    /// Whether an element of a list is left out of an object.
+    pub(crate) is_incomplete: bool,
+}
+
+pub(crate) fn render_all(input: &Input, knowledge: &Knowledge, mode: Mode<'_>, out: &Output) -> Result<RenderOutcome> {
+    let settings = match &knowledge.config {
+        None => Config::default().settings()?,
+        Some(path) => input::settings(path)?,
+    };
+    let kinds = input::kinds(knowledge.api_resources.as_deref())?;
+    let resource = ApiResource::erase::<NamespaceClass>(&());
+    let classes = input
+        .classes
+        .iter()
+        .map(|(name, class)| DynamicObject::new(name, &resource).data(json!({ "spec": class.value["spec"] })));
+    let catalog = ClassSnapshot::new(classes, &settings, &|gvk: &Gvk| scope(&kinds, gvk), "is not in the file");
+    let mut run = Run {
+        mode,
+        input,
+        settings: &settings,
+        kinds: &kinds,
+        catalog: &catalog,
+        keys: ReadKeys::of(&catalog),
+        only_class: input.only_class().filter(|_| !mode.is_validate()),
+        out,
+        outcome: RenderOutcome::default(),
+    };
+    let checked: BTreeMap<_, _> =
+        input.classes.iter().map(|(name, document)| (name.as_str(), run.check(name, document))).collect();
+    let selecting: Vec<_> = catalog.all().iter().filter_map(|class| selecting(&catalog, &settings, class)).collect();
+    for (namespace, document) in &input.namespaces {
+        let place = run.place(document, Some(CLASS_LABEL));
+        let Some(name) = run.choose_class(namespace, &selecting, &place) else { continue };
+        match checked.get(name) {
+            Some(Some(class)) => run.render(class, namespace, document),
+            Some(None) => {}
+            None => {
+                let hint = nearest(name, checked.keys().copied())
+                    .map_or("add it with -f".to_owned(), |meant| format!("did you mean {meant}?"));
+                let namespace = namespace.name_any();
+                run.error(&format!("{place}Namespace {namespace}: NamespaceClass {name} is not in the files; {hint}"));
+            }
+        }
+    }
+    let mut items = checked.values().flatten().flat_map(|checked| checked.class.compiled.items());
+    let has_failed = run.outcome.has_errors || (mode.is_validate() && crate::output::has_warned());
+    if has_failed && knowledge.config.is_none() && items.any(|item| item.target().is_some()) {
+        run.note("this command reads no cluster; give it policy.permit with --config FILE");
+    }
+    Ok(run.outcome)
+}
+
+struct Run<'a> {
+    mode: Mode<'a>,
+    input: &'a Input,
+    settings: &'a Settings,
+    kinds: &'a KindTable,
+    catalog: &'a ClassSnapshot,
+    keys: ReadKeys,
+    only_class: Option<&'a str>,
+    out: &'a Output,
+    outcome: RenderOutcome,
+}
+
+/// A class with those that it includes, and the findings that were printed for it.
+struct CheckedClass {
+    class: ReadClass<'static>,
+    findings: Vec<Finding>,
+}
+
+impl<'a> Run<'a> {
+    /// Prints what is wrong with a class in every namespace. `None` if it is not to be rendered.
+    fn check(&mut self, name: &str, document: &Document) -> Option<CheckedClass> {
+        let mut refusals = schema::errors(&document.value);
+        let mut checked = None;
+        if self.only_class.is_none_or(|only| only == name) {
+            match self.compose(name, document) {
+                Ok(class) => checked = Some(self.validate(class)),
+                // These name the field.
+                Err(_) if refusals.iter().any(|error| error.starts_with("spec")) => {
+                    refusals.drain(..).for_each(|error| self.error(&document.locate(name, &error)));
+                }
+                Err(error) => self.error(&document.locate(name, &error)),
+            }
+        }
+        let said: BTreeSet<&str> =
+            checked.iter().flat_map(|class| &class.findings).map(|finding| &*finding.path).collect();
+        for error in refusals.iter().filter(|error| !said.contains(error.split(':').next().unwrap_or_default())) {
+            // A class can be rendered with nothing but its name and its spec.
+            if self.mode.is_strict() || error.starts_with("spec.") {
+                self.warn(&document.locate(name, error));
+            }
+        }
+        checked
+    }
+
+    fn compose(&self, name: &str, document: &Document) -> Result<ReadClass<'static>, String> {
+        let own = ReadClass::of_value(name, document.value["spec"].clone()).map_err(|error| error.to_string())?;
+        let stored = self.catalog.get(name).ok_or("it cannot be read")?;
+        let composed = self.catalog.composed(&stored, &self.settings.guarded).compiled?;
+        Ok(ReadClass { compiled: Arc::unwrap_or_clone(composed), ..own })
+    }
+
+    fn validate(&mut self, class: ReadClass<'static>) -> CheckedClass {
+        let Self { settings, kinds, .. } = *self;
+        let mut findings = class.validate(&settings.policy, &|gvk: &Gvk| scope(kinds, gvk), &settings.guarded);
+        add_mistakes(&mut findings, mistakes(&class, kinds));
+        findings.extend(class.compiled.items().iter().flat_map(CompiledItem::check_optional_lists));
+        let name = class.compiled.name();
+        for finding in &findings {
+            let author = author(&class.compiled, finding);
+            // An included class has its own check, which finds all but a conflict with another class.
+            if !self.mode.is_validate() || author == name || finding.reason == Reason::DuplicateResource {
+                let document = self.input.classes.get(author).filter(|_| self.mode.is_validate());
+                let place = document.map(|document| document.place(&finding.path) + ": ").unwrap_or_default();
+                self.say(&(place + &self.prefix("NamespaceClass", name)), finding);
+            }
+        }
+        CheckedClass { class, findings }
+    }
+
+    fn choose_class(
+        &self,
+        namespace: &'a WatchedNamespace,
+        selecting: &'a [Selecting],
+        place: &str,
+    ) -> Option<&'a str> {
+        let name = namespace.name_any();
+        let scope = self.settings.scope.judge(&name, namespace.labels());
+        let class = match class_label(self.catalog, self.settings, namespace, scope, selecting) {
+            Choice::Set(class) => Some(class),
+            Choice::Keep => class_of(namespace),
+            Choice::Remove => None,
+        };
+        let typo = mistyped_class_label(namespace);
+        // A strict check must find a wrong label on a single namespace too.
+        let label_counts =
+            self.mode.is_strict() && (class.is_some_and(|class| self.catalog.get(class).is_none()) || typo.is_some());
+        if self.only_class.is_some() && !label_counts {
+            return self.only_class;
+        }
+        if let Some(typo) = typo {
+            self.warn(&format!("{place}Namespace {name}: {typo}"));
+        } else if class.is_none() {
+            self.note(&format!("{place}Namespace {name} has no class"));
+        }
+        class
+    }
+
+    fn render(&mut self, checked: &CheckedClass, namespace: &WatchedNamespace, document: &Document) {
+        let Self { settings, kinds, catalog, .. } = *self;
+        let class = &checked.class.compiled;
+        let target = Target::of(namespace, None);
+        let name = target.name;
+        let prefix = self.prefix("Namespace", target.name);
+        let place = self.place(document, None);
+        if settings.is_reserved(name) {
+            self.warn(&format!(
+                "{place}namespace {name} is reserved: the operator manages it only if scope.allowReserved contains it"
+            ));
+        }
+        self.check_keys(class, namespace, document, &prefix);
+        let lookups = Lookups {
+            kinds: &|gvk: &Gvk| scope(kinds, gvk),
+            sources: &BTreeMap::new(),
+            annotations: namespace.annotations(),
+            definition_is_going: false,
+        };
+        let Ok(version) = Version::of::<Infallible>(catalog, &|_, _| Ok(None), settings, class.name(), target);
+        let mut rendered = version.rendered(target, &lookups, settings);
+        for object in take_exceptions(&mut rendered, name, &Exceptions::of(target.labels, lookups.annotations)) {
+            self.note(&format!("{place}{prefix}{object} is an exception in this namespace"));
+        }
+        let variables = target.variables(&lookups, class.name());
+        for bad in class.bad_values(&variables) {
+            let place = self.place(document, Some(&format!("{GUARDED_PREFIX}{}", bad.name)));
+            self.say(&(place + &prefix), &bad.finding());
+        }
+        let mut findings = Vec::new();
+        add_missing(&mut findings, &rendered, settings);
+        let (metadata, failed_keys) = class.render_metadata(&variables);
+        findings.extend(failed_keys.into_iter().map(|(_, finding)| finding));
+        findings.extend(class.check_security_levels(&variables));
+        if !metadata.is_empty() {
+            let title = format!("{prefix}labels and annotations of the namespace itself");
+            self.outcome.objects.push((title, metadata.manifest(name)));
+        }
+        for object in rendered.objects {
+            let item = class.items().iter().find(|item| *item.item_ref() == object.item);
+            findings
+                .extend(item.into_iter().flat_map(|item| SCHEMAS.check_rendered(item, &object.manifest, &variables)));
+            self.outcome.objects.push((format!("{prefix}{}", object.item.label), object.manifest));
+        }
+        findings.retain(|finding| !checked.findings.contains(finding));
+        findings.dedup();
+        for finding in &findings {
+            self.say(&format!("{place}{prefix}"), finding);
+        }
+        for finding in rendered.left_out.iter().flat_map(|grant| &grant.findings) {
+            self.outcome.is_incomplete = true;
+            let text = format!("{place}{prefix}left out of the object: {finding} ({})", finding.reason);
+            self.out.complain(Style::Bad, "error", &text);
+        }
+    }
+
+    /// Warns about the keys of a namespace that nothing reads.
+    fn check_keys(&self, class: &CompiledClass<'_>, namespace: &WatchedNamespace, document: &Document, prefix: &str) {
+        let name = class.name();
+        let guarded = &self.settings.guarded;
+        let other_keys = if let Mode::Validate { other_keys } = self.mode { other_keys } else { &[] };
+        let warn = |key: &str, text: &str| {
+            if other_keys.iter().all(|other| other != key && key.strip_prefix(GUARDED_PREFIX) != Some(other)) {
+                self.warn(&format!("{}{prefix}{text}", self.place(document, Some(key))));
+            }
+        };
+        for slip in self.keys.slips(name, namespace, guarded) {
+            warn(slip.key.key().unwrap_or_default(), &slip.to_string());
+        }
+        if self.mode.is_validate() && class.has_inputs() {
+            for key in self.keys.unread(name, namespace, guarded).iter().filter_map(|key| key.key()) {
+                warn(
+                    key,
+                    &format!("class {name} does not read {key}; rename or remove it, or name it in --other-keys"),
+                );
+            }
+        }
+    }
+
+    /// What a message begins with, if it could be about several objects.
+    fn prefix(&self, kind: &str, name: &str) -> String {
+        if self.only_class.is_some() { String::new() } else { format!("{kind} {name}: ") }
+    }
+
+    /// File and line of a key of a Namespace, or else of its name, if this command prints them.
+    fn place(&self, namespace: &Document, key: Option<&str>) -> String {
+        let of_key = key.and_then(|key| {
+            let has_key = |field: &&str| namespace.value["metadata"][field].get(key).is_some();
+            Some(format!("metadata.{}[{key}]", ["annotations", "labels"].into_iter().find(has_key)?))
+        });
+        let path = of_key.as_deref().unwrap_or("metadata.name");
+        if self.mode.is_validate() { namespace.place(path) + ": " } else { String::new() }
+    }
+
+    fn say(&mut self, prefix: &str, finding: &Finding) {
+        let text = format!("{prefix}{} ({})", describe(finding, self.kinds.is_ready()), finding.reason);
+        if finding.is_error() {
+            self.error(&text);
+        } else if finding.is_note() {
+            self.note(&text);
+        } else {
+            self.warn(&text);
+        }
+    }
+
+    fn note(&self, text: &str) {
+        self.out.complain(Style::Quiet, "note", text);
+    }
+
+    fn warn(&self, text: &str) {
+        self.out.complain(Style::Warning, "warning", text);
+    }
+
+    fn error(&mut self, text: &str) {
+        self.outcome.has_errors = true;
+        self.out.complain(Style::Bad, "error", text);
+    }
+}
+
+/// The class whose text a finding is about.
+fn author<'c>(class: &'c CompiledClass<'_>, finding: &Finding) -> &'c str {
+    let item = class.items().iter().find(|item| Some(item.item_ref()) == finding.item.as_ref());
+    item.and_then(|item| item.included_class()).unwrap_or(class.name())
+}
+
+/// Removes the objects that the class does not manage in the namespace, and returns their names.
+fn take_exceptions(rendered: &mut Rendered, namespace: &str, exceptions: &Exceptions) -> BTreeSet<String> {
+    let mut taken = BTreeSet::new();
+    let mut stays = |gvk: &Gvk, name: &str| {
+        let is_excepted = exceptions.covers(&gvk.group_kind(), name);
+        if is_excepted {
+            taken.insert(format!("{} {name}", gvk.kind));
+        }
+        !is_excepted
+    };
+    rendered.objects.retain(|object| {
+        object.manifest["metadata"].get("namespace").is_some_and(|stated| stated != namespace)
+            || stays(&object.gvk, &object.name)
+    });
+    for items in [&mut rendered.withheld, &mut rendered.left_out] {
+        items.retain(|item| item.name.as_ref().is_none_or(|name| stays(&item.gvk, name)));
+    }
+    taken
+}
+
+/// Adds the errors of a rendering, each only once.
+fn add_missing(findings: &mut Vec<Finding>, rendered: &Rendered, settings: &Settings) {
+    let withheld = rendered.withheld.iter().flat_map(|withheld| withheld.findings.iter().cloned());
+    for finding in withheld.chain(rendered.faults.iter().cloned()).chain(rendered.denials(&settings.policy)) {
+        if !findings.contains(&finding) {
+            findings.push(finding);
+        }
+    }
+}
+
+/// Only warnings, because the cluster can be newer than the types of this program.
+fn mistakes(class: &ReadClass<'_>, kinds: &KindTable) -> Vec<Finding> {
+    let mistakes = class.compiled.items().iter().flat_map(|item| SCHEMAS.check(item, scope(kinds, item.gvk())));
+    let qualified = |mistake: Finding| {
+        let doubt = if mistake.is_error() { ", unless your Kubernetes is newer than 1.33 and accepts it" } else { "" };
+        Finding { remedy: format!("{}{doubt}", mistake.remedy), ..mistake }
+    };
+    as_warnings(mistakes.map(qualified).collect())
+}
+
+fn describe(finding: &Finding, knows_all: bool) -> String {
+    if finding.reason == Reason::KindNotFound && !knows_all {
+        format!(
+            "{} ({}): this kind is not built into Kubernetes, so it is unknown whether it is namespaced; pass --api-resources",
+            finding.path,
+            finding.item.as_ref().map_or("", |item| &item.label)
+        )
+    } else {
+        finding.to_string()
+    }
+}
