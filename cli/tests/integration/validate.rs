@@ -177,6 +177,26 @@ fn c124_every_example_and_every_class_of_the_guide_is_valid() {
     }
 }
 
+/// With `latest`, an upgrade of Kubernetes can tighten the level in every namespace at once.
+#[test]
+fn every_example_and_snippet_that_enforces_pod_security_pins_its_version() {
+    let root = Path::new(ROOT);
+    let mut files = files_below(&root.join("deploy/examples"), "yaml");
+    files.extend(files_below(&root.join("docs"), "md"));
+    files.push(root.join("README.md"));
+    let mut count = 0;
+    for file in files {
+        let text = fs::read_to_string(&file).unwrap().replace(['"', '\''], "").replace('=', ": ");
+        for snippet in text.split("```").flat_map(|block| block.split("\n---\n")) {
+            let levels = snippet.matches("pod-security.kubernetes.io/enforce: ").count();
+            let pins = snippet.matches("pod-security.kubernetes.io/enforce-version: v1.").count();
+            assert!(pins >= levels, "{} does not pin enforce-version:\n{snippet}", file.display());
+            count += levels;
+        }
+    }
+    assert!(count >= 3, "only {count} levels were found");
+}
+
 #[test]
 fn c124_a_list_with_only_optional_elements_gets_a_warning_if_the_item_can_fail_without_them() {
     const ON: &str = "nsclass.io/when: .Inputs.debug=true";

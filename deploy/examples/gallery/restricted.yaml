@@ -13,7 +13,8 @@ spec:
   namespaceMetadata:
     labels:
       pod-security.kubernetes.io/enforce: restricted
-      pod-security.kubernetes.io/enforce-version: latest
+      # Pinned, or an upgrade of Kubernetes could tighten the level. Run `nsclass plan --check` before you raise it.
+      pod-security.kubernetes.io/enforce-version: v1.33
   resources:
     - apiVersion: networking.k8s.io/v1
       kind: NetworkPolicy

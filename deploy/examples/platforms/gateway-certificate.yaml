@@ -12,7 +12,10 @@ spec:
     hosts: { type: list, default: ['{{ .Namespace.Name }}'], description: Hosts under the domain of the cluster }
     other-names: { type: list, description: Full DNS names in other domains }
   namespaceMetadata:
-    labels: { pod-security.kubernetes.io/enforce: restricted }
+    labels:
+      pod-security.kubernetes.io/enforce: restricted
+      # Pinned, or an upgrade of Kubernetes could tighten the level. Run `nsclass plan --check` before you raise it.
+      pod-security.kubernetes.io/enforce-version: v1.33
   resources:
     - apiVersion: cert-manager.io/v1
       kind: Certificate
