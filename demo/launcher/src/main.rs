@@ -12,7 +12,7 @@ use std::process::{Command, ExitCode};
 fn main() -> io::Result<ExitCode> {
     if !env::current_exe()?.with_file_name("demo").exists() {
         println!(
-            "The demo takes about a minute. Before the first run, Rust compiles the operator: 3 to 9 minutes on two cores."
+            "Before the first run of the demo, Rust compiles the operator and its tools. That takes several minutes."
         );
         let programs = ["demo", "nsclass", "nsclass-controller", "nsclass-webhook"].map(|name| format!("--bin={name}"));
         if !cargo().args(["build", "--workspace"]).args(programs).status()?.success() {
