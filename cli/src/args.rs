@@ -1,5 +1,6 @@
 //! The command line: the list of commands, and the flags that they have in common.
 
+use clap::error::{ContextKind, ContextValue};
 use clap::{Arg, ArgMatches, Parser, Subcommand, ValueEnum, value_parser};
 use clap_complete::Shell;
 
@@ -71,6 +72,23 @@ pub(crate) fn with_common_flags(mut command: clap::Command) -> clap::Command {
     }
     let output = Arg::new("output").short('o').long("output").value_name("OUTPUT").help("The output format");
     command.arg(output.value_parser(value_parser!(Format)).default_value("text"))
+}
+
+/// Points to the right command if the user has typed a command that other tools have.
+pub(crate) fn with_tip(mut error: clap::Error, program: &str) -> clap::Error {
+    let Some(ContextValue::String(unknown)) = error.get(ContextKind::InvalidSubcommand) else { return error };
+    let tips = match unknown.as_str() {
+        "undo" => vec![format!("to take back an edit of a class, run '{program} rollout undo CLASS'")],
+        "status" => vec![
+            format!("for a class, run '{program} rollout status CLASS'"),
+            format!("for a namespace, run '{program} explain NAMESPACE'"),
+            format!("for the operator, run '{program} check'"),
+        ],
+        "diff" => vec![format!("to see what an edit of a class would change, run '{program} plan -f FILE'")],
+        _ => return error,
+    };
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips.into_iter().map(Into::into).collect()));
+    error
 }
 
 /// The value of `--output`. Formats that only one command has count as text.

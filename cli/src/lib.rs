@@ -82,7 +82,7 @@ pub fn run_as_called() -> ExitCode {
 /// Runs the tool under the name that the user called it by. The exit code is 0 for success, 1 if there is
 /// something to report (a folder or a class is not valid, a plan has changes), and 2 for errors.
 pub fn run(name: &'static str) -> ExitCode {
-    let matches = command(name).get_matches();
+    let matches = command(name).try_get_matches().unwrap_or_else(|error| args::with_tip(error, name).exit());
     let args = match Args::from_arg_matches(&matches) {
         Ok(args) => args,
         Err(error) => error.exit(),

@@ -34,7 +34,8 @@ pub struct Args {
 const EXAMPLES: &str = "Examples:
   nsclass-webhook --config nsclass.yaml
   nsclass-webhook --config nsclass.yaml --print-config
-  nsclass-webhook --log-format text --address 127.0.0.1:8443 --certificate-directory ./pair";
+  nsclass-webhook --log-format text --address 127.0.0.1:8443 \\
+    --certificate-directory ./pair";
 
 impl ConfigSource for Args {
     fn common(&self) -> &CommonArgs {

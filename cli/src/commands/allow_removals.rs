@@ -24,15 +24,20 @@ use crate::words;
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass allow-removals team-standard --for 1h         # all namespaces of a class
-  nsclass allow-removals --namespace payments --for 10m # one namespace, even without its class
-  nsclass allow-removals team-standard --for 0s         # limit removals again
+  # All namespaces of a class
+  nsclass allow-removals team-standard --for 1h
 
-If many namespaces are about to lose the objects of a class, the operator removes them from three
-namespaces at once, and then from one namespace after the other. This command lifts that limit for a
-while. It sets the annotation nsclass.io/allow-removals-until, which you can also commit together
-with the change. On a class, this requires the permission to delete the kinds of its items, and on a
-namespace, the verb manage on its NamespaceClassBinding.
+  # One namespace, even without its class
+  nsclass allow-removals --namespace payments --for 10m
+
+  # Limit removals again
+  nsclass allow-removals team-standard --for 0s
+
+If many namespaces are about to lose the objects of a class, the operator removes them from three namespaces at \
+once, and then from one namespace after the other. This command lifts that limit for a while. It sets the \
+annotation nsclass.io/allow-removals-until, which you can also commit together with the change. On a class, this \
+requires the permission to delete the kinds of its items, and on a namespace, the verb manage on its \
+NamespaceClassBinding.
 
 If the class was deleted, the annotation is set on each namespace that still has objects of it.")]
 pub(crate) struct AllowRemovals {

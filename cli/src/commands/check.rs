@@ -22,15 +22,16 @@ use crate::output::Output;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Before an install (--pre), it checks the version of Kubernetes, your permissions to install the
-chart, and what an earlier installation has left.
+Before an install (--pre), it checks the version of Kubernetes, your permissions to install the chart, and what an \
+earlier installation has left.
 
-After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your
-permissions and those of the controller, that a controller leads, that the API server reaches the
-webhook, and the webhook's certificate. If write-back has its own Deployment, it checks that too.
-It warns of managed objects whose namespace no longer exists, which a restore can bring back, and
-of namespaces that have left the scope. It fails if some have left and the scope selects none, or if
-the configuration is invalid.
+After an install, it checks the version, the CustomResourceDefinitions, the admission policies, your permissions \
+and those of the controller, that a controller leads, that the API server reaches the webhook, and the webhook's \
+certificate. If write-back has its own Deployment, it checks that too.
+
+It warns of managed objects whose namespace no longer exists, which a restore can bring back, and of namespaces \
+that have left the scope. It fails if some have left and the scope selects none, or if the configuration is \
+invalid.
 
 It only reads, asks for permissions, and sends one dry run. Each failure has its remedy.
 

@@ -26,12 +26,14 @@ use access::Access;
 #[command(after_help = "\
 Examples:
   nsclass dashboard --open
-  nsclass dashboard --port 8080    # for a tunnel: ssh -L 8080:127.0.0.1:8080 HOST
 
-The command prints the address of the dashboard, and runs until you press Ctrl+C. It reads the
-cluster with your own permissions: list and watch on namespaces, namespaceclasses and
-namespaceclassbindings, and get on the objects of a namespace that you look at. In the operator's
-namespace, it gets the Lease, and lists EndpointSlices and ConfigMaps. It changes and installs nothing.
+  # For a tunnel: ssh -L 8080:127.0.0.1:8080 HOST
+  nsclass dashboard --port 8080
+
+The command prints the address of the dashboard, and runs until you press Ctrl+C. It reads the cluster with your \
+own permissions: list and watch on namespaces, namespaceclasses and namespaceclassbindings, and get on the objects \
+of a namespace that you look at. In the operator's namespace, it gets the Lease, and lists EndpointSlices and \
+ConfigMaps. It changes and installs nothing.
 
 Only this machine can reach the dashboard. The address contains a secret, so do not share it.")]
 pub(crate) struct Dashboard {

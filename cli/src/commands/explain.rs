@@ -22,18 +22,25 @@ use crate::{leader, words};
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass explain payments                            # its inputs, access and quotas, and the state of every object
-  nsclass explain payments networkpolicy/allow-dns    # where each field of an object comes from
-  nsclass explain -n payments netpol/allow-dns        # the same
+  # Its inputs, access and quotas, and the state of every object
+  nsclass explain payments
 
-The command only reads, with your own permissions, and says which permission would show more.
-It also lists the role bindings of the namespace, and marks those that the class does not manage.
+  # Where each field of an object comes from
+  nsclass explain payments networkpolicy/allow-dns
+
+  # The same
+  nsclass explain -n payments netpol/allow-dns
+
+The command only reads, with your own permissions, and says which permission would show more. It also lists the \
+role bindings of the namespace, and marks those that the class does not manage.
+
 To tell the state, it needs get on the namespace, on its binding, and on its classes.
-An object is marked ok if it follows its class now, !! if it fails, -- if it is kept or differs from
-its class, and ?? if that is unknown.
 
-Exit code 0: everything is as it should be; 1: something is not, or you may not see enough to tell;
-2: the command failed.")]
+An object is marked ok if it follows its class now, !! if it fails, -- if it is kept or differs from its class, \
+and ?? if that is unknown.
+
+Exit code 0: everything is as it should be; 1: something is not, or you may not see enough to tell; 2: the command \
+failed.")]
 pub(crate) struct Explain {
     /// The namespace; by default that of -n, or of the context
     #[arg(value_name = "NAMESPACE")]

@@ -71,31 +71,50 @@ const CHECKED_AT_ONCE: usize = 16;
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass plan -f team-standard.yaml                    # new or changed classes; also a directory
-  nsclass plan -f namespaces/payments.yaml              # new labels and keys: who gains and loses a role
-  nsclass plan -f classes/ --check                      # also ask the API server about one namespace of each kind
-  nsclass plan -f classes/ --adopt                      # which existing objects are taken over
+  # New or changed classes; also a directory
+  nsclass plan -f team-standard.yaml
+
+  # New labels and keys: who gains and loses a role
+  nsclass plan -f namespaces/payments.yaml
+
+  # Also ask the API server about one namespace of each group
+  nsclass plan -f classes/ --check
+
+  # Which existing objects are taken over
+  nsclass plan -f classes/ --adopt
+
   nsclass plan --delete team-standard
   nsclass plan --namespace payments --class team-large
-  nsclass plan -f classes/ -o markdown                  # for a comment in a pull request
-  nsclass plan -f classes/ --fail-on blocked,removals   # for a pipeline
-  nsclass plan -f classes/ --check --fail-on workloads  # fail if the change would stop workloads
-  nsclass plan -f classes/ --fail-on network            # fail if it would cut DNS or an expected connection
 
-The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles,
-during a rollout also the revisions in the operator's namespace, and says what it could not see.
-If a quota gets stricter or a LimitRange changes, it also lists the workloads, and judges the next pod of each.
-If a NetworkPolicy or a label of a namespace changes, it lists all NetworkPolicies, and the DNS Service with its pods.
-It assumes that nobody changed the objects by hand, and that the API server accepts every change.
-With --check, it sends the changes as dry runs. This requires the permission to write the objects,
-and the verb manage on namespaceclassbindings. It also asks what nsclass rbac-check asks, and counts
-the roles in the files. Where the Pod Security level changes, it shows the pods that violate it, which
-needs patch on namespaces. With --adopt, it also reads the objects that the classes would create,
-and sends dry runs for those that differ.
+  # For a comment in a pull request
+  nsclass plan -f classes/ -o markdown
+
+  # For a pipeline
+  nsclass plan -f classes/ --fail-on blocked,removals
+
+  # Fail if the change would stop workloads
+  nsclass plan -f classes/ --check --fail-on workloads
+
+  # Fail if it would cut DNS or an expected connection
+  nsclass plan -f classes/ --fail-on network
+
+The command only reads, with your own permissions: it lists namespaces, bindings, classes and ClusterRoles, during \
+a rollout also the revisions in the operator's namespace, and says what it could not see.
+
+If a quota gets stricter or a LimitRange changes, it also lists the workloads, and judges the next pod of each. If \
+a NetworkPolicy or a label of a namespace changes, it lists all NetworkPolicies, and the DNS Service with its \
+pods.
+
+It assumes that nobody changed the objects by hand, and that the API server accepts every change. With --check, it \
+sends the changes as dry runs. This requires the permission to write the objects, and the verb manage on \
+namespaceclassbindings. It also asks what nsclass rbac-check asks, and counts the roles in the files. Where the \
+Pod Security level changes, it shows the pods that violate it, which needs patch on namespaces. With --adopt, it \
+also reads the objects that the classes would create, and sends dry runs for those that differ.
 
 Exit code 0: no changes; 1: changes; 2: the plan failed, or a class is not valid.
-With --fail-on, 0: nothing that it names was found; 3: something was. With --fail-on workloads or network,
-the exit code is 2 if that could not be checked.")]
+
+With --fail-on, 0: nothing that it names was found; 3: something was. With --fail-on workloads or network, the \
+exit code is 2 if that could not be checked.")]
 pub(crate) struct Plan {
     /// Files, directories or URLs with new or changed classes and Namespaces, which can contain other objects too; -
     /// for standard input

@@ -22,23 +22,31 @@ use crate::preview::roles::KnownRoles;
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass rbac-check                                                  # all classes of the cluster
-  nsclass rbac-check -f class.yaml                                    # a class that is not created yet
-  nsclass rbac-check -f class.yaml --for-apply | kubectl apply -f -   # grant the missing permissions
-  nsclass rbac-check -f class.yaml --roles roles.yaml                 # without a cluster
+  # All classes of the cluster
+  nsclass rbac-check
 
-The output is YAML: comments with the missing permissions, and for each class a ClusterRole with all
-permissions that the class needs. Its label grants them to the controller of the instance. For an
-object that the class copies, there are also a Role and a RoleBinding in the namespace of that object.
-A role that exists keeps its rules, because other classes and removed items can still need them.
-Objects that wait for their removal count too, also if their class is gone.
-With --roles, only the roles in those files are known.
-Standard error says what the roles grant. Without --roles, the command creates SubjectAccessReviews for
-the controller's ServiceAccount, which requires the permission to do so.
+  # A class that is not created yet
+  nsclass rbac-check -f class.yaml
 
-Classes with roles and role bindings need the verbs escalate and bind, unless the controller has all
-permissions that they grant. With these verbs, everyone who can write classes can become cluster
-admin.
+  # Grant the missing permissions
+  nsclass rbac-check -f class.yaml --for-apply | kubectl apply -f -
+
+  # Without a cluster
+  nsclass rbac-check -f class.yaml --roles roles.yaml
+
+The output is YAML: comments with the missing permissions, and for each class a ClusterRole with all permissions \
+that the class needs. Its label grants them to the controller of the instance. For an object that the class \
+copies, there are also a Role and a RoleBinding in the namespace of that object.
+
+A role that exists keeps its rules, because other classes and removed items can still need them. Objects that wait \
+for their removal count too, also if their class is gone.
+
+With --roles, only the roles in those files are known. Standard error says what the roles grant. Without --roles, \
+the command creates SubjectAccessReviews for the controller's ServiceAccount, which requires the permission to do \
+so.
+
+Classes with roles and role bindings need the verbs escalate and bind, unless the controller has all permissions \
+that they grant. With these verbs, everyone who can write classes can become cluster admin.
 
 Exit code 0: no permissions are missing; 1: permissions are missing; 2: the check failed.")]
 pub(crate) struct RbacCheck {

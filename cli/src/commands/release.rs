@@ -26,25 +26,28 @@ const MANAGER: &str = "nsclass-release";
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 What it does, in this order:
-  1. It marks the instance as released, on its Lease in the operator's namespace. The controller
-     then stops writing and gives up the lease. It does not lead and is not ready until the mark is removed.
-     The Lease is deleted with the operator's configuration, so a new installation has no mark.
+  1. It marks the instance as released, on its Lease in the operator's namespace. The controller then stops \
+writing and gives up the lease. It does not lead and is not ready until the mark is removed. The Lease is deleted \
+with the operator's configuration, so a new installation has no mark.
   2. It waits until no controller leads and nothing writes back: the leases were given up, or have expired.
-  3. It removes the finalizer nsclass.io/finalizer from namespaces and classes, so that they can be
-     deleted.
-  4. It frees the bindings (spec.instance becomes empty), so that another instance can take them
-     over.
-  5. It deletes the controller's webhook configuration, which would reject all classes without a
-     webhook, and if requested, the certificates of the controller.
-All objects that were created from classes stay. Guardrails and grants stay locked until the policy
-nsclass-lock is deleted, which helm uninstall does. Objects of other instances are not changed. If
-another instance uses a class, the finalizer of the class stays until the last instance is released.
+  3. It removes the finalizer nsclass.io/finalizer from namespaces and classes, so that they can be deleted.
+  4. It frees the bindings (spec.instance becomes empty), so that another instance can take them over.
+  5. It deletes the controller's webhook configuration, which would reject all classes without a webhook, and if \
+requested, the certificates of the controller.
+
+All objects that were created from classes stay. Guardrails and grants stay locked until the policy nsclass-lock \
+is deleted, which helm uninstall does. Objects of other instances are not changed. If another instance uses a \
+class, the finalizer of the class stays until the last instance is released.
 
 Examples:
   nsclass release --dry-run
   nsclass release && helm uninstall nsclass -n nsclass-system
-  nsclass release --instance blue          # only the instance blue
-  nsclass release --undo                   # allow the controller to lead again
+
+  # Only the instance blue
+  nsclass release --instance blue
+
+  # Allow the controller to lead again
+  nsclass release --undo
 
 Exit code 0: done; 2: an error occurred. Run the command again.")]
 pub(crate) struct Release {

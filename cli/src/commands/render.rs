@@ -16,19 +16,19 @@ use crate::rendering::{Input, Knowledge, Mode, render_all};
     after_help = "\
 Examples:
   nsclass render -f class.yaml -n namespace.yaml
-  nsclass render -f class.yaml -n namespace.yaml --config nsclass.yaml | kubectl diff -f -
+  nsclass render -f class.yaml -n namespace.yaml --config nsclass.yaml |
+    kubectl diff -f -
   kubectl get namespace payments -o yaml | nsclass render -f class.yaml -n -
   cat class.yaml namespace.yaml | nsclass render -f -
 
-Each namespace gets the class of its label, or the one that selects it. One class is rendered
-for one namespace also without that.
+Each namespace gets the class of its label, or the one that selects it. One class is rendered for one namespace \
+also without that.
 
-The objects are printed to standard output, without the labels and annotations that the operator
-adds. Errors and warnings are printed to standard error, all of them at once. To check pull
-requests, use nsclass validate.
+The objects are printed to standard output, without the labels and annotations that the operator adds. Errors and \
+warnings are printed to standard error, all of them at once. To check pull requests, use nsclass validate.
 
-Exit code 0: rendered; 1: a class is not valid for a namespace, or --strict found a warning;
-2: a file could not be read."
+Exit code 0: rendered; 1: a class is not valid for a namespace, or --strict found a warning; 2: a file could not \
+be read."
 )]
 pub(crate) struct Render {
     /// Files, directories or URLs with the classes and those that they include, which can contain other objects too; -

@@ -35,13 +35,13 @@ pub(crate) enum Rollout {
 Example:
   nsclass rollout status team-standard --timeout 10m
 
-It also waits for the namespaces of the classes that include this one. It does not wait for namespaces
-that have left the scope, and does not succeed while no controller leads. It does not wait for paced
-removals either, but says how many namespaces still wait for their turn.
+It also waits for the namespaces of the classes that include this one. It does not wait for namespaces that have \
+left the scope, and does not succeed while no controller leads. It does not wait for paced removals either, but \
+says how many namespaces still wait for their turn.
 
-Exit code 0: all namespaces have it, or it is on its way and --watch is false; 1: namespaces fail, the
-class is suspended or not accepted, the rollout is halted or all its namespaces have left the scope, no
-controller leads, or the time is over; 2: an error.")]
+Exit code 0: all namespaces have it, or it is on its way and --watch is false; 1: namespaces fail, the class is \
+suspended or not accepted, the rollout is halted or all its namespaces have left the scope, no controller leads, \
+or the time is over; 2: an error.")]
     Status {
         #[command(flatten)]
         class: Class,
@@ -59,11 +59,13 @@ controller leads, or the time is over; 2: an error.")]
     /// List the revisions of a class, or show one
     #[command(after_help = "\
 Examples:
-  nsclass rollout history team-standard                # the number and the hash of each revision
+  # The number and the hash of each revision
+  nsclass rollout history team-standard
+
   nsclass rollout history team-standard --revision 3
 
-A revision keeps its hash. It gets a new number when it becomes the latest one again. It is finished when
-its rollout has taken the last step.")]
+A revision keeps its hash. It gets a new number when it becomes the latest one again. It is finished when its \
+rollout has taken the last step.")]
     History {
         #[command(flatten)]
         class: Class,
@@ -83,9 +85,8 @@ Examples:
   nsclass rollout promote team-standard
   nsclass rollout promote team-standard --revision 3 --full
 
-The namespaces that have halted the rollout no longer count, and new failures do. The command changes no
-spec, and needs patch on namespaceclasses/status. It does not override a pause, a suspension or the pace
-of removals.
+The namespaces that have halted the rollout no longer count, and new failures do. The command changes no spec, and \
+needs patch on namespaceclasses/status. It does not override a pause, a suspension or the pace of removals.
 
 Exit code 0: promoted, or no rollout is in progress; 1: the controller has not taken the step; 2: an error.")]
     Promote {
@@ -104,18 +105,22 @@ Examples:
   nsclass rollout undo team-standard --dry-run
   nsclass rollout undo team-standard --to-revision 3
 
-A revision that was taken back, or whose rollout did not finish, comes back only with
---to-revision. So a second undo changes nothing.
-What the edit has added is removed without the pace of removals, if you have the rights for
-nsclass allow-removals and no undone revision adopts objects.
-If an included class was edited, it is restored too, which also concerns other classes that include it.
-Without rollout, edits of different classes within ten seconds may be one change. The command then
-changes nothing, and prints the commands that take back all of them, or only the last.
-The fields rollout and namespaceSelector stay as they are.
-During a rollout of this class, it takes back all edits that have not reached every namespace.
-So name the class that has the rollout, also after an edit of one that it includes.
-If Argo CD or Flux manages a class, the command does not change it, and says what to revert. Standard
-output then has only the manifest, which you can commit instead.
+A revision that was taken back, or whose rollout did not finish, comes back only with --to-revision. So a second \
+undo changes nothing.
+
+What the edit has added is removed without the pace of removals, if you have the rights for nsclass allow-removals \
+and no undone revision adopts objects.
+
+If an included class was edited, it is restored too, which also concerns other classes that include it. Without \
+rollout, edits of different classes within ten seconds may be one change. The command then changes nothing, and \
+prints the commands that take back all of them, or only the last.
+
+The fields rollout and namespaceSelector stay as they are. During a rollout of this class, it takes back all edits \
+that have not reached every namespace. So name the class that has the rollout, also after an edit of one that it \
+includes.
+
+If Argo CD or Flux manages a class, the command does not change it, and says what to revert. Standard output then \
+has only the manifest, which you can commit instead.
 
 Exit code 0: restored; 1: there is something to commit; 2: an error, or no revision can be chosen.")]
     Undo {

@@ -38,23 +38,28 @@ What it checks, in this order. It stops at the first failure:
   5. The ConfigMap is restored after it is changed or deleted manually.
   6. The ConfigMap is deleted when the namespace leaves its class.
 
-What it creates: a NamespaceClass and a Namespace with the name nsclass-smoke-XXXXX; in the
-namespace, a Role and a RoleBinding for nsclass-smoke-tenant, a user that is impersonated; and with
---grant, a ClusterRole with the same name. All of these are deleted at the end, also after a
-failure, Ctrl-C or SIGTERM. If something cannot be deleted, the command prints how to do it
-manually.
+What it creates: a NamespaceClass and a Namespace with the name nsclass-smoke-XXXXX; in the namespace, a Role and \
+a RoleBinding for nsclass-smoke-tenant, a user that is impersonated; and with --grant, a ClusterRole with the same \
+name. All of these are deleted at the end, also after a failure, Ctrl-C or SIGTERM. If something cannot be \
+deleted, the command prints how to do it manually.
 
-It requires the permissions of a cluster admin. The controller needs permissions for ConfigMaps:
-grant them with the value rbac.kinds of the chart, or with --grant while this runs.
+It requires the permissions of a cluster admin. The controller needs permissions for ConfigMaps: grant them with \
+the value rbac.kinds of the chart, or with --grant while this runs.
 
 Examples:
   nsclass smoke
-  nsclass smoke --grant              # a new installation, whose controller has no permissions yet
-  nsclass smoke --label team=blue    # the scope is a selector that matches this label
-  nsclass smoke --name sandbox-1     # the scope is a list of names
 
-Exit code 0: all checks passed; 1: a check failed, or something could not be deleted;
-2: the checks could not run, because no cluster responds; 130: interrupted.")]
+  # A new installation, whose controller has no permissions yet
+  nsclass smoke --grant
+
+  # The scope is a selector that matches this label
+  nsclass smoke --label team=blue
+
+  # The scope is a list of names
+  nsclass smoke --name sandbox-1
+
+Exit code 0: all checks passed; 1: a check failed, or something could not be deleted; 2: the checks could not run, \
+because no cluster responds; 130: interrupted.")]
 pub(crate) struct Smoke {
     #[command(flatten)]
     installation: Installation,

@@ -27,15 +27,17 @@ const WRITE_BACK_NOTE: &str = "if you use write-back, only the GitTargets in a s
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass suspend team-standard                         # all namespaces of a class
+  # All namespaces of a class
+  nsclass suspend team-standard
+
   nsclass suspend --namespace payments,checkout
   nsclass resume team-standard
 
-While a class or a namespace is suspended, the operator changes, repairs and deletes nothing there.
-The GitTargets of a suspended namespace make no commits. GitTargets in other namespaces go on.
-The commands set and remove the annotation nsclass.io/suspend. Flux and Argo CD leave it alone,
-unless a manifest has that annotation itself. For a namespace, you need the verb manage on its
-NamespaceClassBinding.")]
+While a class or a namespace is suspended, the operator changes, repairs and deletes nothing there. The GitTargets \
+of a suspended namespace make no commits. GitTargets in other namespaces go on.
+
+The commands set and remove the annotation nsclass.io/suspend. Flux and Argo CD leave it alone, unless a manifest \
+has that annotation itself. For a namespace, you need the verb manage on its NamespaceClassBinding.")]
 pub(crate) struct Target {
     /// The name of the class
     #[arg(required_unless_present = "namespace", conflicts_with = "namespace", value_parser = words::class)]

@@ -20,7 +20,7 @@ Examples:
   nsclass usage
   nsclass usage -o json | jq .namespaces
 
-The report is a ConfigMap in the operator's namespace, written every ten minutes by the leader
+The report is a ConfigMap in the operator's namespace, written every ten minutes by the leader \
 (usage.intervalSeconds), unless usage.enabled is false. It never leaves the cluster.
 
 Exit code 0: printed; 1: there is no report; 2: it could not be read.")]

@@ -16,10 +16,11 @@ use crate::rendering::{Input, Knowledge, Mode, render_all};
 Examples:
   nsclass validate -f class.yaml
   nsclass validate -R -f classes/ -f namespaces/ --other-keys owner,budget
-  kustomize build clusters/prod | nsclass validate -f - --api-resources kinds.txt
+  kustomize build clusters/prod |
+    nsclass validate -f - --api-resources kinds.txt
 
-Each Namespace is checked with the class of its label, or the one that selects it. Findings are
-printed to standard error, with file and line. A note does not fail the check.
+Each Namespace is checked with the class of its label, or the one that selects it. Findings are printed to \
+standard error, with file and line. A note does not fail the check.
 
 Exit code 0: valid; 1: there are errors or warnings; 2: a file could not be read.")]
 pub(crate) struct Validate {

@@ -9,6 +9,7 @@
 
 mod folder;
 mod guide;
+mod help;
 mod import;
 mod licence;
 mod render;

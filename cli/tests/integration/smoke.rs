@@ -16,6 +16,7 @@ fn smoke(arguments: &[&str]) -> (i32, String) {
 fn the_help_describes_checks_objects_permissions_and_exit_codes() {
     let (code, said) = smoke(&["--help"]);
     assert_eq!(code, 0);
+    let said = said.replace('\n', " ");
     for word in [
         "What it checks",
         "What it creates",

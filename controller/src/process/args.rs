@@ -61,7 +61,8 @@ pub struct Args {
 const EXAMPLES: &str = "Examples:
   nsclass-controller --config nsclass.yaml
   nsclass-controller --config nsclass.yaml --print-config
-  NSCLASS_LOG=debug nsclass-controller --log-format text --admin-address 127.0.0.1:8080";
+  NSCLASS_LOG=debug nsclass-controller --log-format text \\
+    --admin-address 127.0.0.1:8080";
 
 impl ConfigSource for Args {
     fn common(&self) -> &CommonArgs {

@@ -29,12 +29,16 @@ const FINAL: [ClaimReason; 5] =
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  nsclass claim create pr-42 -n blue --class preview --ttl 24h --wait   # prints blue--pr-42
-  nsclass claim create staging -n blue --class team                     # a permanent namespace
+  # Prints blue--pr-42
+  nsclass claim create pr-42 -n blue --class preview --ttl 24h --wait
+
+  # A permanent namespace
+  nsclass claim create staging -n blue --class team
+
   nsclass claim create --branch Feature/ABC_1 --class preview --ttl 7d
 
-If the claim exists, it takes this ttl, which starts again. If its namespace is gone, it gets a new
-one. If a quota refuses a new claim, the oldest expired claim of the home is deleted.
+If the claim exists, it takes this ttl, which starts again. If its namespace is gone, it gets a new one. If a \
+quota refuses a new claim, the oldest expired claim of the home is deleted.
 
 Exit code 0: claimed, and with --wait ready; 1: not ready; 2: the command failed.")]
 pub(crate) struct Create {

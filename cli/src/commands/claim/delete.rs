@@ -20,10 +20,12 @@ use crate::pages::ignore_not_found;
 #[command(after_help = "\
 Examples:
   nsclass claim delete pr-42 -n blue
-  nsclass claim delete pr-42 -n blue --yes --ignore-not-found   # in a pipeline
 
-You need the permission to get and delete that namespace. Its class can grant it. A namespace that
-an admin keeps for good stays. So does a permanent one that is named like the branch of --branch.
+  # In a pipeline
+  nsclass claim delete pr-42 -n blue --yes --ignore-not-found
+
+You need the permission to get and delete that namespace. Its class can grant it. A namespace that an admin keeps \
+for good stays. So does a permanent one that is named like the branch of --branch.
 
 Exit code 0: deleted; 1: you did not confirm; 2: the command failed.")]
 pub(crate) struct Delete {

@@ -32,7 +32,8 @@ Examples:
     /// Write live objects into their documents, in place
     #[command(after_help = "\
 Examples:
-  kubectl get deployment web -n team-a -o yaml | nsclass folder put . -f - --dry-run
+  kubectl get deployment web -n team-a -o yaml |
+    nsclass folder put . -f - --dry-run
   nsclass folder put clusters/prod/team-a -f web.yaml
   nsclass folder put . -f new.yaml --new-files contextual
   nsclass folder put apps/prod -f web.yaml --overlays --new-patches --dry-run

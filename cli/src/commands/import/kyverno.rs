@@ -48,11 +48,13 @@ use rules::Rule;
 #[derive(Debug, ClapArgs)]
 #[command(after_help = "\
 Examples:
-  kubectl get clusterpolicies -o yaml | nsclass import kyverno -f - > classes.yaml
-  nsclass import kyverno -f policies/ --name team-standard --guarded-key example.com/tenant
+  kubectl get clusterpolicies -o yaml |
+    nsclass import kyverno -f - > classes.yaml
+  nsclass import kyverno -f policies/ --name team-standard \\
+    --guarded-key example.com/tenant
 
-The classes are printed to standard output. Rules that no class can replace are printed to standard
-error, each with the reason, and what to do next. The guide has all steps in \"From Kyverno\".
+The classes are printed to standard output. Rules that no class can replace are printed to standard error, each \
+with the reason, and what to do next. The guide has all steps in \"From Kyverno\".
 
 Exit code 0: all generate rules are in the classes; 1: some are not; 2: the import failed.")]
 pub(crate) struct Kyverno {

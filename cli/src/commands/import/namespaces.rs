@@ -42,15 +42,21 @@ use platform::Platform;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  nsclass import namespaces > move.yaml                        # from the cluster
-  nsclass import namespaces -l stage=prod --name prod --kind configmap > move.yaml
-  nsclass import namespaces -R -f namespaces/ > move.yaml      # from files, without a cluster
+  # From the cluster
+  nsclass import namespaces > move.yaml
+
+  nsclass import namespaces -l stage=prod --name prod \\
+    --kind configmap > move.yaml
+
+  # From files, without a cluster
+  nsclass import namespaces -R -f namespaces/ > move.yaml
+
   kustomize build | nsclass import namespaces -f - > move.yaml
   nsclass import namespaces --cluster -R -f namespaces/ --write > class.yaml
 
-The class and a patch for each Namespace are printed to standard output, and a report to standard
-error. Nothing is changed without --write, and the operator need not be installed. The guide has all
-steps in \"Move existing namespaces in\".
+The class and a patch for each Namespace are printed to standard output, and a report to standard error. Nothing \
+is changed without --write, and the operator need not be installed. The guide has all steps in \"Move existing \
+namespaces in\".
 
 Exit code 0: there is a class; 1: the namespaces have nothing in common; 2: the import failed.")]
 pub(crate) struct Namespaces {

@@ -17,12 +17,13 @@ use crate::output::{Output, print_warning};
 #[command(after_help = "\
 Examples:
   nsclass licence issue --key issuer.pem --holder 'Team Blue' --days 365
-  nsclass licence issue --key issuer.pem --holder 'Team Blue' --expiry 2027-06-30T00:00:00Z
-  nsclass licence issue --key issuer.pem --holder 'Team Blue' --days 365 -o secret | kubectl apply -f -
+  nsclass licence issue --key issuer.pem --holder 'Team Blue' \\
+    --expiry 2027-06-30T00:00:00Z
+  nsclass licence issue --key issuer.pem --holder 'Team Blue' --days 365 \\
+    -o secret | kubectl apply -f -
 
-The licence is one line. Put it into a Secret with the label nsclass.io/licence in the operator's
-namespace, under any key; -o secret prints such a Secret. Of several licences, the one with the
-latest expiry counts.")]
+The licence is one line. Put it into a Secret with the label nsclass.io/licence in the operator's namespace, under \
+any key; -o secret prints such a Secret. Of several licences, the one with the latest expiry counts.")]
 pub(crate) struct Issue {
     /// The private key from `nsclass licence keygen`; - for standard input
     #[arg(long, value_name = "FILE")]

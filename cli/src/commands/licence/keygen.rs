@@ -15,9 +15,8 @@ Examples:
   nsclass licence keygen --key issuer.pem
   nsclass licence keygen --key issuer.pem > issuer.pub
 
-The private key is a PKCS#8 file in PEM that only you can read; anyone who has it can issue
-licences. Add the public key to gate.publicKeys in the operator's configuration. An existing file is
-not overwritten.")]
+The private key is a PKCS#8 file in PEM that only you can read; anyone who has it can issue licences. Add the \
+public key to gate.publicKeys in the operator's configuration. An existing file is not overwritten.")]
 pub(crate) struct Keygen {
     /// Where to write the private key
     #[arg(long, value_name = "FILE")]

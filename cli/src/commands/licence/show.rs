@@ -23,8 +23,8 @@ use crate::output::{Output, print_warning};
 Example:
   nsclass licence show
 
-It reads the Secrets with the label nsclass.io/licence in the operator's namespace, and the
-ConfigMap with the operator's configuration, as the chart creates it.
+It reads the Secrets with the label nsclass.io/licence in the operator's namespace, and the ConfigMap with the \
+operator's configuration, as the chart creates it.
 
 Exit code 0: shown; 2: something could not be read.")]
 pub(crate) struct Show {

@@ -12,7 +12,8 @@ use crate::output::Output;
 #[command(after_help = "\
 Examples:
   nsclass licence verify -f licence.txt --public-key \"$(cat issuer.pub)\"
-  kubectl get secret nsclass-licence -n nsclass-system -o jsonpath='{.data.licence}' | base64 -d |
+  kubectl get secret nsclass-licence -n nsclass-system \\
+    -o jsonpath='{.data.licence}' | base64 -d |
     nsclass licence verify -f - --config nsclass.yaml
 
 Exit code 0: all licences are valid now; 1: a licence is not valid; 2: a file could not be read.")]
