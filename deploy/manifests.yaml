@@ -56,7 +56,6 @@ spec:
     - { port: admission }
   - ports:
     - { port: admin }
-
 ---
 # Source: nsclass/templates/disruption.yaml
 apiVersion: policy/v1
@@ -103,7 +102,6 @@ spec:
       app.kubernetes.io/name: nsclass
       app.kubernetes.io/instance: nsclass
       app.kubernetes.io/component: webhook
-
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: v1
@@ -386,7 +384,6 @@ data:
         scope: Cluster
       sideEffects: None
       timeoutSeconds: 1
-
 ---
 # Source: nsclass/templates/cluster/crds.yaml
 apiVersion: apiextensions.k8s.io/v1
@@ -2669,7 +2666,6 @@ spec:
     storage: true
     subresources:
       status: {}
-
 ---
 # Source: nsclass/templates/controller/kinds.yaml
 # The controller's permissions for objects of classes. The API server fills in the rules of all ClusterRoles with the
@@ -2744,7 +2740,6 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: nsclass-default-kinds }
 subjects:
 - { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
-
 ---
 # Source: nsclass/templates/controller/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2863,7 +2858,6 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-default-events }
 subjects:
 - { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-controller }
-
 ---
 # Source: nsclass/templates/webhook/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2880,7 +2874,6 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: nsclass-webhook }
 subjects:
 - { kind: ServiceAccount, namespace: nsclass-system, name: nsclass-webhook }
-
 ---
 # Source: nsclass/templates/metrics/services.yaml
 # The port has metrics and /debug/scope.
@@ -2931,8 +2924,6 @@ spec:
     app.kubernetes.io/component: webhook
   # Also scrape pods that are not ready.
   publishNotReadyAddresses: true
-
-
 ---
 # Source: nsclass/templates/webhook/service.yaml
 apiVersion: v1
@@ -2955,7 +2946,6 @@ spec:
     app.kubernetes.io/name: nsclass
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/component: webhook
-
 ---
 # Source: nsclass/templates/controller/deployment.yaml
 apiVersion: apps/v1
@@ -3055,7 +3045,6 @@ spec:
       volumes:
       - name: config
         configMap: { name: nsclass-config }
-
 ---
 # Source: nsclass/templates/webhook/deployment.yaml
 apiVersion: apps/v1
@@ -3161,7 +3150,6 @@ spec:
         # Not optional, so that the pod starts as soon as the leader has created the Secret, and not only when the
         # kubelet checks the volume again.
         secret: { secretName: nsclass-webhook-tls }
-
 ---
 # Source: nsclass/templates/controller/flow-schema.yaml
 apiVersion: flowcontrol.apiserver.k8s.io/v1
@@ -3188,7 +3176,6 @@ spec:
       resources: [leases]
       verbs: [get, create, patch]
       namespaces: ["nsclass-system"]
-
 ---
 # Source: nsclass/templates/config.yaml
 # The Lease for leader election, which `nsclass release` annotates. The chart creates it, so that it is deleted with the
@@ -3204,7 +3191,6 @@ metadata:
     app.kubernetes.io/instance: nsclass
     app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-
 ---
 # Source: nsclass/templates/cluster/policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -3981,7 +3967,6 @@ spec:
   policyName: nsclass-lock
   validationActions:
   - Deny
-
 ---
 # Source: nsclass/templates/controller/webhook-policy.yaml
 apiVersion: admissionregistration.k8s.io/v1
