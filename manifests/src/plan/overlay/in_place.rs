@@ -1,6 +1,6 @@
 //! Makes a change in the overlay's own document for the object, or in a patch that states the field (folders.md F73).
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::difference::{Difference, Edit, WantedItem, removed};
 use super::operations::pointer;
@@ -55,11 +55,34 @@ fn set_in(part: &mut Part, is_document: bool, rendered: &Value, field: &Differen
             Some(items.iter().filter_map(item).collect())
         }
     };
+    if new.is_none() && field.is_unordered_env() && !is_document {
+        return remove_env(part, &there);
+    }
     // With the last label or annotation goes its mapping.
     let is_last = new.is_none()
         && matches!(there.names()[..], ["metadata", "annotations" | "labels", _])
         && there.parent().find(&part.value)?.as_object()?.len() == 1;
     part.set(&if is_last { there.parent() } else { there }, new.as_ref()).then_some(())
+}
+
+/// Removes `env` from a patch, and what only led to it. A container that the patch merely names would be rendered
+/// without an image as soon as the base loses it.
+fn remove_env(patch: &mut Part, env: &FieldPath) -> Option<()> {
+    env.remove(&mut patch.value)?;
+    let mut path = env.parent().parent();
+    let mut containers = path.find(&patch.value)?.as_array()?.clone();
+    // The names before a changed container stay, because they keep the order.
+    while containers.last().is_some_and(|container| *container == json!({ "name": container["name"] })) {
+        containers.pop();
+    }
+    patch.set(&path, Some(&containers.into()));
+
+    let is_empty = |value: &Value| *value == json!([]) || *value == json!({});
+    while !path.steps().is_empty() && path.find(&patch.value).is_some_and(is_empty) {
+        patch.set(&path, None);
+        path = path.parent();
+    }
+    Some(())
 }
 
 /// The variables of a patch after a change of the `old` ones. `None` if the patch lacks one that is removed.

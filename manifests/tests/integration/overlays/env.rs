@@ -110,6 +110,20 @@ fn f77_a_variable_of_the_base_arrives_after_the_last_one_was_removed() {
 }
 
 #[test]
+fn f77_a_variable_that_was_set_and_removed_does_not_keep_its_container_in_the_overlay() {
+    for container in 0..2 {
+        let mut prod = Prod::new("", &[]);
+        for value in [Some("on"), None, Some("again"), None] {
+            prod.edit("web", |web| set_env(web, container, "DEBUG", value));
+        }
+        let renamed = WEB.replace("- name: web", "- name: app").replace("name: proxy", "name: mesh");
+        let without_patch = Prod::new("", &[("base/web.yaml", &renamed)]);
+        prod.0.insert("base/web.yaml".into(), renamed.into());
+        assert_eq!(prod.get("web"), without_patch.get("web"), "{}", prod.text());
+    }
+}
+
+#[test]
 fn f77_the_patches_of_earlier_releases_remain_editable() {
     let env = "/spec/template/spec/containers/0/env";
     let operations = format!(

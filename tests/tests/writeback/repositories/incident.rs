@@ -103,7 +103,7 @@ async fn f72_the_order_that_kustomize_gives_to_variables_is_no_conflict_and_ends
     incident.stage.report("no conflict", |report| report.synced.status == Some(true)).await?;
     let patch = &incident.origin.files()?[PATCH];
     let names: Vec<_> = patch.lines().filter_map(|line| line.trim().strip_prefix("- name: ")).collect();
-    ensure!(names == ["app", "ZONE", "LOG", "TRACE", "URL"], "{patch}");
+    ensure!(names == ["ZONE", "LOG", "TRACE", "URL"], "{patch}");
     incident.stage.stop().await
 }
 
