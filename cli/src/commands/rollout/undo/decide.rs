@@ -128,8 +128,28 @@ fn restore<'a>(
             skipped.push(revision);
         }
     }
-    let taken_back = list_taken_back(target, history.stored);
+    let taken_back = list_all_taken_back(facts, history, target, &changes, &after);
     Ok(Undo { target, changes, left_alone, skipped, undone, taken_back, after, pace: Pace::Lifted })
+}
+
+/// The revisions that the undo takes back, in the named class and in each included class that it changes. The named
+/// class alone is not enough: while it is not accepted, the edit of an included class gives it no revision.
+fn list_all_taken_back(
+    facts: &Facts,
+    history: &History<'_>,
+    target: &ControllerRevision,
+    changes: &[ClassChange],
+    after: &RelatedClasses,
+) -> String {
+    let mut lists = vec![list_taken_back(target, history.stored)];
+    for change in changes.iter().filter(|change| change.name != facts.name) {
+        let included = History::of(facts, &change.name);
+        if let Some(restored) = included.find(after.revision(&change.name)) {
+            lists.push(list_taken_back(restored, included.stored));
+        }
+    }
+    lists.retain(|list| !list.is_empty());
+    lists.join(", ")
 }
 
 /// An edit can have been taken back in the named class, in a class that it includes, or in one that includes it.

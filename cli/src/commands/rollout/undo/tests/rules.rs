@@ -55,11 +55,14 @@ fn c74_a_refusal_offers_to_promote_a_revert_and_no_later_edit() {
 
 #[test]
 fn c74_an_undo_that_no_controller_has_seen_also_counts_for_the_included_class() {
-    let mut world = World::new(false);
-    world.play([Edit(BASE, Plain(1)), Controller(false), Undo(ONE), Edit(BASE, Plain(2)), Edit(ONE, Plain(2))]);
-    world.play([Controller(true), Undo(BASE)]);
-    assert!(world.refusal().contains("was taken back with revision 2"), "{}", world.refusal());
-    world.play([Undo(ONE)]).assert_has(Plain(0), Plain(0));
+    // While `one` is invalid, only `base` gets a revision for the edit.
+    for one in [Plain(0), Invalid] {
+        let mut world = World::new(false);
+        world.play([Edit(ONE, one), Edit(BASE, Plain(1)), Controller(false), Undo(ONE)]);
+        world.play([Edit(BASE, Plain(2)), Edit(ONE, Plain(2)), Controller(true), Undo(BASE)]);
+        assert!(world.refusal().contains("of NamespaceClass base was taken back"), "{}", world.refusal());
+        world.play([Undo(ONE)]).assert_has(Plain(0), Plain(0));
+    }
 }
 
 #[test]
