@@ -67,19 +67,19 @@ fn set_in(part: &mut Part, is_document: bool, rendered: &Value, field: &Differen
 
 /// Removes `env` from a patch, and what only led to it. A container that the patch merely names would be rendered
 /// without an image as soon as the base loses it.
-fn remove_env(patch: &mut Part, env: &FieldPath) -> Option<()> {
-    env.remove(&mut patch.value)?;
+fn remove_env(part: &mut Part, env: &FieldPath) -> Option<()> {
+    env.remove(&mut part.value)?;
     let mut path = env.parent().parent();
-    let mut containers = path.find(&patch.value)?.as_array()?.clone();
+    let mut containers = path.find(&part.value)?.as_array()?.clone();
     // The names before a changed container stay, because they keep the order.
     while containers.last().is_some_and(|container| *container == json!({ "name": container["name"] })) {
         containers.pop();
     }
-    patch.set(&path, Some(&containers.into()));
+    part.set(&path, Some(&containers.into()));
 
     let is_empty = |value: &Value| *value == json!([]) || *value == json!({});
-    while !path.steps().is_empty() && path.find(&patch.value).is_some_and(is_empty) {
-        patch.set(&path, None);
+    while !path.steps().is_empty() && path.find(&part.value).is_some_and(is_empty) {
+        part.set(&path, None);
         path = path.parent();
     }
     Some(())
