@@ -23,9 +23,11 @@ pub(super) fn describe(now: &Specs, restored: &Specs) -> Vec<String> {
     for &class in &classes {
         let spec_now = now.get(class).map(spec_of_revision).unwrap_or_default();
         let spec_restored = restored.get(class).map(spec_of_revision).unwrap_or_default();
-        let parts_now = parts(class, &spec_now);
-        let parts_restored = parts(class, &spec_restored);
-        let readers = readers_of_edited_inputs(class, &spec_now, &spec_restored);
+        let parsed_now = ParsedClass::of(class, 0, &spec_now);
+        let parsed_restored = ParsedClass::of(class, 0, &spec_restored);
+        let parts_now = parts(&parsed_now, &spec_now);
+        let parts_restored = parts(&parsed_restored, &spec_restored);
+        let readers = readers_of_edited_inputs(&parsed_restored, &spec_now, &spec_restored);
         let place = if classes.len() > 1 { format!(" of class {class}") } else { String::new() };
 
         let titles: BTreeSet<&String> = parts_now.keys().chain(parts_restored.keys()).collect();
@@ -41,9 +43,9 @@ pub(super) fn describe(now: &Specs, restored: &Specs) -> Vec<String> {
 }
 
 /// The items and the other fields of a class, by their titles.
-fn parts(class: &str, spec: &Value) -> BTreeMap<String, Value> {
+fn parts(parsed: &ParsedClass, spec: &Value) -> BTreeMap<String, Value> {
     // Compiled items have the values of the class in them, so an edit of a value shows in its items.
-    let items = match ParsedClass::of(class, 0, spec).compiled {
+    let items = match &parsed.compiled {
         Ok(compiled) => compiled.items().iter().map(|item| item.manifest().to_value()).collect(),
         Err(_) => spec["resources"].as_array().cloned().unwrap_or_default(),
     };
@@ -54,9 +56,9 @@ fn parts(class: &str, spec: &Value) -> BTreeMap<String, Value> {
 
 /// The titles of the items that read an input whose declaration differs, each with the name of that input. Only the keys
 /// of a namespace tell whether such an item changes there.
-fn readers_of_edited_inputs(class: &str, now: &Value, restored: &Value) -> BTreeMap<String, String> {
+fn readers_of_edited_inputs(parsed_restored: &ParsedClass, now: &Value, restored: &Value) -> BTreeMap<String, String> {
     let mut readers = BTreeMap::new();
-    let Ok(compiled) = ParsedClass::of(class, 0, restored).compiled else { return readers };
+    let Ok(compiled) = &parsed_restored.compiled else { return readers };
     for (name, input) in restored["inputs"].as_object().into_iter().flatten() {
         if now["inputs"][name] != *input {
             let items = compiled.items().iter().filter(|item| item.reads_input(name));
