@@ -87,7 +87,7 @@ pub(super) fn named_subjects(
 /// Why the API server would refuse a rule or a peer, and its whole policy with it.
 pub(super) fn bad_peer(element: &Value) -> Option<String> {
     if let Some(text) = element["cidr"].as_str()
-        && parse_range(text).is_none()
+        && parse_plain_range(text).is_none()
     {
         return Some(format!("{} is not a range of addresses such as 192.0.2.0/24", excerpt(text)));
     }
@@ -103,8 +103,10 @@ pub(super) fn bad_peer(element: &Value) -> Option<String> {
     }
 }
 
-/// Parses the two parts separately, because `IpNet::from_str` refuses a padded IPv4 length such as `/024`.
-fn parse_range(text: &str) -> Option<IpNet> {
+/// Reads a CIDR whose address has no leading zeros, which some programs read as octal.
+///
+/// It parses the two parts separately, because `IpNet::from_str` refuses a padded IPv4 length such as `/024`.
+fn parse_plain_range(text: &str) -> Option<IpNet> {
     let (address, length) = text.split_once('/')?;
     IpNet::new(address.parse().ok()?, length.parse().ok()?).ok()
 }

@@ -123,7 +123,7 @@ fn convert_cluster_policy_rule(
     let items = items(&rule.generate, &context, kinds, list);
     let preconditions = namespaces::meeting_preconditions(&rule.preconditions, &context);
 
-    // Give all reasons at once, so that nobody fixes one only to learn of the next.
+    // Give all reasons at once, so that the user can correct them in one edit.
     let errors = [matched.as_ref().err(), items.as_ref().err(), preconditions.as_ref().err()];
     let reasons: Vec<String> = errors.into_iter().flatten().cloned().collect();
     if !reasons.is_empty() {
