@@ -99,8 +99,13 @@ pub(crate) fn require_files(paths: &[PathBuf], recursion: Recursion) -> Result<(
     Ok(())
 }
 
+/// Notes on the files in these directories that a command does not read.
+pub(crate) fn notes_on_unread_files(paths: &[PathBuf], recursion: Recursion) -> Vec<String> {
+    [note_on_subdirectories(paths, recursion), note_on_links(paths)].into_iter().flatten().collect()
+}
+
 /// A note, if there are files that only `-R` would read.
-pub(crate) fn note_on_unread_files(paths: &[PathBuf], recursion: Recursion) -> Option<String> {
+fn note_on_subdirectories(paths: &[PathBuf], recursion: Recursion) -> Option<String> {
     let files = |recursion| {
         let mut files = Vec::new();
         for path in split_lists(paths) {
@@ -111,6 +116,28 @@ pub(crate) fn note_on_unread_files(paths: &[PathBuf], recursion: Recursion) -> O
     };
     let unread = &files(Recursion { recursive: true }) - &files(recursion);
     Some(format!("files in subdirectories are not checked, such as {}; add -R to check them", shown(unread.first()?)))
+}
+
+/// A note, if a link leads to a directory outside all of these paths.
+fn note_on_links(paths: &[PathBuf]) -> Option<String> {
+    let named = split_lists(paths);
+    let roots: Vec<PathBuf> = named.iter().filter_map(|path| path.canonicalize().ok()).collect();
+    let is_outside = |target: PathBuf| !roots.iter().any(|root| target.starts_with(root));
+    let link = named.into_iter().flat_map(linked_directories).find(|link| link.canonicalize().is_ok_and(is_outside))?;
+    Some(format!("links to directories are not followed, such as {}; name the link to check its files", shown(&link)))
+}
+
+/// The links to directories at any depth of this directory.
+fn linked_directories(directory: &Path) -> Vec<PathBuf> {
+    let mut links = Vec::new();
+    for entry in sorted_entries(directory).unwrap_or_default().into_iter().filter(|entry| entry.is_dir()) {
+        if entry.is_symlink() {
+            links.push(entry);
+        } else {
+            links.extend(linked_directories(&entry));
+        }
+    }
+    links
 }
 
 /// A file that was found in a directory, and is not YAML.
@@ -234,16 +261,19 @@ fn add_files(path: &Path, recursion: Recursion, files: &mut Vec<PathBuf>) -> Res
         files.push(path.to_owned());
         return Ok(());
     }
-    let entries = path.read_dir().and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
-    let mut entries: Vec<PathBuf> = entries.with_context(|| format!("{} cannot be read", shown(path)))?;
-    entries.sort();
-    for entry in entries {
+    for entry in sorted_entries(path).with_context(|| format!("{} cannot be read", shown(path)))? {
         let is_wanted = if entry.is_dir() { recursion.recursive && !entry.is_symlink() } else { is_manifest(&entry) };
         if is_wanted {
             add_files(&entry, recursion, files)?;
         }
     }
     Ok(())
+}
+
+fn sorted_entries(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut entries = directory.read_dir()?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    entries.sort();
+    Ok(entries)
 }
 
 fn is_manifest(file: &Path) -> bool {

@@ -187,7 +187,7 @@ enum Format {
 pub(crate) fn run(command: &Plan, out: &mut Output) -> Result<ExitCode> {
     let mut report = if command.base.is_empty() { block_on(live::plan(command))? } else { from_files::plan(command)? };
     let paths = [command.base.as_slice(), &command.files].concat();
-    report.notes.extend(crate::input::note_on_unread_files(&paths, command.recursion));
+    report.notes.extend(crate::input::notes_on_unread_files(&paths, command.recursion));
     match command.output {
         Format::Text => out.line(print::readable(&report, false, command.all, out))?,
         Format::Markdown => out.line(print::readable(&report, true, command.all, &Output::stdout(Color::Never)))?,

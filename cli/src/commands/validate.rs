@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::Args as ClapArgs;
 
-use crate::input::{Recursion, note_on_unread_files, require_files};
+use crate::input::{Recursion, notes_on_unread_files, require_files};
 use crate::output::{Output, Style, has_warned};
 use crate::rendering::{Input, Knowledge, Mode, render_all};
 
@@ -39,7 +39,7 @@ pub(crate) struct Validate {
 
 pub(crate) fn run(command: &Validate, out: &mut Output) -> Result<ExitCode> {
     require_files(&command.files, command.recursion)?;
-    if let Some(text) = note_on_unread_files(&command.files, command.recursion) {
+    for text in notes_on_unread_files(&command.files, command.recursion) {
         out.complain(Style::Quiet, "note", &text);
     }
     let mode = Mode::Validate { other_keys: &command.other_keys };

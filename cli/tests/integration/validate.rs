@@ -79,6 +79,34 @@ fn c124_a_note_names_a_file_that_only_recursion_would_check() {
     }
 }
 
+#[cfg(unix)]
+#[test]
+fn c124_a_note_names_a_linked_directory_that_is_not_read() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    fs::create_dir_all(path("classes/teams")).unwrap();
+    fs::create_dir(path("outside")).unwrap();
+    fs::write(path("classes/c.yaml"), CLASS).unwrap();
+    fs::write(path("outside/n.yaml"), NAMESPACE).unwrap();
+    std::os::unix::fs::symlink("..", path("classes/teams/loop")).unwrap();
+    std::os::unix::fs::symlink("../../outside", path("classes/teams/shop")).unwrap();
+
+    let note = "links to directories are not followed, such as classes/teams/shop;";
+    for (arguments, has_note) in [
+        ("validate -R -f classes", true),
+        ("validate -f classes", true),
+        ("plan -R --base classes -f classes", true),
+        ("validate -R -f classes -f classes/teams/shop", false),
+        ("validate -R -f .", false),
+    ] {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_nsclass"));
+        let output = command.args(arguments.split_whitespace()).current_dir(&directory).output().unwrap();
+        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert_eq!((output.status.code(), said.contains(note)), (Some(0), has_note), "{arguments}: {said}");
+        assert_eq!(said.contains("links to directories"), has_note, "{arguments}: {said}");
+    }
+}
+
 #[test]
 fn c124_each_mistake_is_one_finding_with_its_file_and_line() {
     for (right, wrong, code, place, words) in [
