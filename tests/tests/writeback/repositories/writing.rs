@@ -265,3 +265,45 @@ async fn f51_too_many_changes_during_an_outage_are_replaced_by_a_resync() -> Res
         .await?;
     stage.stop().await
 }
+
+#[tokio::test]
+async fn f50_after_dropped_changes_a_deletion_waits_for_the_lists_of_the_other_kinds() -> Result<()> {
+    let origin = Origin::with(FILES)?;
+    let live = Live::with(&[("one", "info"), ("two", "info")]);
+    let stage = Stage::start(local(&origin)?, &live, Wanted { pending_bytes: 10_000, ..Wanted::default() }).await?;
+    stage.worker.send(list_of_accounts(&["a", "b", "c", "d"])).await?;
+    stage.report("all are pushed", |report| report.synced.reason.as_str() == "Pushed" && report.documents == 6).await?;
+
+    // This change alone is too large for the queue. The fixture then lists only the ConfigMaps again.
+    live.delete("two");
+    stage.set("one", &"x".repeat(20_000)).await?;
+    stage.arrived(&origin).await?;
+    ensure!(stage.recorder.resyncs().contains(&"too many changes were pending"), "{:?}", stage.recorder.resyncs());
+
+    let tip = origin.tip()?;
+    holds_for(Duration::from_secs(8), "the document stays", async || {
+        ensure!(origin.files()?["apps/settings.yaml"].contains("two"), "{:?}", origin.log()?);
+        Ok(())
+    })
+    .await?;
+
+    stage.worker.send(list_of_accounts(&[])).await?;
+    stage.report("the deletions are a conflict", |report| report.synced.reason.as_str() == "Conflict").await?;
+    ensure!(origin.tip()? == tip, "{:?}", origin.log()?);
+    stage.stop().await
+}
+
+fn list_of_accounts(names: &[&str]) -> Message {
+    let accounts = Live::default();
+    for name in names {
+        let metadata = json!({ "name": name, "namespace": "team-a" });
+        accounts.put(
+            id("serviceaccounts", name),
+            json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata }),
+        );
+    }
+
+    let Message::Resync(mut list) = accounts.resync() else { unreachable!("it is a set") };
+    list.streamed[0].resource = "serviceaccounts".into();
+    Message::Resync(list)
+}
