@@ -110,6 +110,11 @@ pub(crate) fn path(id: &FieldId) -> String {
     }
 }
 
+/// The same for the log, which has no values. The key of an element of a list is its value.
+pub(crate) fn path_without_value(id: &FieldId) -> String {
+    if LISTS.contains(&id.field.as_str()) { format!(".{}", id.field) } else { path(id) }
+}
+
 /// The object, for messages.
 pub(crate) fn readable(host: Host) -> &'static str {
     match host {

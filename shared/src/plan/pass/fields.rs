@@ -4,6 +4,8 @@
 //! removal of the Pod Security level can need a second patch, because it waits until the old grants (roles and role
 //! bindings) are deleted.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use super::{Pass, Stop};
@@ -15,6 +17,7 @@ use crate::{
         record::{compare::Hosts, field::FieldRecord, locks, object::ObjectRecord, rules::Obstacles},
     },
     reason::Reason,
+    text::first_few,
 };
 
 /// Writes all fields. While a grant is yet to be deleted, the Pod Security level stays.
@@ -55,7 +58,8 @@ async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: 
     } else {
         // A conflict does not end the pass, or a tenant could stop it by changing the account again and again.
         let object = host::object(host, &pass.situation.observed.name);
-        let purpose = purpose(&pass.records.fields, host);
+        let drift = drift(&pass.records.fields, host);
+        let purpose = drift.as_deref().map_or(Purpose::Converge, Purpose::Repair);
         pass.send_even_if_outdated(purpose, Step::patch(object, &live.uid, patch)).await?
     };
 
@@ -76,10 +80,11 @@ async fn write_host(pass: &mut Pass<'_, impl Cluster>, hosts: &mut Hosts, host: 
     Ok(())
 }
 
-/// A field that must be set although it was set before has been changed by another client.
-fn purpose(fields: &[FieldRecord], host: Host) -> Purpose<'static> {
-    let has_drifted = fields.iter().any(|field| field.id.kind == host && field.must_be_set && !field.is_pending);
-    if has_drifted { Purpose::Repair("a field of the class was changed or removed") } else { Purpose::Converge }
+/// Names the fields that another client has changed: they must be set, although they were set before.
+fn drift(fields: &[FieldRecord], host: Host) -> Option<String> {
+    let drifted = fields.iter().filter(|field| field.id.kind == host && field.must_be_set && !field.is_pending);
+    let paths: BTreeSet<String> = drifted.map(|field| host::path_without_value(&field.id)).collect();
+    (!paths.is_empty()).then(|| format!("a field of the class was changed or removed: {}", first_few(paths, ", ")))
 }
 
 /// The merge patch for a host whose current content is `live`, or null if there is nothing to change.

@@ -71,6 +71,7 @@ async fn c135_c136_the_log_has_one_line_for_each_write_that_changed_an_object() 
 
     let log = operator.log()?;
     ensure!(!log.contains(PRIVATE), "{log}");
+    ensure!(log.contains("was changed or removed: .imagePullSecrets"), "{log}");
     ensure_fields(&world, &json_lines(&log)?).context(log)
 }
 
@@ -110,6 +111,10 @@ async fn drift_and_lose_the_binding(world: &World) -> Result<()> {
     let policy = Object(world, "pay", POLICY, "deny");
     policy.patch(json!({ "spec": { "ingress": [{}] } })).await?;
     policy.has("/spec/ingress", Value::Null).await?;
+
+    let account = Object(world, "pay", ACCOUNT, "default");
+    account.patch(json!({ "imagePullSecrets": null })).await?;
+    account.has("/imagePullSecrets/0/name", json!(PRIVATE)).await?;
 
     Object(world, "hub", MAP, "source").patch(json!({ "data": { "more": PRIVATE } })).await?;
     Object(world, "pay", MAP, "copy").has("/data/more", json!(PRIVATE)).await?;
