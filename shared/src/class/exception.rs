@@ -9,7 +9,12 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use super::{CompiledItem, template::Template};
+use serde_json::Value;
+
+use super::{
+    CompiledItem,
+    template::{Template, Variable},
+};
 use crate::{
     identity::GroupKind,
     names::EXCEPT_ANNOTATION,
@@ -48,9 +53,21 @@ impl ItemName {
         Self { kind: item.gvk().group_kind(), name, target: item.target() }
     }
 
-    /// An exception does not reach into another namespace.
-    pub(super) fn is_elsewhere(&self, namespace: &str) -> bool {
-        self.target.as_ref().is_some_and(|target| target != namespace)
+    /// The item as this namespace gets it. `None` if its object is in another one, where an exception does not reach.
+    pub(super) fn in_namespace(&self, namespace: &str) -> Option<Self> {
+        if self.target.as_ref().is_some_and(|target| target != namespace) {
+            return None;
+        }
+
+        // All other variables can change, so they still stand for any text.
+        let mut item = self.clone();
+        if self.name.variables().all(|variable| *variable == Variable::NamespaceName)
+            && self.name.operands_of_each().is_empty()
+            && let Ok(Value::String(name)) = self.name.evaluate(usize::MAX, |_| Some(namespace))
+        {
+            item.name = Template::of_text(name);
+        }
+        Some(item)
     }
 
     /// The entry for this item, if the written kind and name are close to it.
@@ -96,7 +113,7 @@ pub struct UnmatchedException {
 
 impl UnmatchedException {
     /// `None` if one of the items could match the entry.
-    pub(super) fn of(entry: &str, class: &str, items: &[&ItemName]) -> Option<Self> {
+    pub(super) fn of(entry: &str, class: &str, items: &[ItemName]) -> Option<Self> {
         let (kind, name) = entry.split_once('/').unwrap_or(("", entry));
         if items.iter().any(|item| names(entry, &item.kind, name) && item.name.can_give(name)) {
             return None;
@@ -137,6 +154,7 @@ mod tests {
             ("v1", "ResourceQuota", json!({ "name": "compute" })),
             ("v1", "LimitRange", json!({ "name": "compute" })),
             ("v1", "ConfigMap", json!({ "name": "about-{{ .Namespace.Name }}" })),
+            ("v1", "ServiceAccount", json!({ "name": "team-{{ .Namespace.Labels.team | default \"none\" }}" })),
             ("v1", "Secret", json!({ "name": "{{ .Namespace.Name }}", "namespace": "tools" })),
             ("networking.k8s.io/v1", "NetworkPolicy", json!({ "name": "default-deny" })),
         ]
@@ -156,6 +174,9 @@ mod tests {
             ("limits/compute", Some("LimitRange/compute")),
             ("ResourceQuota/comptue", Some("ResourceQuota/compute")),
             ("cm/about-shop", Some("ConfigMap/about-shop")),
+            ("ConfigMap/about-shpo", Some("ConfigMap/about-shop")),
+            ("ConfigMap/about-billing", None),
+            ("sa/team-blue", Some("ServiceAccount/team-blue")),
             ("default-deny", Some("NetworkPolicy/default-deny")),
             ("networkpolicies.networking.k8s.io/default-deny", Some("NetworkPolicy/default-deny")),
             ("NetworkPolicy/*", None),

@@ -292,8 +292,8 @@ impl<'c> KeyCatalog<'c> {
             return Vec::new();
         }
 
-        let items: Vec<&ItemName> =
-            parts.iter().flat_map(|part| &part.item_names).filter(|item| !item.is_elsewhere(namespace)).collect();
+        let items: Vec<ItemName> =
+            parts.iter().flat_map(|part| &part.item_names).filter_map(|item| item.in_namespace(namespace)).collect();
         let entries = exception::entries(annotations).take(MAX_CHECKED);
         entries.filter_map(|entry| UnmatchedException::of(entry, class, &items)).collect()
     }
