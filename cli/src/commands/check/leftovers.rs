@@ -17,7 +17,7 @@ use nsclass_shared::{
     api::NamespaceClassBinding,
     class::rank::Rank,
     identity::{GroupKind, ObjectIdentity},
-    names::{CLASS_LABEL, MANAGED_LABEL},
+    names::{CLASS_LABEL, MANAGED_LABEL, OBJECT_NAMESPACE_LABEL},
     plan::Ownership,
     scope::Verdict,
     text::first_few,
@@ -123,9 +123,15 @@ impl Subject<'_> {
             let identity = ObjectIdentity::new(&kind, object.metadata.namespace.as_deref(), &object.name_any());
             let live = live(&object.metadata);
             let owner = live.belongs_to(&identity)?.to_owned();
-            // Other controllers copy labels to their own objects.
+
+            // Other controllers copy labels to their own objects. After a restore under another name, only the
+            // namespace differs from the marks.
             let is_ours = live.ownership(&identity, &owner, "") == Ownership::Ours;
-            is_ours.then_some((owner, identity))
+            let is_restored = object.labels().get(OBJECT_NAMESPACE_LABEL).is_some_and(|old_namespace| {
+                let original = ObjectIdentity::new(&kind, Some(old_namespace), &identity.name);
+                live.ownership(&original, old_namespace, "") == Ownership::Ours
+            });
+            (is_ours || is_restored).then_some((owner, identity))
         });
         Ok(found.collect())
     }

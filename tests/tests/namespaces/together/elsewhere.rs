@@ -307,10 +307,11 @@ async fn c42_c137_a_grant_of_an_included_orphaning_class_goes_with_its_namespace
     annotated_grant["metadata"]["name"] = json!("annotated");
     let resources = [in_hub(&world, crew("view")), annotated_grant, project(&world, "data")];
     world.class("base", json!({ "onDelete": "Orphan", "resources": resources })).await?;
-    let class = world.class("std", json!({ "includes": [world.name("base")] })).await?;
+    let class = world.class("std", json!({ "includes": [world.name("base")], "resources": [map("own")] })).await?;
     world.namespace("hub").create().await?;
     world.namespace("pay").of_class("std").annotation(TEAMS, "a").create().await?;
     follows(&world, "pay", &class).await?;
+    let marked = Object(&world, "pay", MAP, "own").get().await?["metadata"].take();
     let grant = Object(&world, "hub", GRANT, "crew");
     let mut backup = grant.get().await?;
     world.delete_namespace("pay").await?;
@@ -348,7 +349,13 @@ async fn c42_c137_a_grant_of_an_included_orphaning_class_goes_with_its_namespace
          RoleBinding crew in namespace {hub}. Give it"
     );
     ensure!(said.matches(warning).count() == 1 && !grant.get().await?.is_null(), "{said}");
-    Ok(())
+
+    // It is also restored under another name.
+    world.namespace("copy").create().await?;
+    let metadata = json!({ "labels": marked["labels"], "annotations": marked["annotations"] });
+    Object(&world, "copy", MAP, "own").create(json!({ "metadata": metadata })).await?;
+    let (_, said) = nsclass(&cp, &Identity::Admin, &["check", "--timeout=1"]).await?;
+    says(&said, &[&format!("namespace {} has objects of a class and no binding", world.name("copy"))])
 }
 
 #[tokio::test]
