@@ -21,9 +21,14 @@ pub(crate) struct Installation {
 impl Installation {
     /// Its configuration, and the `ConfigMap` that holds it.
     pub(crate) async fn configuration(&self, client: &Client) -> kube::Result<Option<(Config, ConfigMap)>> {
-        let mut readable =
+        Ok(self.own_configurations(client).await?.into_iter().next())
+    }
+
+    /// All configurations that name this instance. There are several if somebody keeps a copy.
+    pub(crate) async fn own_configurations(&self, client: &Client) -> kube::Result<Vec<(Config, ConfigMap)>> {
+        let readable =
             self.configurations(client).await?.into_iter().filter_map(|(config, map)| Some((config.ok()?, map)));
-        Ok(readable.find(|(config, _)| config.instance == self.instance))
+        Ok(readable.filter(|(config, _)| config.instance == self.instance).collect())
     }
 
     /// All configurations in the operator's namespace, or why they cannot be parsed.

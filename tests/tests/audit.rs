@@ -7,6 +7,17 @@ use serde_json::{Value, json};
 const ROLES: &str = include_str!("../../deploy/examples/audit/audit-role.yaml");
 const ALL: &str = "--fail-on no-class,not-ready,ingress,egress,quota,pod-security";
 const SCRATCH: &str = "apiVersion: v1\nkind: Namespace\nmetadata: { name: scratch }";
+const UNAVAILABLE_API: &str = "
+apiVersion: apiregistration.k8s.io/v1
+kind: APIService
+metadata: { name: v3.projectcalico.org }
+spec:
+  group: projectcalico.org
+  version: v3
+  groupPriorityMinimum: 1000
+  versionPriority: 100
+  service: { namespace: default, name: nowhere }
+";
 
 fn auditor() -> Identity {
     Identity::user("auditor", &["nsclass-audit"])
@@ -54,6 +65,15 @@ async fn c143_c147_an_auditor_sees_the_table_of_the_readme_and_the_other_views_a
     says(&audit("billing biling", 2).await?, &["there is no namespace biling"])?;
     says(&audit("-l matches=nothing --fail-on ingress", 2).await?, &["nothing was judged"])?;
 
+    // An old copy of the configuration, whose name comes first, must not take a namespace out of the scope.
+    let narrow = "scope: { namespaceSelector: { matchLabels: { nsclass.io/name: team } } }";
+    let labels = json!({ "app.kubernetes.io/name": "nsclass" });
+    let metadata = json!({ "name": "backup", "namespace": "nsclass-system", "labels": labels });
+    let copy =
+        json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": { "nsclass.yaml": narrow } });
+    cp.apply_yaml(&copy.to_string()).await?;
+    says(&audit("--fail-on quota", 2).await?, &["settings of ConfigMap backup are assumed", "quota is uncertain"])?;
+
     let explained = run(&cp, &Identity::Admin, "explain checkout", 0).await?;
     says(&explained, &["Ingress: open Egress: limited", "Pod Security: restricted", "allow-all (in no class)"])?;
     eventually("the gauge counts scratch", async || {
@@ -97,6 +117,9 @@ async fn c145_it_works_without_the_operator_and_says_what_it_cannot_know() -> Re
     shows(&Identity::Admin, 2, &["scratch - no-class open? open?", "default - reserved open open"]).await?;
     cp.apply_yaml("apiVersion: example.com/v1\nkind: WideNetworkPolicy\nmetadata: { name: a }").await?;
     shows(&Identity::Admin, 2, &["default - reserved open? open?"]).await?;
+
+    cp.apply_yaml(UNAVAILABLE_API).await?;
+    shows(&auditor(), 2, &["globalnetworkpolicies.projectcalico.org are unknown"]).await?;
 
     cp.apply_yaml(&cluster_roles.replace("resources: [networkpolicies]", "resources: [ingresses]")).await?;
     shows(&auditor(), 2, &["scratch - no-class unknown unknown none", "networkpolicies are unknown"]).await

@@ -168,8 +168,12 @@ impl Management {
     /// Whether the namespace is in scope, or has left it with a class. `None` if that is not known.
     pub(super) fn is_judged(&self, namespace: &WatchedNamespace) -> Option<bool> {
         let owner = self.binding(namespace).map(|binding| binding.owner);
-        if namespace.metadata.deletion_timestamp.is_some() || owner == Some(Owner::OtherInstance) {
+        if namespace.metadata.deletion_timestamp.is_some() {
             return Some(false);
+        }
+        if owner == Some(Owner::OtherInstance) {
+            // If the instance has no configuration, its name can be mistyped.
+            return self.knows_scope.then_some(false);
         }
         if owner == Some(Owner::ThisInstance) {
             return Some(true);

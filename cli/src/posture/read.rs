@@ -11,7 +11,7 @@ use k8s_openapi::api::{
 };
 use kube::{
     Api, Client, Resource, ResourceExt,
-    api::{ApiResource, DynamicObject, ObjectList, Request},
+    api::{ApiResource, DynamicObject, GroupVersionKind, ObjectList, Request},
     discovery::{ApiCapabilities, ApiGroup, Discovery, Scope},
 };
 use nsclass_shared::{
@@ -79,7 +79,7 @@ pub(super) struct Lists<'a> {
 impl<'a> Lists<'a> {
     pub(super) async fn new(client: &'a Client, only: Option<&'a str>) -> Self {
         let discovery = Discovery::new(client.clone()).run_aggregated().await;
-        let served = discovery.map(|found| found.groups().flat_map(ApiGroup::resources_by_stability).collect());
+        let served = discovery.map(|found| found.groups().flat_map(resources_of).collect());
         Self { client, only, served }
     }
 
@@ -163,7 +163,7 @@ impl<'a> Lists<'a> {
         } else {
             reader.settings(operator).await?
         };
-        // The reader has a note exactly if it has fallen back to the defaults.
+        // The reader has a note exactly if it only assumes these settings.
         let mut notes = reader.notes;
         let knows_scope = notes.is_empty();
         if is_absent {
@@ -208,6 +208,18 @@ impl<'a> Lists<'a> {
         });
         Ok(listed.await?.into_iter().collect())
     }
+}
+
+/// Calico can serve its policies without CRDs, from an API server of its own. While that is down, discovery can show
+/// the group without kinds. One of them is then listed all the same, so that the failure shows.
+fn resources_of(group: &ApiGroup) -> Vec<(ApiResource, ApiCapabilities)> {
+    let mut resources = group.resources_by_stability();
+    if resources.is_empty() && group.name() == "projectcalico.org" {
+        let kind = GroupVersionKind::gvk(group.name(), group.preferred_version_or_latest(), "GlobalNetworkPolicy");
+        let capabilities = ApiCapabilities { scope: Scope::Cluster, subresources: Vec::new(), operations: Vec::new() };
+        resources.push((ApiResource::from_gvk(&kind), capabilities));
+    }
+    resources
 }
 
 fn cannot_list(what: &str, error: &kube::Error) -> String {

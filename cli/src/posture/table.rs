@@ -126,7 +126,7 @@ impl Row {
     pub(crate) fn grade(&self, check: Check) -> Option<Grade> {
         let grade = match (check, self.state) {
             (Check::NoClass, _) => Grade::pass_if(self.class.is_some()),
-            (Check::NotReady, State::NoClass | State::Reserved) if self.class.is_none() => return None,
+            (Check::NotReady, _) if self.class.is_none() => return None,
             (Check::NotReady, State::Unknown) => Grade::Uncertain,
             (Check::NotReady, state) => Grade::pass_if(state == State::Readiness(Ready)),
             (Check::Ingress, _) => self.verdicts.ingress.cell.result,

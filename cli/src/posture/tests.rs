@@ -168,3 +168,21 @@ fn c145_what_is_not_known_never_passes_and_hides_no_gap() {
         expect(Check::Ingress, ingress, code, |scene| scene.objects.other_kinds.push(kind));
     }
 }
+
+#[test]
+fn c145_a_mistyped_instance_hides_no_gap() {
+    let table = Scene::table(|scene| {
+        scene.management.knows_scope = false;
+        scene.binding["spec"]["instance"] = json!("blue");
+        scene.objects.quotas = listed(&[]);
+    });
+
+    assert_eq!(table.judge(&[Check::Quota]), (2, vec!["quota is uncertain in shop".to_owned()]));
+}
+
+#[test]
+fn c146_a_namespace_that_has_left_its_class_and_the_scope_fails_only_no_class() {
+    let table = Scene::table(|scene| scene.metadata["labels"] = json!({}));
+
+    assert_eq!(table.judge(&[Check::NoClass, Check::NotReady]), (3, vec!["no-class fails in shop".to_owned()]));
+}

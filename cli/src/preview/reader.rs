@@ -233,15 +233,25 @@ impl Reader {
 
         let Installation { instance, operator_namespace: home } = installation;
         let note = |why: String| format!("default settings are assumed, because {why}. Pass --config with its file");
-        match installation.configuration(&self.client).await {
-            Ok(Some((config, _))) => match config.settings() {
-                Ok(settings) => return Ok(settings),
+        match installation.own_configurations(&self.client).await.as_deref() {
+            Ok([(config, map), others @ ..]) => match config.clone().settings() {
+                Ok(settings) => {
+                    if let Some((_, other)) = others.iter().find(|(_, other)| other.data != map.data) {
+                        self.notes.push(format!(
+                            "the settings of ConfigMap {} are assumed, but {} in {home} has others for the same \
+                             instance. Remove the labels of the one that is not in use, or pass --config",
+                            map.name_any(),
+                            other.name_any()
+                        ));
+                    }
+                    return Ok(settings);
+                }
                 Err(error) => self.notes.push(note(format!("the operator's configuration is invalid: {error}"))),
             },
-            Ok(None) => self.notes.push(note(format!("namespace {home} has no configuration of instance {instance}"))),
+            Ok([]) => self.notes.push(note(format!("namespace {home} has no configuration of instance {instance}"))),
             Err(error) => {
-                let note = note(format!("the operator's configuration cannot be read: {}", sentence(&error)));
-                self.assume(&error, format!("list configmaps in {home}"), note);
+                let note = note(format!("the operator's configuration cannot be read: {}", sentence(error)));
+                self.assume(error, format!("list configmaps in {home}"), note);
                 self.assumes_settings = true;
             }
         }
