@@ -22,7 +22,7 @@ pub(crate) struct Existing {
     pub(crate) fields: usize,
     /// The roles that it gives now, if it is a binding.
     pub(crate) grants: Vec<Grant>,
-    /// What it has now, if it is a role, a quota or a LimitRange.
+    /// What it has now, if it is a role, a role binding, a quota or a LimitRange.
     pub(crate) manifest: Option<Arc<Value>>,
 }
 

@@ -213,3 +213,54 @@ fn c134_only_a_sample_that_loses_an_item_shows_a_narrower_condition() {
     expect(&side("large,small"), &side("small"), ALL, 3, "ResourceQuota q is deleted");
     expect(&side("large"), &side("large,small"), ALL, 0, PASSED);
 }
+
+#[test]
+fn c134_an_edit_of_a_guardrail_without_a_namespace_is_not_checked() {
+    for (old, new, words) in [
+        (quota(5), limit("ResourceQuota", "q", ""), "the change of ResourceQuota q is not checked"),
+        (policy("podSelector: {}"), policy("ingress: [{}]"), "the change of NetworkPolicy"),
+        (role("Role", "dev", "get, patch"), role("Role", "dev", "get"), "Role dev is not checked, because it names no"),
+    ] {
+        // The folder of another team has an object of the same name, which stays.
+        let side = |object: &str| format!("{}---\n{object}\n---\n{old}\n", team(&quota(5)));
+
+        expect(&side(&old), &side(&new), LOSSES, 2, words);
+        expect(&side(&old), &side(&old), LOSSES, 0, PASSED);
+    }
+}
+
+#[test]
+fn c134_the_item_for_all_other_namespaces_needs_a_sample_too() {
+    let only_for = |size: &str| {
+        quota(9).replace("name: q", &format!("name: q, annotations: {{ nsclass.io/when: var.nsclass.io/gpu={size} }}"))
+    };
+    let sample = |size: &str| {
+        SHOP.replace("shop", size).replace("labels: {", &format!("labels: {{ var.nsclass.io/gpu: {size},"))
+    };
+    let side = |items: &str| class("team", items) + &sample("small") + &sample("large");
+    let by_size = format!("{}, {}", only_for("small"), only_for("large"));
+    let with_fallback = format!("{by_size}, {}", quota(5));
+
+    expect(&side(&quota(5)), &side(&with_fallback), ALL, 0, PASSED);
+    for old in [quota(5), with_fallback] {
+        expect(&side(&old), &side(&by_size), ALL, 2, "ResourceQuota q of NamespaceClass team is not checked");
+        expect(&(side(&old) + SHOP), &(side(&by_size) + SHOP), ALL, 3, "shop: no quota limits pods any more");
+    }
+}
+
+#[test]
+fn c141_a_role_binding_that_the_class_does_not_manage_shows_a_loss_too() {
+    let loss = "Group devs loses patch on deployments.apps in shop";
+
+    let in_no_class = binding("Role", "dev").replace("metadata: {", "metadata: { namespace: shop,");
+    let side = |items: &str| format!("{}---\n{in_no_class}\n", team(items));
+    let with_role = format!("{}, {}", quota(5), role("Role", "dev", "patch"));
+    expect(&side(&with_role), &side(&quota(5)), LOSSES, 3, loss);
+
+    let excepted = |verbs: &str| {
+        let class = team(&format!("{}, {}", role("Role", "dev", verbs), binding("Role", "dev")));
+        class.replace("labels: {", "annotations: { nsclass.io/except: RoleBinding/dev }, labels: {")
+    };
+    expect(&excepted("get, patch"), &excepted("get"), LOSSES, 3, loss);
+    expect(&excepted("get"), &excepted("get, patch"), LOSSES, 0, PASSED);
+}

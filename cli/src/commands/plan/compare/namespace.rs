@@ -34,7 +34,7 @@ use crate::{
         protection::{Protection, Surroundings, is_compared},
         workloads::Restrictions,
     },
-    guardrails::Objects,
+    guardrails::{Objects, grant::bound_role},
     preview::{
         classes::{Classes, General, class_of, with_variables},
         existing::ExistingObjects,
@@ -317,13 +317,15 @@ impl Comparison<'_> {
         [anyway, meanwhile, then]: [&Simulation<'_>; 3],
     ) {
         let mut changes = [caused(meanwhile, anyway), caused(then, anyway)].concat();
-        changes.retain(|(object, _)| is_compared(object));
+        changes.retain(|(object, _)| {
+            is_compared(object) || (is_role_binding(object) && self.existing.contains_key(object))
+        });
         if changes.is_empty() && !self.surroundings.roles.has_edits {
             return;
         }
 
         let name = before.name_any();
-        let mut applied = self.applied_guardrails(before, binding);
+        let mut applied = self.applied_guardrails(before, binding, &changes);
         for (object, change) in changes {
             let is_replaced = matches!(change, simulation::Change::Updated(_) | simulation::Change::Deleted);
             if let Some(manifest) = self.existing.get(object).and_then(|existing| existing.manifest.clone()) {
@@ -351,21 +353,38 @@ impl Comparison<'_> {
         self.protection.add_labels(before, after, after);
 
         if self.surroundings.roles.has_edits {
-            let applied = self.applied_guardrails(before, binding);
+            let applied = self.applied_guardrails(before, binding, &[]);
             self.protection.add_objects(&before.name_any(), [&applied; 3], self.surroundings);
         }
     }
 
     /// The limits, roles and role bindings that a namespace has from its class, as far as their content is known.
-    fn applied_guardrails(&self, namespace: &WatchedNamespace, binding: Option<&NamespaceClassBinding>) -> Objects {
+    fn applied_guardrails(
+        &self,
+        namespace: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+        changes: &[(&ObjectIdentity, &simulation::Change)],
+    ) -> Objects {
         let Some(stored) = binding else { return Objects::new() };
         let version = self.now.version(&stored.spec.class_name, namespace, binding);
         let mut objects = self.now.rendered(&version, namespace, binding);
         objects.extend(self.now.applied(namespace, stored));
 
+        // An exception can have been edited or deleted. So it counts only where its subjects can lose something.
+        let exceptions = Exceptions::of(namespace.labels(), namespace.annotations());
+        let is_affected_exception = |object: &ObjectIdentity, manifest: &Value| {
+            let role = bound_role(object, manifest);
+            let role_changes =
+                self.surroundings.roles.reduced.contains(&role) || changes.iter().any(|(changed, _)| **changed == role);
+            role_changes && exceptions.covers(&object.group_kind(), &object.name)
+        };
+
         let inventory = stored.status.as_ref().map_or(&[][..], |status| &status.inventory);
         objects.retain(|object, _| is_compared(object) || is_role_binding(object));
-        objects.retain(|object, _| inventory.iter().any(|entry| entry.is(object) && entry.was_created()));
+        objects.retain(|object, manifest| {
+            inventory.iter().any(|entry| entry.is(object) && entry.was_created())
+                || is_affected_exception(object, manifest)
+        });
         objects
     }
 

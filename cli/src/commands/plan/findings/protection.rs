@@ -15,7 +15,7 @@ use crate::{
         grant::{Grant, is_role},
         level::Level,
         limits::{Limits, is_limit},
-        permissions::{self, Access},
+        permissions::{self, Access, Holder},
     },
 };
 
@@ -190,6 +190,14 @@ impl Protection {
     /// A subject that gains or loses a whole role is left to `access`.
     fn compare_permissions(&mut self, home: &str, [before, after]: [&Objects; 2], around: &Surroundings<'_>) {
         let [mut old_objects, mut new_objects] = around.roles.in_namespace(home).clone();
+
+        // `access` knows only the bindings of the class. For the others, a deleted role is one without rules.
+        for Holder { role, .. } in Holder::all_in(&new_objects) {
+            if before.contains_key(&role) {
+                new_objects.entry(role).or_default();
+            }
+        }
+
         old_objects.extend(before.clone());
         new_objects.extend(after.clone());
         let old = Access::new(&old_objects, Some(&around.cluster[0]));

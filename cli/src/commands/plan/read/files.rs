@@ -40,7 +40,7 @@ pub(crate) struct Files {
     pub(crate) schemas: Schemas,
     /// These CRDs themselves.
     pub(crate) definitions: Vec<Value>,
-    /// The network policies that are no items, and name their namespace.
+    /// The network policies that are no items.
     pub(crate) policies: Vec<Value>,
     /// The same for quotas and LimitRanges.
     pub(crate) limits: Vec<Value>,
@@ -113,9 +113,9 @@ impl Files {
         let is_policy = kind == "NetworkPolicy" && object["apiVersion"] == "networking.k8s.io/v1";
         if ["ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding"].contains(&&*kind) {
             self.rbac.push(object);
-        } else if is_policy && object["metadata"]["namespace"].is_string() {
+        } else if is_policy {
             self.policies.push(object);
-        } else if [QUOTA, RANGE].contains(&&*kind) && object["metadata"]["namespace"].is_string() {
+        } else if [QUOTA, RANGE].contains(&&*kind) {
             self.limits.push(object);
         }
         *self.skipped.entry(kind).or_default() += 1;

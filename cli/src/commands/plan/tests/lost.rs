@@ -85,3 +85,30 @@ fn c140_a_lost_limit_counts_under_a_suspension_and_is_not_checked_under_another_
     "blue".clone_into(&mut Arc::make_mut(of_other_instance.bindings.get_mut("ns-0").unwrap()).spec.instance);
     assert!(FailOn::Losses.gap(&summed_up(&of_other_instance)).is_some());
 }
+
+#[test]
+fn c141_a_role_that_is_adopted_together_with_its_binding_is_compared() {
+    let group = "rbac.authorization.k8s.io";
+    let objects = |verbs: &[&str]| {
+        let rules = json!([{ "apiGroups": [""], "resources": ["pods"], "verbs": verbs }]);
+        let role = json!({ "apiVersion": format!("{group}/v1"), "kind": "Role", "metadata": { "name": "dev" }, "rules": rules });
+        let binding = json!({
+            "apiVersion": format!("{group}/v1"), "kind": "RoleBinding", "metadata": { "name": "dev" },
+            "roleRef": { "kind": "Role", "name": "dev" }, "subjects": [{ "kind": "Group", "name": "devs" }],
+        });
+        [role, binding]
+    };
+
+    let mut existing = ExistingObjects::new();
+    for object in objects(&["get", "list"]) {
+        let kind = object["kind"].as_str().unwrap().to_owned();
+        let identity = ObjectIdentity { group: group.into(), kind, namespace: Some("ns-0".into()), name: "dev".into() };
+        let live = LiveObject { uid: "theirs".into(), ..LiveObject::default() };
+        existing.insert(identity, Existing { live, manifest: Some(Arc::new(object)), ..Existing::default() });
+    }
+
+    let adopting = edit(class("team", &json!({ "adoption": "Adopt", "resources": objects(&["get"]) })));
+    let mut report = compare(&Cluster::settled(&[], teams(1)), &adopting, &environment(), &existing).unwrap().0;
+    losses::sum_up(&mut report);
+    assert_eq!(report.losses, ["Group devs loses list on pods in ns-0, because Role dev changes"]);
+}

@@ -21,6 +21,7 @@ use nsclass_shared::{
         ClassState, Desired, ObjectRef, Observed,
         content::{content, correction},
         fields::merge_patch,
+        is_role_binding,
     },
     scope::WatchedNamespace,
 };
@@ -161,7 +162,8 @@ async fn preview_adoption(
         diff: Arc::default(),
         fields: 0,
         grants: Grant::all_in(&before),
-        manifest: is_compared(&desired.identity).then(|| Arc::new(before.clone())),
+        manifest: (is_compared(&desired.identity) || is_role_binding(&desired.identity))
+            .then(|| Arc::new(before.clone())),
     };
     let stored_content = content(&before);
     let has_same_content = merge_patch(&stored_content, &content(&manifest)).is_none();

@@ -63,6 +63,7 @@ fn check_pods(report: &mut Report, input: &Input, sides: &Sides, guardrails: &Gu
     report.set_workloads(workloads::check_files(&report.restrictions, guardrails, &new));
 
     let of_classes = guardrails.values().flatten().filter(|(object, _)| !is_limit(object));
-    let policies = sides.base.policies.iter().chain(of_classes.map(|(_, manifest)| &**manifest));
+    let in_no_class = sides.base.policies.iter().filter(|policy| policy["metadata"]["namespace"].is_string());
+    let policies = in_no_class.chain(of_classes.map(|(_, manifest)| &**manifest));
     report.set_network(network::check_files(&report.network_changes, &input.cluster.namespaces, policies, &new));
 }

@@ -14,7 +14,7 @@ use nsclass_shared::{
 };
 use serde_json::Value;
 
-use super::dry_runs;
+use super::{dry_runs, other_objects};
 use crate::{
     commands::plan::{change::Input, findings::network::Finding, read::sides::Sides, report::Report},
     guardrails::{
@@ -42,9 +42,9 @@ pub(super) fn add_to(report: &mut Report, input: &Input, sides: &Sides, next: &C
         report.notes.push(format!("not in the base, so assumed to be new and to lose nothing: {new_namespaces}"));
     }
 
-    add_gap_for_other_policies(report, sides);
-    for gap in gap_for_other_limits(sides).into_iter().chain(input.edit.roles.gap.clone()) {
-        report.add_gap_in_losses(gap);
+    other_objects::add_gaps(report, sides);
+    if let Some(gap) = &input.edit.roles.gap {
+        report.add_gap_in_losses(gap.clone());
     }
 
     if report.network.iter().any(Finding::is_cut) {
@@ -105,7 +105,7 @@ fn add_gap(report: &mut Report, gap: String, concerns: impl Fn(fn(&str) -> bool)
     if concerns(filters_traffic) {
         report.network_not_checked.push(gap.clone());
     }
-    if concerns(|kind| ["ResourceQuota", "LimitRange"].contains(&kind)) {
+    if concerns(|kind| [QUOTA, RANGE].contains(&kind)) {
         report.workloads_not_checked.push(gap.clone());
     }
     report.notes.push(gap);
@@ -140,51 +140,14 @@ fn failure(input: &Input, namespace: &WatchedNamespace) -> Option<String> {
     (ready.status == "False").then(|| format!("{name} ({})", ready.reason))
 }
 
-/// The plan relies on the policies of the base that are no items, but does not follow their edits.
-fn add_gap_for_other_policies(report: &mut Report, sides: &Sides) {
-    let old = specs_by_name(&sides.base.policies);
-    let new = specs_by_name(&sides.new.policies);
-    let edited: BTreeSet<&String> =
-        old.keys().chain(new.keys()).filter(|name| old.get(*name) != new.get(*name)).collect();
-    if edited.is_empty() {
-        return;
-    }
-    let gap =
-        format!("the change of NetworkPolicy {} is not checked, because no class has it", first_few(edited, ", "));
-    report.losses_not_checked.push(gap.clone());
-    report.network_not_checked.push(gap.clone());
-    report.notes.push(gap);
-}
-
-/// The plan does not follow the edits of quotas and LimitRanges that are no items either.
-fn gap_for_other_limits(sides: &Sides) -> Option<String> {
-    let mut edited = Vec::new();
-    for kind in [QUOTA, RANGE] {
-        let old = specs_by_name(sides.base.limits.iter().filter(|object| object["kind"] == kind));
-        let new = specs_by_name(sides.new.limits.iter().filter(|object| object["kind"] == kind));
-        let names = old.keys().filter(|name| old.get(*name) != new.get(*name));
-        edited.extend(names.map(|name| format!("{kind} {name}")));
-    }
-
-    let names = first_few(edited, ", ");
-    (!names.is_empty()).then(|| format!("the change of {names} is not checked, because no class has it"))
-}
-
-/// The spec of each object, by `NAMESPACE/NAME`.
-fn specs_by_name<'v>(objects: impl IntoIterator<Item = &'v Value>) -> BTreeMap<String, &'v Value> {
-    let mut specs = BTreeMap::new();
-    for object in objects {
-        let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
-        let name = object["metadata"]["name"].as_str().unwrap_or_default();
-        specs.insert(format!("{namespace}/{name}"), &object["spec"]);
-    }
-    specs
-}
-
 /// Whether a class selects all that it would select with another selector. Without one, it selects nothing.
 fn selects_all_of(wider: Option<&Selector>, narrower: Option<&Selector>) -> bool {
     let Some(narrower) = narrower else { return true };
     wider.is_some_and(|wider| wider.includes(narrower))
+}
+
+fn has_condition(item: &CompiledItem<'_>) -> bool {
+    item.manifest().at(&["metadata", "annotations", WHEN_ANNOTATION]).is_some()
 }
 
 /// A class of either side.
@@ -310,10 +273,15 @@ impl EditedClass<'_> {
                 continue;
             }
 
+            // Every namespace had such an object, so a sample that only gets another of that name shows too little.
+            let was_everywhere = !narrowed_items.iter().copied().all(has_condition);
+            let same_name = new_items.iter().filter(|new| new.item_ref().label == *label);
+            let successors = if was_everywhere { same_name.collect() } else { vec![item] };
+
             let loses_item = |namespace: &WatchedNamespace| {
                 self.reaches(now, namespace)
                     && narrowed_items.iter().any(|old| self.gives(now, old, namespace))
-                    && !self.gives(next, item, &self.after(namespace))
+                    && !successors.iter().any(|new| self.gives(next, new, &self.after(namespace)))
             };
             if !cluster.namespaces.iter().any(loses_item) {
                 return Some(label.clone());
@@ -330,7 +298,11 @@ impl EditedClass<'_> {
     ) -> Vec<CompiledItem<'static>> {
         let others = items_of(self.name, &other_side[self.name]);
         let mut items = items_of(self.name, &side[self.name]);
-        items.retain(|item| item.manifest().at(&["metadata", "annotations", WHEN_ANNOTATION]).is_some());
+
+        // Of several items with one name, the last needs no condition: it is for the namespaces that meet no other.
+        let conditional = items.iter().filter(|item| has_condition(item));
+        let labels: BTreeSet<_> = conditional.map(|item| item.item_ref().label.clone()).collect();
+        items.retain(|item| labels.contains(&item.item_ref().label));
         items.retain(|item| !others.iter().any(|other| other.is_same_as(item)));
         items
     }
