@@ -286,6 +286,10 @@ impl<'c> KeyCatalog<'c> {
         namespace: &str,
         annotations: &KeyValues,
     ) -> Vec<UnmatchedException> {
+        if exception::entries(annotations).next().is_none() {
+            return Vec::new();
+        }
+
         let parts = self.with_included([class]);
         let mut included = parts.iter().flat_map(|part| &part.includes);
         if parts.is_empty() || included.any(|name| !self.0.contains_key(name.as_str())) {
