@@ -157,7 +157,7 @@ impl Watch<'_> {
             Event::Delete(seen) => {
                 let object = self.identity(&seen);
                 self.track_unrecorded(&seen, &object, false);
-                for namespace in self.namespaces(&object) {
+                for namespace in self.namespaces(&seen, &object) {
                     self.context.drift.versions.forget_object(&namespace, &object);
                     self.report(&namespace, &object, ObjectState::Gone(seen.uid().unwrap_or_default()));
                 }
@@ -188,7 +188,7 @@ impl Watch<'_> {
     fn observed(&self, seen: &Seen) {
         let object = self.identity(seen);
         self.track_unrecorded(seen, &object, true);
-        for namespace in self.namespaces(&object) {
+        for namespace in self.namespaces(seen, &object) {
             self.context.drift.versions.note(&namespace, &object, seen.version());
             self.report(&namespace, &object, ObjectState::of(seen));
         }
@@ -250,8 +250,15 @@ impl Watch<'_> {
     }
 
     /// The namespaces whose inventories may contain the object.
-    fn namespaces(&self, object: &ObjectIdentity) -> impl Iterator<Item = String> {
-        let owner = self.context.drift.owner_of(object);
+    fn namespaces(&self, seen: &Seen, object: &ObjectIdentity) -> impl Iterator<Item = String> {
+        // A namespace that has left the scope is no known owner. The marks name it, and its inventory is the proof.
+        let marked_owner = || {
+            let namespace = seen.live.belongs_to(object)?;
+            let is_outside = object.namespace.as_deref() != Some(namespace);
+            (is_outside && self.is_recorded(namespace, object)).then(|| namespace.to_owned())
+        };
+
+        let owner = self.context.drift.owner_of(object).or_else(marked_owner);
         let containing_namespace =
             object.namespace.clone().filter(|namespace| owner.is_none() || self.is_recorded(namespace, object));
         owner.into_iter().chain(containing_namespace)

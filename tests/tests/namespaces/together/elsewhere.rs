@@ -73,6 +73,16 @@ async fn c26_c42_an_object_elsewhere_waits_for_its_target_is_repaired_and_goes_w
     let there = Object(&world, "hub", MAP, &name);
     there.patch(json!({ "data": { "for": "others" } })).await?;
     there.has("/data/for", json!(name)).await?;
+
+    // A change while its namespace is out of scope is repaired on the return.
+    world.label("pay", "outside", Some("yes")).await?;
+    eventually("the binding is given up", async || {
+        world.binding("pay").await?.filter(|binding| binding.spec.instance.is_empty()).context("it is managed")
+    })
+    .await?;
+    there.patch(json!({ "data": { "for": "others" } })).await?;
+    world.label("pay", "outside", None).await?;
+    there.has("/data/for", json!(name)).await?;
     there.delete().await?;
     there.has("/data/for", json!(name)).await?;
     says(&nsclass(&cp, &Identity::Admin, &["explain", &name]).await?.1, &["ConfigMap kept in namespace c26-life-hub"])?;
