@@ -305,6 +305,13 @@ impl Standing {
         let still_failing: BTreeSet<&String> = still_failing.map(|summary| &summary.namespace).collect();
         self.record.passed.retain(|name| still_failing.contains(name));
 
+        // That the last canary goes while it is unhealthy says nothing good about the edit.
+        let was_unhealthy = self.record.canaries.iter().any(|canary| !canary.healthy);
+        let is_untried = !self.record.earlier_revisions.contains(&facts.revision);
+        if was_unhealthy && is_untried && !facts.namespaces.iter().any(|summary| summary.is_canary) {
+            self.record.awaits_canary = Some(true);
+        }
+
         let mut stored: BTreeMap<_, _> =
             self.record.canaries.drain(..).map(|canary| (canary.namespace.clone(), canary)).collect();
         let Some(unhealthy) = facts.unhealthy else { return };

@@ -87,3 +87,16 @@ fn c131_the_inherited_wait_outlasts_a_restore_without_status() {
     assert!(OTHERS.iter().all(|name| world.version(name) == 1));
     assert_ne!(world.play([Promote { full: false }]).step(), Some(0));
 }
+
+#[test]
+fn c78_the_rollout_halts_if_its_last_canary_goes_while_it_is_unhealthy() {
+    for departure in [Delete("n1"), Label("n1", STAGE, false)] {
+        let mut world = World::new(true, 0);
+        world.play([Edit(1), Promote { full: true }, Delete("n0"), Healthy("n1", false), Edit(2)]);
+        assert!(world.status().halt().is_none(), "the canary still has time");
+
+        world.play([departure, Wait(TIMEOUT)]);
+        assert!(world.status().halt().is_some() && OTHERS.iter().all(|name| world.version(name) == 1));
+        assert_ne!(world.play([Promote { full: false }]).step(), Some(0));
+    }
+}
