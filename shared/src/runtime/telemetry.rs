@@ -24,7 +24,12 @@ struct PlainStderr;
 
 impl Write for PlainStderr {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let text = String::from_utf8_lossy(line);
+        let mut text = String::from_utf8_lossy(line);
+        // Only a terminal gets our own colours. Elsewhere, an escape sequence comes from the text of a user.
+        if text.contains('\u{1b}') && !io::stderr().is_terminal() {
+            text = text.replace('\u{1b}', r"\u001b").into();
+        }
+
         io::stderr().write_all(as_one_line(&without_debug(&text)).as_bytes())?;
         Ok(line.len())
     }
