@@ -257,10 +257,30 @@ fn c141_a_role_binding_that_the_class_does_not_manage_shows_a_loss_too() {
     let with_role = format!("{}, {}", quota(5), role("Role", "dev", "patch"));
     expect(&side(&with_role), &side(&quota(5)), LOSSES, 3, loss);
 
-    let excepted = |verbs: &str| {
-        let class = team(&format!("{}, {}", role("Role", "dev", verbs), binding("Role", "dev")));
-        class.replace("labels: {", "annotations: { nsclass.io/except: RoleBinding/dev }, labels: {")
+    let except =
+        |side: String| side.replace("labels: {", "annotations: { nsclass.io/except: RoleBinding/dev }, labels: {");
+    let bound = |name: &str, verbs: &str| format!("{}, {}", role("Role", name, verbs), binding("Role", name));
+    let excepted = |dev: &str, other: &str| except(team(&format!("{}, {}", bound("dev", dev), bound("other", other))));
+    expect(&excepted("get, patch", "list"), &excepted("get", "list"), LOSSES, 3, loss);
+    expect(&excepted("get", "list"), &excepted("get, patch", "list"), LOSSES, 0, PASSED);
+    expect(&excepted("get", "list"), &except(team(&bound("other", "list"))), LOSSES, 3, "Group devs loses Role dev");
+
+    // The exception may have been deleted, so it makes up for no loss.
+    expect(&excepted("get", "list, patch"), &excepted("get, patch", "list"), LOSSES, 3, loss);
+}
+
+#[test]
+fn c133_a_handover_between_selectors_is_a_loss_in_the_wrong_order() {
+    let selecting = |name: &str, namespaces: &str| {
+        let expression = format!("{{ key: kubernetes.io/metadata.name, operator: In, values: [{namespaces}] }}");
+        let selector = format!("namespaceSelector: {{ matchExpressions: [{expression}] }}, resources");
+        class(name, &quota(5)).replace("resources", &selector)
     };
-    expect(&excepted("get, patch"), &excepted("get"), LOSSES, 3, loss);
-    expect(&excepted("get"), &excepted("get, patch"), LOSSES, 0, PASSED);
+    let samples = ["a", "b"]
+        .map(|name| format!("---\n{{ apiVersion: v1, kind: Namespace, metadata: {{ name: {name} }} }}\n"))
+        .concat();
+
+    let old = selecting("one", "a, b") + &samples;
+    let new = selecting("one", "a") + &selecting("two", "b") + &samples;
+    expect(&old, &new, LOSSES, 3, "if NamespaceClass one is applied first");
 }

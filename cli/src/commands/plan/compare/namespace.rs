@@ -34,7 +34,7 @@ use crate::{
         protection::{Protection, Surroundings, is_compared},
         workloads::Restrictions,
     },
-    guardrails::{Objects, grant::bound_role},
+    guardrails::{Objects, grant::bound_role, permissions::Rules},
     preview::{
         classes::{Classes, General, class_of, with_variables},
         existing::ExistingObjects,
@@ -229,7 +229,15 @@ impl Comparison<'_> {
     /// The roles that subjects gain and lose in a simulation, and not `anyway`.
     fn access_shifts(&self, sides: &Sides<'_>, simulation: &Simulation<'_>, anyway: &Simulation<'_>) -> Vec<Shift> {
         let in_effect = || self.objects_in_effect(sides);
-        access::changes(&caused(simulation, anyway), in_effect, sides.binding, self.existing, &simulation.failures)
+        let exceptions = Exceptions::of(sides.before.labels(), sides.before.annotations());
+        access::changes(
+            &caused(simulation, anyway),
+            in_effect,
+            sides.binding,
+            &exceptions,
+            self.existing,
+            &simulation.failures,
+        )
     }
 
     /// The role bindings that lose their last subject, and the repeated lists of other objects that become empty.
@@ -372,11 +380,11 @@ impl Comparison<'_> {
 
         // An exception can have been edited or deleted. So it counts only where its subjects can lose something.
         let exceptions = Exceptions::of(namespace.labels(), namespace.annotations());
+        let reduced_in_class = reduced_roles(&objects, changes);
         let is_affected_exception = |object: &ObjectIdentity, manifest: &Value| {
             let role = bound_role(object, manifest);
-            let role_changes =
-                self.surroundings.roles.reduced.contains(&role) || changes.iter().any(|(changed, _)| **changed == role);
-            role_changes && exceptions.covers(&object.group_kind(), &object.name)
+            let is_reduced = reduced_in_class.contains(&role) || self.surroundings.roles.reduced.contains(&role);
+            is_reduced && exceptions.covers(&object.group_kind(), &object.name)
         };
 
         let inventory = stored.status.as_ref().map_or(&[][..], |status| &status.inventory);
@@ -517,6 +525,20 @@ fn newly_held_back<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec
     let is_held_anyway =
         |object: &ObjectIdentity| anyway.decisions.get(object).is_some_and(|decision| decision.is_held_back());
     then.decisions.iter().filter(|(object, decision)| decision.is_held_back() && !is_held_anyway(object)).collect()
+}
+
+/// The roles among these objects from which an update takes a permission.
+fn reduced_roles(objects: &Objects, changes: &[(&ObjectIdentity, &simulation::Change)]) -> BTreeSet<ObjectIdentity> {
+    let mut reduced = BTreeSet::new();
+    for &(object, change) in changes {
+        if let (Some(old), simulation::Change::Updated(new)) = (objects.get(object), change)
+            && let Some((old_rules, new_rules)) = Rules::of(old).zip(Rules::of(new))
+            && !old_rules.without(new_rules).is_empty()
+        {
+            reduced.insert(object.clone());
+        }
+    }
+    reduced
 }
 
 /// The objects at the end of a simulation. An object that is released stays in effect.

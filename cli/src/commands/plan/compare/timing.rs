@@ -65,6 +65,7 @@ pub(crate) fn wrong_orders(
     let mut orders = Vec::new();
     for class in &edited_classes {
         let mut others = &related(class, &edited_classes, [&now, next]) | &edited_and_requested;
+        others.extend(&successors(class, report) & &edited_classes);
         others.remove(class);
         let first = Edit { changed: [(class.clone(), edit.changed[class].clone())].into(), ..Edit::default() };
         orders.extend(check(class, first, then_namespaces(others)));
@@ -134,6 +135,12 @@ fn more_lost_roles(other: &Report, report: &Report) -> BTreeMap<Grant, Vec<Strin
         lost_roles.entry(grant.clone()).or_default().push(namespace.to_owned());
     }
     lost_roles
+}
+
+/// The classes to which namespaces switch from this one, also through selectors.
+fn successors(class: &str, report: &Report) -> BTreeSet<String> {
+    let switches = report.groups.iter().filter(|group| group.effect.previous_class.as_deref() == Some(class));
+    switches.map(|group| group.effect.class.clone()).collect()
 }
 
 /// The `edited` classes that include this one, that it includes, or that a third class includes beside it.

@@ -9,7 +9,7 @@ use std::{
 use nsclass_shared::{
     api::NamespaceClassBinding,
     identity::ObjectIdentity,
-    plan::{Failure, is_role_binding},
+    plan::{Exceptions, Failure, is_role_binding},
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -82,6 +82,7 @@ pub(crate) fn changes(
     changes: &[(&ObjectIdentity, &Change)],
     rendered: impl FnOnce() -> BTreeMap<ObjectIdentity, Arc<Value>>,
     binding: Option<&NamespaceClassBinding>,
+    exceptions: &Exceptions,
     existing: &ExistingObjects,
     failures: &[Failure],
 ) -> Vec<Shift> {
@@ -99,9 +100,13 @@ pub(crate) fn changes(
 
     let mut before = BTreeMap::new();
     let mut after = BTreeMap::new();
-    for (object, manifest) in rendered().into_iter().filter(|(object, _)| is_role_binding(object) && exists(object)) {
-        before.insert(object.clone(), Grant::all_in(&manifest));
-        after.insert(object.clone(), grants_afterwards(&object, &manifest));
+    for (object, manifest) in rendered().into_iter().filter(|(object, _)| is_role_binding(object)) {
+        // An exception may be gone, so it shows a loss and makes up for none.
+        let loses_role = deleted_roles.contains(&bound_role(&object, &manifest));
+        if exists(&object) || (loses_role && exceptions.covers(&object.group_kind(), &object.name)) {
+            before.insert(object.clone(), Grant::all_in(&manifest));
+            after.insert(object.clone(), grants_afterwards(&object, &manifest));
+        }
     }
 
     for (object, change) in changes.iter().filter(|(object, _)| is_role_binding(object)) {

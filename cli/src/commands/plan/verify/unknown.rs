@@ -85,7 +85,8 @@ fn add_gaps_of_class(report: &mut Report, class: &EditedClass<'_>, sides: &Sides
     if let Some(item) = class.unseen_condition() {
         let gap = format!(
             "the new condition of {item} of NamespaceClass {name} is not checked, because every namespace of the \
-             files that had the item meets it; add a sample Namespace that loses the item to both sides"
+             files that had the item meets it; add a sample Namespace that loses the item to both sides, or a \
+             last item of that name without a condition"
         );
         add_gap(report, gap, |_| false);
     }
