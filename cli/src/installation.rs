@@ -1,7 +1,7 @@
 //! Finds an installation of the operator.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::{Api, Client, api::ListParams};
+use kube::{Api, Client, ResourceExt, api::ListParams};
 use nsclass_shared::config::Config;
 
 /// The key of the configuration in its `ConfigMap`.
@@ -49,4 +49,16 @@ impl Installation {
         let Self { instance, operator_namespace } = self.clone();
         Config { instance, operator_namespace, ..Config::default() }
     }
+}
+
+/// Says so if the configurations of one instance differ. The commands then go by the first.
+pub(crate) fn note_on_copies(configurations: &[(Config, ConfigMap)]) -> Option<String> {
+    let ((_, first), others) = configurations.split_first()?;
+    let (_, other) = others.iter().find(|(_, other)| other.data != first.data)?;
+    Some(format!(
+        "the settings of ConfigMap {} are assumed, but {} has others for the same instance. Remove the labels of the \
+         one that is not in use",
+        first.name_any(),
+        other.name_any()
+    ))
 }

@@ -19,7 +19,7 @@ use crate::{
     },
     cluster::block_on,
     connection,
-    installation::Installation,
+    installation::{Installation, note_on_copies},
     output::Output,
 };
 
@@ -106,6 +106,9 @@ async fn installed(subject: &Subject<'_>, report: &mut Report<'_>) -> Result<()>
     report.add(subject.controller_leads().await)?;
 
     let config = config.context("cannot read the operator's configuration")?;
+    if let Some(note) = note_on_copies(&installation.own_configurations(&subject.client).await?) {
+        report.add(Ok(Outcome::Warning(note)))?;
+    }
     report.add(subject.scope_has_namespaces().await)?;
     report.add(subject.controller_has_rights(&config, chart).await)?;
     report.add(subject.webhook_has_rights(&config, chart).await)?;

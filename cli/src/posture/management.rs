@@ -124,7 +124,7 @@ impl Management {
         let name = namespace.name_any();
         let binding = self.binding(namespace);
         let owner = binding.map(|binding| binding.owner);
-        // The real configuration can allow a namespace that the defaults reserve.
+        // The real configuration can manage a namespace that the assumed one reserves or leaves out.
         let trusts_settings = self.knows_scope || owner != Some(Owner::ThisInstance);
 
         if namespace.metadata.deletion_timestamp.is_some() {
@@ -133,7 +133,7 @@ impl Management {
             State::OtherInstance
         } else if trusts_settings && self.settings.is_reserved(&name) {
             State::Reserved
-        } else if !self.selects(namespace) {
+        } else if trusts_settings && !self.selects(namespace) {
             State::Readiness(readiness::State::OutOfScope)
         } else if class_of(namespace).is_none() {
             State::NoClass

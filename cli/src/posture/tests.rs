@@ -133,6 +133,10 @@ fn c146_only_namespaces_in_scope_and_those_that_left_it_with_a_class_are_judged(
     let state = Check::NotReady;
     expect(state, "out-of-scope", 3, |scene| scene.metadata["labels"]["env"] = json!("dev"));
     expect(state, "out-of-scope", 2, |scene| scene.metadata = json!({ "name": "lab" }));
+    expect(state, "ready", 0, |scene| {
+        scene.management.knows_scope = false;
+        scene.metadata["labels"]["env"] = json!("dev");
+    });
     expect(state, "reserved", 2, |scene| scene.metadata["name"] = json!("default"));
     expect(state, "other-instance", 2, |scene| scene.binding["spec"]["instance"] = json!("blue"));
     expect(state, "terminating", 2, |scene| scene.metadata["deletionTimestamp"] = json!("2027-01-01T00:00:00Z"));

@@ -29,7 +29,12 @@ use nsclass_shared::{
 use serde_json::{Map, Value};
 
 use super::classes::{Environment, Revisions, is_behind};
-use crate::{input, installation::Installation, pages, preview::roles::KnownRoles};
+use crate::{
+    input,
+    installation::{Installation, note_on_copies},
+    pages,
+    preview::roles::KnownRoles,
+};
 
 /// The operator whose configuration applies.
 #[derive(Debug, Clone, clap::Args)]
@@ -234,16 +239,9 @@ impl Reader {
         let Installation { instance, operator_namespace: home } = installation;
         let note = |why: String| format!("default settings are assumed, because {why}. Pass --config with its file");
         match installation.own_configurations(&self.client).await.as_deref() {
-            Ok([(config, map), others @ ..]) => match config.clone().settings() {
+            Ok(all @ [(config, _), ..]) => match config.clone().settings() {
                 Ok(settings) => {
-                    if let Some((_, other)) = others.iter().find(|(_, other)| other.data != map.data) {
-                        self.notes.push(format!(
-                            "the settings of ConfigMap {} are assumed, but {} in {home} has others for the same \
-                             instance. Remove the labels of the one that is not in use, or pass --config",
-                            map.name_any(),
-                            other.name_any()
-                        ));
-                    }
+                    self.notes.extend(note_on_copies(all));
                     return Ok(settings);
                 }
                 Err(error) => self.notes.push(note(format!("the operator's configuration is invalid: {error}"))),
