@@ -76,11 +76,11 @@ async fn wait_for_a_class(stage: &Stage) -> Result<()> {
     stage.screen.step("wait: true", "Flux applies a class whose namespace is suspended.");
     let metadata = json!({ "labels": { "nsclass.io/name": "team" }, "annotations": { "nsclass.io/suspend": "true" } });
     stage.patch("Namespace", NAMESPACE, json!({ "metadata": metadata })).await?;
-    stage.repository.commit("classes/team.yaml", CLASS).await?;
+    stage.repository.commit("awaited/team.yaml", CLASS).await?;
     until_applied(stage).await?;
-    stage.apply("Kustomization", "classes", kustomization("classes")).await?;
+    stage.apply("Kustomization", "awaited", kustomization("awaited")).await?;
     stage.check("the class exists", async || Ok(stage.api("NamespaceClass").get("team").await?)).await?;
-    let status = async |status| stage.ready_says("Kustomization", "classes", "status", status).await;
+    let status = async |status| stage.ready_says("Kustomization", "awaited", "status", status).await;
     holds_for(TWO_HEALTH_CHECKS, "Flux waits", async || status("Unknown").await).await?;
     stage.screen.tick("Flux waits");
     stage
