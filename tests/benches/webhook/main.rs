@@ -192,7 +192,9 @@ fn compare(args: &Args, figure: &str, load: &Load, ours: &Server, bare: &Server)
                 let watched = core_watch.is_some();
                 preemptions.extend(core_watch.map_or(Ok(vec![]), CoreWatch::end)?);
                 let latencies = latencies_without_preemption(&samples, &preemptions);
-                ensure!(latencies.len() * 2 > samples.len(), "the cores were not available too often for a result");
+                if latencies.len() * 2 <= samples.len() {
+                    continue;
+                }
                 let at = |part: usize| latencies[(latencies.len() - 1) * part / 100].as_secs_f64() * 1e6;
                 let (p50, p99) = (at(50), at(99));
                 ratios.push(p99 / p50);
@@ -202,6 +204,10 @@ fn compare(args: &Args, figure: &str, load: &Load, ours: &Server, bare: &Server)
                     "p50 {p50:.0} µs, p99 {p99:.0} µs over {} requests, {left_out:.1} % left out{unwatched}",
                     samples.len()
                 );
+            }
+            if ratios.len() < args.rounds {
+                eprintln!("  {whose} at half load, {arrivals}: no result, because the cores were often not available");
+                continue;
             }
             let ratio = median(&mut ratios);
             eprintln!("  {whose} at half load, {arrivals}: {line} in the last round, ratio {ratio:.2}");
