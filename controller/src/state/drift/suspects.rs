@@ -33,6 +33,8 @@ struct NamespaceDrift {
     conflicts: BTreeMap<ObjectIdentity, Conflict>,
     /// The states that were reported during the current reconcile, or `None` if no reconcile is running.
     deferred: Option<BTreeMap<ObjectIdentity, Vec<ObjectState>>>,
+    /// When the first of the repairs that the current reconcile leaves out is due.
+    skipped_repair: Option<Instant>,
 }
 
 #[derive(Debug, Default, PartialEq)]
@@ -54,6 +56,7 @@ impl Suspects {
         // Keep the expired conflict of a suspect. The longest pause between repairs ends just when the conflict
         // expires, and the delayed repair must still count towards that conflict.
         tracked.conflicts.retain(|object, conflict| conflict.over() > now || suspects.contains_key(object));
+        tracked.skipped_repair = tracked.next_repair(now);
 
         let mut drift = PossibleDrift::default();
         for (object, suspect) in &mut tracked.suspects {
@@ -189,8 +192,14 @@ impl NamespaceDrift {
     /// When the next conflict ends, or the next delayed repair is due.
     fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let conflict_ends = self.conflicts.values().filter(|conflict| conflict.is_contested()).map(Conflict::over);
+        // A skipped repair can be overdue by now. The queue has dropped its time when this reconcile was enqueued.
+        conflict_ends.chain(self.skipped_repair).chain(self.next_repair(now)).min()
+    }
+
+    /// When the first repair that must still wait is due.
+    fn next_repair(&self, now: Instant) -> Option<Instant> {
         let repair_times = self.suspects.keys().filter_map(|object| self.conflicts.get(object)).map(Conflict::due);
-        conflict_ends.chain(repair_times.filter(|due| *due > now)).min()
+        repair_times.filter(|due| *due > now).min()
     }
 
     fn note(

@@ -121,6 +121,29 @@ fn c35_a_conflict_is_reported_immediately_and_its_repairs_are_delayed() {
 }
 
 #[test]
+fn c35_a_repair_that_becomes_due_during_a_reconcile_gets_the_next_one() {
+    let mut all = Suspects::default();
+    let start = Instant::now();
+    let inventory = [entry("a")];
+    for round in 1..=5 {
+        all.note("pay", &object("a"), changed(round), &entry("a"), start);
+        all.begin("pay", start);
+        all.end("pay", Some(&report(&["a"], &["a"], &[])), &inventory, start);
+    }
+    let due = start + Duration::from_secs(2);
+    assert_eq!(all.note("pay", &object("a"), changed(6), &entry("a"), start), Some(Wake::At(due)));
+
+    let after_due = due + Duration::from_millis(1);
+    let no_repair = report(&[], &[], &[]);
+    assert!(all.begin("pay", start).suspects[&object("a")].waits);
+    assert_eq!(all.end("pay", Some(&no_repair), &inventory, after_due), Some(Wake::At(due)));
+
+    // If that reconcile repairs nothing either, as in a suspension, the controller rests.
+    assert!(!all.begin("pay", after_due).suspects[&object("a")].waits);
+    assert_eq!(all.end("pay", Some(&no_repair), &inventory, after_due), Some(Wake::At(start + OVER_AFTER)));
+}
+
+#[test]
 fn c35_a_conflict_ends_when_repairs_stop_although_the_changes_go_on() {
     let mut all = Suspects::default();
     let start = Instant::now();
