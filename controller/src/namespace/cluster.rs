@@ -1,6 +1,9 @@
 //! Connects the plan to the real API server during one reconcile of a namespace.
 //!
 //! The plan does no I/O. It calls the trait [`Cluster`] for each request, and [`RealCluster`] implements that trait.
+//!
+//! The futures of requests are large, so each is boxed here. Otherwise they become part of every future of the plan,
+//! and an unoptimised build, which keeps a copy for each `await`, fills the stack of its thread.
 
 use std::time::Duration;
 
@@ -53,7 +56,7 @@ impl Cluster for RealCluster<'_> {
         let with_item_class = self.situation.with_item_class(step);
         let step = with_item_class.as_ref().unwrap_or(step);
 
-        let mut outcome = execute_with_worker(self.worker, self.context, self.name, step, cause).await;
+        let mut outcome = Box::pin(execute_with_worker(self.worker, self.context, self.name, step, cause)).await;
         // Retrying here costs one more request, while a new reconcile would repeat all reads and writes. The worker
         // sends nothing while it waits, so a busy API server gets fewer requests.
         for _ in 0..MAX_BUSY_RETRIES {
@@ -64,25 +67,25 @@ impl Cluster for RealCluster<'_> {
             }
             // The jitter subtracts up to 10%, so the factor 10/9 keeps the pause at or above the Retry-After.
             tokio::time::sleep(jittered(*after * 10 / 9, 10, random())).await;
-            outcome = execute_with_worker(self.worker, self.context, self.name, step, cause).await;
+            outcome = Box::pin(execute_with_worker(self.worker, self.context, self.name, step, cause)).await;
         }
         outcome
     }
 
     async fn lacks_cluster_role(&mut self, role: &str) -> bool {
-        roles::is_missing(self.context, self.name, role).await
+        Box::pin(roles::is_missing(self.context, self.name, role)).await
     }
 
     async fn try_role_binding(&mut self, binding: &Desired) -> Trial {
-        self.worker.trial(&binding.identity, roles::trial(self.context, self.name, binding)).await
+        self.worker.trial(&binding.identity, Box::pin(roles::trial(self.context, self.name, binding))).await
     }
 
     async fn claims_owned_by(&mut self, owner: &Desired, uid: &str) -> Result<Vec<String>, Refusal> {
-        volume_claims::owned_by(self.context, self.name, &owner.identity, uid).await
+        Box::pin(volume_claims::owned_by(self.context, self.name, &owner.identity, uid)).await
     }
 
     async fn confirm(&mut self, binding: Option<&NamespaceClassBinding>) -> Confirmation {
-        match self.compare_with_live(binding).await {
+        match Box::pin(self.compare_with_live(binding)).await {
             Ok(confirmation) => confirmation,
             Err(error) => {
                 self.error = Some(error);
@@ -106,5 +109,23 @@ impl RealCluster<'_> {
         let verdict = observe::verdict(context, name, &live);
         let situation = observe(context, name, &live, verdict, check_all, self.drift.clone()).await?;
         Ok(Confirmation::Changed(situation.into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use nsclass_shared::plan;
+
+    use super::*;
+
+    fn size_of_future<'a, F: Future>(_: impl FnOnce(&'a mut RealCluster<'a>, &'a Situation) -> F) -> usize {
+        size_of::<F>()
+    }
+
+    /// Unoptimised, the deepest repair needs about 100 times this size of its thread's stack, which has 2 MiB.
+    #[test]
+    fn the_future_of_a_pass_is_small_enough_for_the_stack() {
+        let bytes = size_of_future(plan::reconcile);
+        assert!(bytes <= 10 << 10, "it has {bytes} bytes; box the future that has grown");
     }
 }
