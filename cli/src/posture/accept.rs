@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::ValueEnum;
-use nsclass_shared::scope::Selector;
+use nsclass_shared::{scope::Selector, validity::is_dns_label};
 use serde::Deserialize;
 use serde_json::Value;
-use serde_saphyr::{Spanned, UserMessageFormatter};
+use serde_saphyr::{Spanned, UserMessageFormatter, granit_parser::Parser};
 use wildmatch::WildMatch;
 
 use super::{
@@ -46,6 +46,7 @@ struct WorstVerdict {
 
 impl IntendedGaps {
     pub(crate) fn parse(text: &str) -> Result<Self> {
+        refuse_tags(text)?;
         let written: Option<Vec<Spanned<WrittenEntry>>> = serde_saphyr::from_str(text).map_err(|error| {
             // The first line has the error and its position. The other lines are an excerpt of the file.
             let message = error.render_with_formatter(&UserMessageFormatter);
@@ -75,6 +76,15 @@ impl IntendedGaps {
 
         table.count_accepted();
         unused_lines
+    }
+}
+
+/// YAML reads an unquoted `!` as a tag, and drops it. So `! prod` would accept the namespaces that it is meant to exclude.
+fn refuse_tags(text: &str) -> Result<()> {
+    let mut events = Parser::new_from_str(text).map_while(Result::ok);
+    match events.find_map(|(_, span)| span.tag_start()) {
+        Some(tag) => bail!("line {}: put quotes around a value that begins with !", tag.line()),
+        None => Ok(()),
     }
 }
 
@@ -131,9 +141,9 @@ impl Entry {
 
 /// Refuses what can match no namespace. Otherwise `!prod` would look like an exclusion, and exclude nothing.
 fn name_pattern(text: &str) -> Result<WildMatch> {
-    let is_allowed = |character: char| matches!(character, 'a'..='z' | '0'..='9' | '-' | '*' | '?');
+    let matching_name = text.replace(['*', '?'], "a");
     ensure!(
-        !text.is_empty() && text.chars().all(is_allowed),
+        is_dns_label(&matching_name),
         "{text:?} can match no namespace; write a name, with * for any characters. Only a selector can exclude a namespace"
     );
     Ok(WildMatch::new(text))

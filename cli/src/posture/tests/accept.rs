@@ -64,7 +64,7 @@ fn c146_a_question_mark_accepts_doubt_but_nothing_accepts_a_failed_list() {
 #[test]
 fn c146_entries_add_up_and_the_true_verdict_stays() {
     let file = "\
-- {selector: env=prod, accept: {ingress: exposed}, reason: A public site.}
+- {selector: '!test,env=prod', accept: {ingress: exposed}, reason: A public site.}
 - {namespaces: [lab, 'sh*'], accept: {quota: none, ingress: limited}, reason: Own nodes.}
 - {selector: env=dev, accept: {ingress: open}, reason: Other labels.}
 - {namespaces: [sho], accept: {ingress: open}, reason: Another name.}
@@ -105,6 +105,10 @@ fn c146_a_mistake_in_the_file_is_named_with_its_line() {
         ("selector: ' ', accept: {}, reason: r", "selector must not be empty"),
         ("namespaces: [], accept: {}, reason: r", "namespaces must not be empty"),
         ("namespaces: ['web-*', '!web-prod'], accept: {}, reason: r", "\"!web-prod\" can match no namespace"),
+        ("namespaces: ['web-*', -web-prod], accept: {}, reason: r", "\"-web-prod\" can match no namespace"),
+        ("namespaces: [! prod], accept: {}, reason: r", "put quotes around"),
+        ("selector: ! prod, accept: {}, reason: r", "put quotes around"),
+        ("namespaces: ['web-*'], selector: !prod , accept: {}, reason: r", "put quotes around"),
         ("selector: a, selector: b, accept: {}, reason: r", "key `selector` is not allowed here"),
         ("selektor: a, accept: {}, reason: r", "selektor"),
         ("selector: a, accept: {ingres: open}, reason: r", "unknown key accept.ingres"),
