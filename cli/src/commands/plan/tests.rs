@@ -475,28 +475,11 @@ fn c91_existing_objects_are_taken_over_or_say_why_not() {
 
     Total for 4 namespaces: 5 objects to create, 2 objects to take over, 1 namespace blocked.
     ");
-    // The class exists already, but it refuses to take over objects.
+
+    // The class exists already, but it refuses to take over objects. No creation is certain without the edit.
+    let of_new_class = plan(&cluster, "Adopt");
     cluster.classes = adopting("Refuse").changed;
-    insta::assert_snapshot!(plan(&cluster, "Adopt"), @r"
-    NamespaceClass team: 3 namespaces
-
-    1 namespace: ns-0
-      ConfigMap about is taken over
-
-    1 namespace: ns-1
-      ConfigMap about is taken over and changes
-        -  team: none
-        +  team: red
-
-    1 namespace: ns-2
-      blocked: ConfigMap about: data is immutable (ImmutableField)
-
-    2 objects in 2 namespaces are taken over, 1 field changes
-
-    Note: not up to date before this change (ClassNotFound): ns-0, ns-1, ns-2 and 1 more. For the cause: nsclass explain ns-0
-
-    Total for 3 namespaces: 2 objects to take over, 1 namespace blocked.
-    ");
+    assert_eq!(plan(&cluster, "Adopt"), of_new_class);
 }
 
 #[test]

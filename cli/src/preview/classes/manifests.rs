@@ -10,7 +10,7 @@ use std::{
 
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{NamespaceClassBinding, Revision},
+    api::{Adoption, NamespaceClassBinding, Revision},
     class::{
         CompiledClass, CompiledItem, finding::ItemRef, path::FieldPath, render::RenderedObject, variables::Variables,
     },
@@ -22,7 +22,7 @@ use nsclass_shared::{
 };
 use serde_json::Value;
 
-use super::Classes;
+use super::{Classes, class_of};
 use crate::preview::keys::variables;
 
 /// Stands for the name of a namespace. It is short, and valid wherever a real name is.
@@ -234,7 +234,19 @@ impl Classes<'_> {
         class.item_for(object, &variables(namespace, class), &self.environment.settings.guarded)
     }
 
-    /// Where the fields of such an object come from.
+    /// Whether the class of a [labelled](Self::labelled) namespace takes this object over if it exists.
+    pub(crate) fn adopts(
+        &self,
+        namespace: &WatchedNamespace,
+        binding: Option<&NamespaceClassBinding>,
+        object: &ObjectIdentity,
+    ) -> bool {
+        let Some(class) = class_of(namespace) else { return false };
+        let version = self.version(class, namespace, binding);
+        self.item(&version, namespace, object).is_some_and(|item| item.settings().adoption == Adoption::Adopt)
+    }
+
+    /// Where the fields of an object come from.
     pub(crate) fn origin(
         &self,
         version: &Version,

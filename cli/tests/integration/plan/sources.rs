@@ -126,6 +126,22 @@ fn c133_an_item_that_does_not_adopt_hides_no_edit_of_the_plain_object() {
 }
 
 #[test]
+fn c133_an_adoption_is_compared_also_if_its_item_came_with_an_earlier_edit() {
+    for Harm { good, bad, code, words } in harms() {
+        for (item, code, words) in [(&bad, code, words), (&good, 0, PASSED)] {
+            let adopting = side(Source::Adopted, item, &good);
+            let in_steps = adopting.replacen("resources", "rollout: { steps: [1] }, resources", 1);
+            for new in [&adopting, &in_steps] {
+                expect(&new.replace("Adopt", "Refuse"), new, CHECKS, code, words);
+            }
+
+            let switched = adopting + &class("refusing", item);
+            expect(&switched.replace(SHOP, &SHOP.replace("team", "refusing")), &switched, CHECKS, code, words);
+        }
+    }
+}
+
+#[test]
 fn c133_the_plain_manifest_of_an_adopted_object_counts_as_soon_as_nothing_repairs_it() {
     for Harm { good, bad, code, words } in harms() {
         let [old, new] = [&good, &bad].map(|manifest| side(Source::Adopted, &good, manifest));

@@ -76,6 +76,11 @@ async fn c133_plain_objects_are_compared_with_the_role_of_the_example_and_named_
 
     let adopting = |group| class(&world, &json!({ "adoption": "Adopt", "resources": [binding(group)] }));
     plan(&world, &job, &adopting("devs"), CHECKS, 0).await?;
+    says(&plan(&world, &job, &adopting("dves"), CHECKS, 3).await?, &["Group devs loses ClusterRole view"])?;
+
+    // The class has the item already, and the edit only begins to adopt.
+    world.class("std", json!({ "resources": [binding("dves")] })).await?;
+    world.not_ready("full", "NotOwned").await?;
     says(&plan(&world, &job, &adopting("dves"), CHECKS, 3).await?, &["Group devs loses ClusterRole view"])
 }
 

@@ -14,7 +14,7 @@ use std::{
 
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{Adoption, Host, Immutable, NamespaceClassBinding, Revision, conditions, get_condition},
+    api::{Host, Immutable, NamespaceClassBinding, Revision, conditions, get_condition},
     class::CompiledItem,
     identity::ObjectIdentity,
     names::{FROM_ANNOTATION, RENDERED_ANNOTATION},
@@ -83,13 +83,17 @@ impl Comparison<'_> {
         groups: &mut Groups,
     ) -> Compared {
         let stored = binding.map(Arc::as_ref);
-        let now = self.now;
-        let existing = self.existing;
+        let Self { now, next, existing, .. } = *self;
 
         // `then` is what the operator does after the change, and `anyway` what it does without the change.
-        let then = self.next.simulation(after, binding).run(self.existing);
+        let then = next.simulation(after, binding).run(existing);
         let interim = self.interim(after, binding);
-        let anyway = LazyCell::new(|| now.simulation(before, binding).run(existing));
+        let anyway = LazyCell::new(|| {
+            let simulation = now.simulation(before, binding).run(existing);
+            without_creations(simulation, |object| {
+                next.adopts(after, stored, object) && !now.adopts(before, stored, object)
+            })
+        });
 
         let meanwhile = interim.as_ref().map_or(&then, |interim| &interim.simulation);
         if then.changes.is_empty() && meanwhile.changes.is_empty() {
@@ -240,11 +244,14 @@ impl Comparison<'_> {
     ) -> Option<Interim<'n>> {
         let meanwhile = self.meanwhile?;
         let class = class_of(namespace)?;
-        let [earlier, last] =
-            [meanwhile, self.next].map(|classes| classes.version(class, namespace, binding.map(Arc::as_ref)));
+        let stored = binding.map(Arc::as_ref);
+        let [earlier, last] = [meanwhile, self.next].map(|classes| classes.version(class, namespace, stored));
         let revision = earlier.revision().filter(|revision| Some(*revision) != last.revision())?;
 
         let simulation = meanwhile.simulation(namespace, binding).run(self.existing);
+        let simulation = without_creations(simulation, |object| {
+            self.next.adopts(namespace, stored, object) && !meanwhile.adopts(namespace, stored, object)
+        });
         Some(Interim { revision, version: earlier, simulation })
     }
 
@@ -351,6 +358,18 @@ pub(crate) fn is_always_replaced(object: &ObjectIdentity, change: &simulation::C
     is_role_binding(object) || change.is_copy()
 }
 
+/// A simulation assumes that each creation succeeds. But an object that only the change adopts may exist, and is then
+/// not written without the change.
+fn without_creations(
+    mut simulation: Simulation<'_>,
+    awaits_adoption: impl Fn(&ObjectIdentity) -> bool,
+) -> Simulation<'_> {
+    simulation
+        .changes
+        .retain(|object, change| !(matches!(change, simulation::Change::Created(_)) && awaits_adoption(object)));
+    simulation
+}
+
 /// The changes that would not happen `anyway`.
 fn caused<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec<(&'s ObjectIdentity, &'s simulation::Change)> {
     then.changes.iter().filter(|(object, change)| anyway.changes.get(object) != Some(change)).collect()
@@ -373,11 +392,9 @@ fn writes(
     let before = anyway.namespace();
     let after = simulation.namespace();
     let adopts = |object: &ObjectIdentity| {
-        let version = class_of(after).map(|class| classes.version(class, after, binding));
-        let item = version.as_ref().and_then(|version| classes.item(version, after, object));
         // When an exception ends, the class takes its object back.
         Exceptions::of(before.labels(), before.annotations()).covers(&object.group_kind(), &object.name)
-            || item.is_some_and(|item| item.settings().adoption == Adoption::Adopt)
+            || classes.adopts(after, binding, object)
     };
 
     let guardrails = simulation.changes.iter().filter(|(object, _)| Topic::of(object).is_some());

@@ -35,6 +35,7 @@ pub(crate) fn read(request: &Request<'_>) -> Result<Base> {
     let removed_namespaces = rest::apply_namespaces(&mut cluster, &mut edit, old_namespaces, new_namespaces);
     let removed_keys = manifests::removed(&cluster.namespaces, &edit.namespaces, &environment.settings.guarded);
     let gaps = plain::add(&sides, &mut cluster, &mut edit);
+    rest::unrecord_newly_adopted(&mut cluster, &edit, &environment)?;
 
     let input = Input {
         cluster,
