@@ -138,7 +138,7 @@ impl Subject<'_> {
             return Err(Failure::error(problem, remedy_for_future_certificate(config)));
         }
 
-        let expiry = leaf.not_after;
+        let expiry = ca_end.unwrap_or(leaf.not_after).min(leaf.not_after);
         if expiry < now {
             return Err(fail(format!("the webhook's certificate has expired at {expiry}")));
         }
@@ -163,7 +163,7 @@ impl Subject<'_> {
 
 fn remedy_for_certificate(config: &Config) -> &'static str {
     if config.certificates.source == CertificateSource::External {
-        "renew the certificate, and check the value certificates.files.caBundle or the CA injector of cert-manager"
+        "renew the certificate, and its CA if that ends too. Check the value certificates.files.caBundle or the CA injector of cert-manager"
     } else {
         "the leading controller issues certificates and writes the caBundle; its /readyz?verbose shows why it has not"
     }

@@ -72,6 +72,18 @@ fn certificate(from: i32, until: i32) -> Result<String> {
     Ok(params.self_signed(&rcgen::KeyPair::generate()?)?.pem())
 }
 
+/// A CA that ends in this year, and a certificate of it that lasts longer.
+fn short_lived_ca(end_year: i32) -> Result<(String, String)> {
+    let mut ca = rcgen::CertificateParams::default();
+    ca.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    ca.not_after = rcgen::date_time_ymd(end_year, 1, 1);
+    let ca = rcgen::CertifiedIssuer::self_signed(ca, rcgen::KeyPair::generate()?)?;
+
+    let mut serving = rcgen::CertificateParams::new(["localhost".to_owned()])?;
+    serving.not_after = rcgen::date_time_ymd(end_year + 1, 1, 1);
+    Ok((ca.pem(), serving.signed_by(&rcgen::KeyPair::generate()?, &ca)?.pem()))
+}
+
 async fn failed_check(cp: &ControlPlane) -> Result<String> {
     let check = Program::named("nsclass").args(["check", "--timeout=1s"]);
     check.env("KUBECONFIG", cp.kubeconfig("check", &Identity::Admin)?).exits_with(1).await
@@ -120,6 +132,11 @@ async fn a31_a_webhook_without_a_certificate_or_with_a_refused_one_raises_an_ale
     mount(&cp, &its_own_ca).await?;
     register(&cp, &webhook, &its_own_ca).await?;
     says(&failed_check(&cp).await?, &["the webhook's certificate is trusted"])?;
+
+    let (ca, serving) = short_lived_ca(2200)?;
+    mount(&cp, &serving).await?;
+    register(&cp, &webhook, &ca).await?;
+    says(&failed_check(&cp).await?, &["is trusted, and valid until 2200-01-01"])?;
 
     register(&cp, &webhook, files.ca()).await?;
     world.class("std", spec).await?;
