@@ -10,7 +10,7 @@ use futures::FutureExt;
 use jiff::SignedDuration;
 use kube::ResourceExt;
 use nsclass_shared::{
-    api::{Host, NamespaceClassBinding},
+    api::{Adoption, Host, NamespaceClassBinding},
     identity::ObjectIdentity,
     names::{
         ELSEWHERE_ANNOTATION, LOCKED_KEYS_ANNOTATION, NAMESPACE_METADATA_ANNOTATION, OBJECT_ANNOTATION,
@@ -158,6 +158,13 @@ impl<'a> Simulation<'a> {
             return BTreeSet::new();
         };
         class.desired.iter().filter(|object| object.exact).map(|object| object.identity.clone()).collect()
+    }
+
+    /// Whether the write of this object would also take over an object that exists already.
+    pub(crate) fn creates_or_adopts(&self, object: &ObjectIdentity) -> bool {
+        let Some((_, ClassState::Accepted(_, class))) = &self.situation.observed.requested else { return false };
+        matches!(self.changes.get(object), Some(Change::Created(_)))
+            && class.desired.iter().any(|item| item.identity == *object && item.settings.adoption == Adoption::Adopt)
     }
 
     /// The namespace at the end.

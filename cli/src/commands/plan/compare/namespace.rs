@@ -83,17 +83,13 @@ impl Comparison<'_> {
         groups: &mut Groups,
     ) -> Compared {
         let stored = binding.map(Arc::as_ref);
-        let Self { now, next, existing, .. } = *self;
+        let now = self.now;
+        let existing = self.existing;
 
         // `then` is what the operator does after the change, and `anyway` what it does without the change.
-        let then = next.simulation(after, binding).run(existing);
+        let then = self.next.simulation(after, binding).run(self.existing);
         let interim = self.interim(after, binding);
-        let anyway = LazyCell::new(|| {
-            let simulation = now.simulation(before, binding).run(existing);
-            without_creations(simulation, |object| {
-                next.adopts(after, stored, object) && !now.adopts(before, stored, object)
-            })
-        });
+        let anyway = LazyCell::new(|| now.simulation(before, binding).run(existing));
 
         let meanwhile = interim.as_ref().map_or(&then, |interim| &interim.simulation);
         if then.changes.is_empty() && meanwhile.changes.is_empty() {
@@ -113,8 +109,9 @@ impl Comparison<'_> {
             return Compared::default();
         }
 
-        let is_pending =
-            then.changes.iter().any(|(object, change)| anyway.changes.contains_key(object) && !change.is_copy());
+        let is_pending = then.changes.iter().any(|(object, change)| {
+            anyway.changes.contains_key(object) && !change.is_copy() && !begins_to_adopt(object, &then, &anyway)
+        });
         let pending = is_pending.then(|| reason(stored));
         Compared { pending, ..self.caused_effect([before, after], stored, &anyway, interim, &then) }
     }
@@ -244,14 +241,11 @@ impl Comparison<'_> {
     ) -> Option<Interim<'n>> {
         let meanwhile = self.meanwhile?;
         let class = class_of(namespace)?;
-        let stored = binding.map(Arc::as_ref);
-        let [earlier, last] = [meanwhile, self.next].map(|classes| classes.version(class, namespace, stored));
+        let [earlier, last] =
+            [meanwhile, self.next].map(|classes| classes.version(class, namespace, binding.map(Arc::as_ref)));
         let revision = earlier.revision().filter(|revision| Some(*revision) != last.revision())?;
 
         let simulation = meanwhile.simulation(namespace, binding).run(self.existing);
-        let simulation = without_creations(simulation, |object| {
-            self.next.adopts(namespace, stored, object) && !meanwhile.adopts(namespace, stored, object)
-        });
         Some(Interim { revision, version: earlier, simulation })
     }
 
@@ -358,21 +352,18 @@ pub(crate) fn is_always_replaced(object: &ObjectIdentity, change: &simulation::C
     is_role_binding(object) || change.is_copy()
 }
 
-/// A simulation assumes that each creation succeeds. But an object that only the change adopts may exist, and is then
-/// not written without the change.
-fn without_creations(
-    mut simulation: Simulation<'_>,
-    awaits_adoption: impl Fn(&ObjectIdentity) -> bool,
-) -> Simulation<'_> {
-    simulation
-        .changes
-        .retain(|object, change| !(matches!(change, simulation::Change::Created(_)) && awaits_adoption(object)));
-    simulation
-}
-
 /// The changes that would not happen `anyway`.
 fn caused<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec<(&'s ObjectIdentity, &'s simulation::Change)> {
-    then.changes.iter().filter(|(object, change)| anyway.changes.get(object) != Some(change)).collect()
+    then.changes.iter().filter(|(object, _)| is_caused(object, then, anyway)).collect()
+}
+
+fn is_caused(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulation<'_>) -> bool {
+    then.changes.get(object) != anyway.changes.get(object) || begins_to_adopt(object, then, anyway)
+}
+
+/// A simulation assumes that each creation succeeds. But if the object exists, only a class that adopts writes it.
+fn begins_to_adopt(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulation<'_>) -> bool {
+    then.creates_or_adopts(object) && !anyway.creates_or_adopts(object)
 }
 
 /// The objects whose removal is held back in `then`, but not `anyway`.
@@ -402,7 +393,7 @@ fn writes(
         object: object.clone(),
         change: change.clone(),
         home: Some(after.name_any()),
-        is_caused: anyway.changes.get(object) != Some(change),
+        is_caused: is_caused(object, simulation, anyway),
         only_if_absent: matches!(change, simulation::Change::Created(_)) && !adopts(object),
         has_failed: simulation.failures.iter().any(|failure| failure.object.as_ref() == Some(object)),
         paced: simulation.paced.clone(),
