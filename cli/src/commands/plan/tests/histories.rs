@@ -6,7 +6,7 @@ use kube::api::{ApiResource, DynamicObject};
 use nsclass_histories::{
     World,
     events::{Event, Timing, history, spec, timing},
-    model::{CLASS, CLASSES, GUARDRAILS, Item, Mistake, NAMESPACES, Rollout, Spec, THINGS},
+    model::{CLASS, CLASSES, GRANTS, GUARDRAILS, Item, Mistake, NAMESPACES, Rollout, Spec, THINGS},
     operator, play_random,
     server::Server,
     view::View,
@@ -116,7 +116,13 @@ fn check(world: &World, effect: &Effect, states: &[View], servers: [&Server; 2],
     let name = servers[0].name;
     let earlier = effect.earlier_revision.as_ref();
     let earlier = earlier.filter(|earlier| states[1..].iter().any(|view| view.revision == Some(earlier.revision)));
-    let unseen = unseen(states, everywhere.clone());
+    let mut unseen = unseen(states, everywhere.clone());
+    let has_grant = |view: &View| GRANTS.iter().any(|grant| view.managed.contains_key(grant));
+    if world.model.had(Mistake::Field) && !states.iter().any(has_grant) {
+        // The first grants wait for a guardrail that the API server refuses (C50).
+        unseen.extend(GRANTS);
+    }
+
     for thing in THINGS.into_iter().filter(|thing| !unseen.contains(thing)) {
         let law = |holds: bool, law: &str| {
             if !holds {
@@ -205,6 +211,15 @@ fn c80_a_plan_shows_that_an_earlier_revision_takes_over_and_deletes_what_the_las
     let report = plan_and_check(world, "base", spec(&[Item::Quota]), Timing::default());
     assert_eq!(planned(&report.groups[0].effect.changes, Item::Map), [Action::Release]);
     assert_eq!(report.removals(), [("ConfigMap about", NAMESPACES.len())].into());
+}
+
+#[test]
+fn c50_c80_a_plan_shows_first_grants_that_only_a_refusal_of_the_api_server_holds_back() {
+    let spec = |items: &[Item]| Spec { items: items.to_vec(), ..Spec::default() };
+    let world = World::new([spec(&[Item::Map]), spec(&[Item::Map]), spec(&[Item::Map])]);
+    let refused = Spec { mistake: Some((Item::Policy, Mistake::Field)), ..spec(&[Item::Policy, Item::UserA]) };
+    let report = plan_and_check(world, "one", refused, Timing::default());
+    assert_eq!(planned(&report.groups[0].effect.changes, Item::UserA), [Action::Create]);
 }
 
 #[test]
