@@ -15,7 +15,7 @@ use std::{
 use kube::ResourceExt;
 use nsclass_shared::{
     api::{Host, Immutable, NamespaceClassBinding, Revision, conditions, get_condition},
-    class::CompiledItem,
+    class::{CompiledItem, rank::Rank},
     identity::ObjectIdentity,
     names::{FROM_ANNOTATION, RENDERED_ANNOTATION},
     plan::{ClassState, Decision, Exceptions, is_role_binding},
@@ -110,7 +110,7 @@ impl Comparison<'_> {
         }
 
         let is_pending = then.changes.iter().any(|(object, change)| {
-            anyway.changes.contains_key(object) && !change.is_copy() && !begins_to_adopt(object, &then, &anyway)
+            anyway.changes.contains_key(object) && !change.is_copy() && !may_unblock(object, &then, &anyway)
         });
         let pending = is_pending.then(|| reason(stored));
         Compared { pending, ..self.caused_effect([before, after], stored, &anyway, interim, &then) }
@@ -358,11 +358,23 @@ fn caused<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec<(&'s Obj
 }
 
 fn is_caused(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulation<'_>) -> bool {
-    then.changes.get(object) != anyway.changes.get(object) || begins_to_adopt(object, then, anyway)
+    then.changes.get(object) != anyway.changes.get(object) || may_unblock(object, then, anyway)
 }
 
-/// A simulation assumes that each creation succeeds. But if the object exists, only a class that adopts writes it.
-fn begins_to_adopt(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulation<'_>) -> bool {
+/// A simulation assumes that each creation succeeds. But if the object exists, only a class that adopts writes it. And
+/// the first grants wait while a guardrail is refused, so an edit of that guardrail can bring them (class.md C50).
+fn may_unblock(object: &ObjectIdentity, then: &Simulation<'_>, anyway: &Simulation<'_>) -> bool {
+    let is_missing = |object: &ObjectIdentity, rank: Rank| {
+        Rank::of(&object.group, &object.kind) == rank
+            && matches!(anyway.changes.get(object), Some(simulation::Change::Created(_)))
+    };
+    if is_missing(object, Rank::Grant) {
+        let mut missing_guardrails = anyway.changes.keys().filter(|other| is_missing(other, Rank::Restriction));
+        if missing_guardrails.any(|guardrail| is_caused(guardrail, then, anyway)) {
+            return true;
+        }
+    }
+
     then.creates_or_adopts(object) && !anyway.creates_or_adopts(object)
 }
 

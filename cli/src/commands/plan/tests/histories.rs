@@ -223,6 +223,17 @@ fn c50_c80_a_plan_shows_first_grants_that_only_a_refusal_of_the_api_server_holds
 }
 
 #[test]
+fn c50_c80_a_plan_shows_the_first_grants_that_come_when_a_refused_guardrail_is_corrected_or_removed() {
+    let spec = |items: &[Item]| Spec { items: items.to_vec(), ..Spec::default() };
+    for items in [&[Item::Policy, Item::Grant][..], &[Item::Grant]] {
+        let refused = Spec { mistake: Some((Item::Policy, Mistake::Field)), ..spec(&[Item::Policy, Item::Grant]) };
+        let world = World::new([spec(&[Item::Map]), refused, spec(&[Item::Map])]);
+        let report = plan_and_check(world, "one", spec(items), Timing::default());
+        assert_eq!(planned(&report.groups[0].effect.changes, Item::Grant), [Action::Create]);
+    }
+}
+
+#[test]
 fn c44_c80_a_plan_shows_that_a_restored_object_is_taken_over_when_its_typo_is_corrected() {
     let spec = |mistake| Spec { items: vec![Item::Policy], mistake, ..Spec::default() };
     let mut world = World::new([spec(None), spec(None), spec(None)]);
