@@ -12,7 +12,7 @@ pub enum ObjectState {
     There(Metadata),
     /// The object with this UID was deleted, or lost the label that the watch selects.
     Gone(String),
-    /// The object was in the inventory when a list began, but not in the list.
+    /// The object was in the inventory when a list ended, but not in the list.
     Missing,
 }
 

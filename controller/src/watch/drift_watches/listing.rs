@@ -10,11 +10,11 @@ use nsclass_shared::{
     identity::{GroupKind, ObjectIdentity},
 };
 
-/// The expected objects that the list has not contained yet. They are stored as hashes, because there may be thousands.
+/// The objects that the list has contained so far. They are stored as hashes, because there may be thousands.
 /// The hash key is random, so that nobody can create collisions.
 #[derive(Debug, Default)]
 pub(super) struct Listing {
-    expected: HashSet<u64>,
+    listed: HashSet<u64>,
     key: RandomState,
 }
 
@@ -24,28 +24,16 @@ impl Listing {
         *self = Self::default();
     }
 
-    /// Expects the objects in the inventory of a binding.
-    pub(super) fn expect(&mut self, kind: &GroupKind, binding: &NamespaceClassBinding) {
-        for entry in recorded(kind, binding) {
-            self.expected.insert(self.key.hash_one((entry.identity(), &entry.uid)));
-        }
-    }
-
     /// Records that the list contains an object.
     pub(super) fn shows(&mut self, object: &ObjectIdentity, uid: &str) {
-        if !self.expected.is_empty() {
-            let hash = self.key.hash_one((object, uid));
-            self.expected.remove(&hash);
-        }
+        self.listed.insert(self.key.hash_one((object, uid)));
     }
 
-    /// The expected objects that were not in the list and are still in the inventory.
+    /// The objects of the inventory that were not in the list. One that was created since the list began counts too,
+    /// because it can have gone again before the API server answered. If it exists, that costs only a check.
     pub(super) fn missing(&self, kind: &GroupKind, binding: &NamespaceClassBinding) -> Vec<ObjectIdentity> {
-        if self.expected.is_empty() {
-            return vec![];
-        }
         let entries = recorded(kind, binding).map(|entry| (entry.identity(), &entry.uid));
-        let missing = entries.filter(|entry| self.expected.contains(&self.key.hash_one(entry)));
+        let missing = entries.filter(|entry| !self.listed.contains(&self.key.hash_one(entry)));
         missing.map(|(object, _)| object).collect()
     }
 }
@@ -84,18 +72,17 @@ mod tests {
     }
 
     #[test]
-    fn c34_objects_that_were_deleted_while_the_watch_was_down_are_missing_and_new_ones_are_not() {
+    fn c34_each_recorded_object_that_the_list_lacks_is_missing_also_if_it_was_created_meanwhile() {
         let kind = GroupKind { group: String::new(), kind: "ConfigMap".into() };
-        let before = binding(&["kept", "deleted", "pruned", "replaced"]);
+        let all = binding(&["kept", "deleted", "pruned", "replaced", "made meanwhile"]);
         let mut listing = Listing::default();
         listing.begins();
-        listing.expect(&kind, &before);
         let of =
-            |name: &str| before.status.as_ref().unwrap().inventory.iter().find(|e| e.name == name).unwrap().identity();
+            |name: &str| all.status.as_ref().unwrap().inventory.iter().find(|e| e.name == name).unwrap().identity();
         listing.shows(&of("kept"), "uid of kept");
         listing.shows(&of("replaced"), "another");
         let after = binding(&["kept", "deleted", "replaced", "made meanwhile"]);
-        assert_eq!(listing.missing(&kind, &after), [of("deleted"), of("replaced")]);
+        assert_eq!(listing.missing(&kind, &after), [of("deleted"), of("replaced"), of("made meanwhile")]);
         let other = GroupKind { group: String::new(), kind: "Secret".into() };
         assert_eq!(listing.missing(&other, &after), []);
     }

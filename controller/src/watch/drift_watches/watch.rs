@@ -144,10 +144,7 @@ impl Watch<'_> {
 
     fn on_event(&self, event: Event<Seen>, listing: &mut Listing) {
         match event {
-            Event::Init => {
-                listing.begins();
-                self.context.bindings.visit(|binding| listing.expect(self.kind, binding));
-            }
+            Event::Init => listing.begins(),
             Event::InitApply(seen) => {
                 listing.shows(&self.identity(&seen), &seen.uid().unwrap_or_default());
                 self.observed(&seen);
