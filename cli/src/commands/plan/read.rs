@@ -1,5 +1,6 @@
 //! Makes the input of a plan: from a `cluster`, or from the `base` of a pull request.
 
+mod adoption;
 pub(super) mod base;
 pub(super) mod cluster;
 pub(super) mod files;

@@ -235,14 +235,9 @@ impl Classes<'_> {
     }
 
     /// Whether the class of a [labelled](Self::labelled) namespace takes this object over if it exists.
-    pub(crate) fn adopts(
-        &self,
-        namespace: &WatchedNamespace,
-        binding: Option<&NamespaceClassBinding>,
-        object: &ObjectIdentity,
-    ) -> bool {
+    pub(crate) fn adopts(&self, namespace: &WatchedNamespace, object: &ObjectIdentity) -> bool {
         let Some(class) = class_of(namespace) else { return false };
-        let version = self.version(class, namespace, binding);
+        let version = self.version(class, namespace, None);
         self.item(&version, namespace, object).is_some_and(|item| item.settings().adoption == Adoption::Adopt)
     }
 

@@ -205,6 +205,30 @@ fn c134_an_adoption_is_not_checked_if_it_changes_an_object_whose_namespace_the_b
 }
 
 #[test]
+fn c134_an_adoption_is_not_checked_if_it_may_change_an_object_in_an_unnamed_or_unknown_namespace() {
+    for Harm { good, bad, .. } in harms() {
+        for (place, words) in [("", "it names no namespace"), ("namespace: till,", "the base lacks its Namespace")] {
+            let refusing = |item: &str| team_with(item) + &plain(&good).replace("namespace: shop,", place);
+            let adopting = |item: &str| refusing(item).replacen("resources", "adoption: Adopt, resources", 1);
+            expect(&refusing(&bad), &adopting(&bad), CHECKS, 2, words);
+            expect(&refusing(&good), &adopting(&good), CHECKS, 0, PASSED);
+            expect(&adopting(&bad), &adopting(&bad), CHECKS, 0, PASSED);
+        }
+    }
+}
+
+#[test]
+fn c134_a_namespace_that_joins_a_class_adopts_only_what_can_be_in_it() {
+    let good = binding("ClusterRole", "edit");
+    let class = team_with(&good.replace("devs", "ops")).replacen("resources", "adoption: Adopt, resources", 1);
+    for (place, code, words) in [("", 2, "it names no namespace"), ("namespace: till,", 0, PASSED)] {
+        let new = class.clone() + &plain(&good).replace("namespace: shop,", place);
+        expect(&new.replace("nsclass.io/name", "owner"), &new, LOSSES, code, words);
+        expect(&new.replace(SHOP, ""), &new, LOSSES, 0, PASSED);
+    }
+}
+
+#[test]
 fn c133_a_plain_cluster_role_binding_is_lost_in_the_whole_cluster() {
     let old = team_with("") + &plain(&binding("ClusterRole", "view").replace("RoleBinding", "ClusterRoleBinding"));
     expect(&old, &team_with(""), LOSSES, 3, "(losses): Group devs loses ClusterRole view for the whole cluster\n");

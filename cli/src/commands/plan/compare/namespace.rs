@@ -96,8 +96,8 @@ impl Comparison<'_> {
             groups.add_labels(before, after, after);
         } else {
             groups.add_labels(anyway.namespace(), meanwhile.namespace(), then.namespace());
-            groups.writes[0].extend(writes(meanwhile, &anyway, self.meanwhile.unwrap_or(self.next), stored));
-            groups.writes[1].extend(writes(&then, &anyway, self.next, stored));
+            groups.writes[0].extend(writes(meanwhile, &anyway));
+            groups.writes[1].extend(writes(&then, &anyway));
         }
 
         let interim = interim.filter(|interim| !interim.simulation.changes.is_empty());
@@ -385,19 +385,14 @@ fn newly_held_back<'s>(then: &'s Simulation<'_>, anyway: &Simulation<'_>) -> Vec
     then.decisions.iter().filter(|(object, decision)| decision.is_held_back() && !is_held_anyway(object)).collect()
 }
 
-/// What a simulation of these `classes` does to guardrails.
-fn writes(
-    simulation: &Simulation<'_>,
-    anyway: &Simulation<'_>,
-    classes: &Classes<'_>,
-    binding: Option<&NamespaceClassBinding>,
-) -> Vec<Write> {
+/// What a simulation does to guardrails.
+fn writes(simulation: &Simulation<'_>, anyway: &Simulation<'_>) -> Vec<Write> {
     let before = anyway.namespace();
     let after = simulation.namespace();
     let adopts = |object: &ObjectIdentity| {
         // When an exception ends, the class takes its object back.
         Exceptions::of(before.labels(), before.annotations()).covers(&object.group_kind(), &object.name)
-            || classes.adopts(after, binding, object)
+            || simulation.creates_or_adopts(object)
     };
 
     let guardrails = simulation.changes.iter().filter(|(object, _)| Topic::of(object).is_some());

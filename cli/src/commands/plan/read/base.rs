@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 
-use super::{Request, manifests, plain, rest, sides::Sides};
+use super::{Request, adoption, manifests, plain, rest, sides::Sides};
 use crate::{
     commands::plan::{
         change::{Edit, Input},
@@ -34,8 +34,8 @@ pub(crate) fn read(request: &Request<'_>) -> Result<Base> {
     let pruned = edit.prune(&cluster.classes);
     let removed_namespaces = rest::apply_namespaces(&mut cluster, &mut edit, old_namespaces, new_namespaces);
     let removed_keys = manifests::removed(&cluster.namespaces, &edit.namespaces, &environment.settings.guarded);
-    let gaps = plain::add(&sides, &mut cluster, &mut edit);
-    rest::unrecord_newly_adopted(&mut cluster, &edit, &environment)?;
+    let mut gaps = plain::add(&sides, &mut cluster, &mut edit);
+    gaps.extend(adoption::add(&sides.base, &mut cluster, &edit, &environment)?);
 
     let input = Input {
         cluster,

@@ -22,7 +22,28 @@ use crate::{
     },
 };
 
+pub(super) const NO_NAMESPACE: &str = "it names no namespace";
+pub(super) const UNKNOWN_NAMESPACE: &str = "the base lacks its Namespace";
+
 type Manifests = [Arc<Value>];
+
+/// The objects that cannot be compared, by the reason and by the checks that they could fail.
+#[derive(Default)]
+pub(super) struct Unchecked(BTreeMap<(&'static str, Vec<FailOn>), Vec<String>>);
+
+impl Unchecked {
+    pub(super) fn add(&mut self, object: &ObjectIdentity, reason: &'static str, checks: Vec<FailOn>) {
+        let place = object.namespace.as_ref().map(|namespace| format!("{namespace}/")).unwrap_or_default();
+        self.0.entry((reason, checks)).or_default().push(format!("{} {place}{}", object.kind, object.name));
+    }
+
+    pub(super) fn into_gaps(self, what: &str) -> Vec<Gap> {
+        let gaps = self.0.into_iter().map(|((reason, checks), names)| {
+            Gap::new(&checks, format!("{what} of {} is not checked, because {reason}", first_few(names, ", ")))
+        });
+        gaps.collect()
+    }
+}
 
 pub(super) fn add(sides: &Sides, cluster: &mut Cluster, edit: &mut Edit) -> Vec<Gap> {
     // A namespace in which the base has objects is not new, although only the new side has its manifest.
@@ -30,7 +51,7 @@ pub(super) fn add(sides: &Sides, cluster: &mut Cluster, edit: &mut Edit) -> Vec<
     let named: BTreeSet<String> = cluster.namespaces.iter().map(ResourceExt::name_any).collect();
     let known = &named - &(&inhabited & &cluster.new_namespaces());
 
-    let mut unchecked: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    let mut unchecked = Unchecked::default();
     for object in sides.base.plain.keys().chain(sides.new.plain.keys()).collect::<BTreeSet<_>>() {
         let [old, new] = [&sides.base, &sides.new].map(|files| files.plain.get(object).map_or(&[][..], Vec::as_slice));
         if is_placed(object) {
@@ -38,25 +59,19 @@ pub(super) fn add(sides: &Sides, cluster: &mut Cluster, edit: &mut Edit) -> Vec<
         }
 
         let doubt = match &object.namespace {
-            _ if !is_placed(object) => Some("it names no namespace"),
+            _ if !is_placed(object) => Some(NO_NAMESPACE),
             _ if is_role(object) => hides_parts(old, new).then_some("the aggregation of its rules changes"),
-            Some(namespace) if !known.contains(namespace) => Some("the base lacks its Namespace"),
+            Some(namespace) if !known.contains(namespace) => Some(UNKNOWN_NAMESPACE),
             _ => (old.len().max(new.len()) > 1).then_some("the files have it more than once"),
         };
         match doubt.map(|reason| (reason, checks_at_risk(object, old, new))) {
-            Some((reason, checks)) if !checks.is_empty() => {
-                let place = object.namespace.as_ref().map(|namespace| format!("{namespace}/")).unwrap_or_default();
-                unchecked.entry((reason, checks)).or_default().push(format!("{} {place}{}", object.kind, object.name));
-            }
+            Some((reason, checks)) if !checks.is_empty() => unchecked.add(object, reason, checks),
             _ if is_placed(object) => drop(edit.objects.insert(object.clone(), new.last().cloned())),
             _ => {}
         }
     }
 
-    let gaps = unchecked.into_iter().map(|((reason, checks), names)| {
-        Gap::new(&checks, format!("the change of {} is not checked, because {reason}", first_few(names, ", ")))
-    });
-    gaps.collect()
+    unchecked.into_gaps("the change")
 }
 
 /// Whether the result depends on parts of an aggregated role that the files may lack.
@@ -68,7 +83,7 @@ fn hides_parts(old: &Manifests, new: &Manifests) -> bool {
 }
 
 /// The checks that an edit could fail, if nothing is known about the other objects of its namespace.
-fn checks_at_risk(object: &ObjectIdentity, old: &Manifests, new: &Manifests) -> Vec<FailOn> {
+pub(super) fn checks_at_risk(object: &ObjectIdentity, old: &Manifests, new: &Manifests) -> Vec<FailOn> {
     // Of two manifests for one object, either can be applied last.
     let gains_a_rival = is_placed(object) && !old.is_empty() && new.len() > old.len();
     let keeps_all = !gains_a_rival

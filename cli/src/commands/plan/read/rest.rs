@@ -2,7 +2,6 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use anyhow::Result;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{
     ResourceExt,
@@ -150,28 +149,6 @@ pub(crate) fn apply_namespaces(
         edit.namespaces.insert(name, after);
     }
     removed
-}
-
-/// If the base has an object both as a plain manifest and as an item that does not adopt, either can be in effect. An
-/// edit that begins to adopt it shows that the class does not have it yet.
-pub(super) fn unrecord_newly_adopted(cluster: &mut Cluster, edit: &Edit, environment: &Environment) -> Result<()> {
-    let now = Classes::new(&cluster.classes, environment);
-    let next = now.changed_to(&edit.apply(&cluster.classes, environment)?);
-
-    for namespace in &cluster.namespaces {
-        let Some(binding) = cluster.bindings.get_mut(&namespace.name_any()) else { continue };
-        let Some(status) = &mut Arc::make_mut(binding).status else { continue };
-        let relabelled = edit.relabel(namespace);
-        let after = next.labelled(relabelled.as_ref().unwrap_or(namespace));
-        let is_newly_adopted = |object| {
-            cluster.objects.contains_key(&object)
-                && next.adopts(&after, None, &object)
-                && !now.adopts(namespace, None, &object)
-        };
-        status.inventory.retain(|entry| !is_newly_adopted(entry.identity()));
-        status.objects = u32::try_from(status.inventory.len())?;
-    }
-    Ok(())
 }
 
 /// A key that only the old manifest has goes, unless the class sets it too.
