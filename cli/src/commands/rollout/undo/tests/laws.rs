@@ -211,13 +211,21 @@ impl Model {
     }
 }
 
+/// A field that is in no revision stops an undo only once the rollout is over (C74, rules 6 and 7).
+fn refuses_for_a_field(world: &World, class: &'static str) -> bool {
+    let answer = world.clone().play([Undo(class)]).answer.clone();
+    answer.is_err_and(|refusal| refusal.contains("changed only") || refusal.contains("today's namespaces"))
+}
+
 /// The laws that need no memory.
 fn check_event(before: &World, event: Event, after: &World) {
     match event {
         Pause(_) | PauseInFile(_) => {
+            let ends_rollout = before.status().rollout.is_some() && after.status().rollout.is_none();
             for class in CLASSES {
                 let is_same = before.specs_after_undo(class) == after.specs_after_undo(class);
-                Law::PauseChangesNoUndo.assert(class, before.has_rollout(), is_same);
+                let holds = is_same || (ends_rollout && refuses_for_a_field(after, class));
+                Law::PauseChangesNoUndo.assert(class, before.has_rollout(), holds);
             }
         }
         Undo(class) => {

@@ -210,6 +210,18 @@ fn c74_an_undo_does_not_skip_an_edit_of_a_field_that_is_in_no_revision() {
 }
 
 #[test]
+fn c74_a_rollout_that_ends_with_a_resume_is_finished_like_any_other() {
+    let mut world = World::new(true);
+    world.play([Pause(true), Edit(ONE, Plain(1)), FINISH, EditField("rollout")]);
+    world.clone().play([Undo(ONE)]).assert_has(Plain(0), Plain(0));
+
+    assert_eq!(world.play([Pause(false)]).status().rollout, None);
+    world.play([Undo(ONE)]).assert_has(Plain(1), Plain(0));
+    assert!(world.refusal().contains("give rollout the earlier value"), "{}", world.refusal());
+    world.play([UndoTo(ONE, 0)]).assert_has(Plain(0), Plain(0));
+}
+
+#[test]
 fn c74_an_undo_names_the_fields_that_it_cannot_restore_and_refuses_for_the_selector() {
     for field in Revision::OTHER_FIELDS {
         let assert_warns = |world: &World| {
