@@ -101,3 +101,16 @@ impl fmt::Display for Applier {
         f.write_str(self.tools()[0].name)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use nsclass_manifests::appliers::TOOLS;
+    use nsclass_shared::names::DEPLOYING_MANAGERS;
+
+    #[test]
+    fn c148_no_known_tool_keeps_a_field_that_a_class_drops() {
+        for manager in TOOLS.iter().flat_map(|tool| tool.managers) {
+            assert!(DEPLOYING_MANAGERS.contains(manager), "{manager}");
+        }
+    }
+}

@@ -159,6 +159,16 @@ pub fn agreed_state_key(instance: &str) -> String {
 
 /// Field manager of managed objects.
 pub const FIELD_MANAGER: &str = "nsclass-controller";
+/// Field managers with which kubectl, Helm, Flux and Argo CD apply manifests. They keep no field that a class drops.
+pub const DEPLOYING_MANAGERS: &[&str] = &[
+    "kubectl",
+    "kubectl-client-side-apply",
+    "helm",
+    "kustomize-controller",
+    "helm-controller",
+    "argocd-controller",
+    "argocd-application-controller",
+];
 /// Field manager of the status of classes and bindings.
 pub const STATUS_MANAGER: &str = "nsclass-status";
 /// Field manager of the certificates' `Secret`s and of the webhook configuration.

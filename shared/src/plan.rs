@@ -51,13 +51,14 @@ pub(crate) use input::{
     situation::{ItemFacts, Successor, Undone, WaitingSwitch},
 };
 pub use live::{
-    altered::{admission_changed, altered, opened},
+    altered::{admission_changed, altered, lacking, opened},
     content, fields,
     host::with_fields,
     marks,
     object::{Held, LiveObject, Ownership},
     pull_secrets::{has_pull_secrets, with_pull_secrets},
     role_binding::{cluster_role_of, is_role_binding},
+    transfer::{Transfer, ends_rolling_updates, shares_fields},
 };
 pub use pace::classes::Paces;
 pub use pass::{

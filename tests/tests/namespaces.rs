@@ -11,6 +11,7 @@ mod kyverno;
 mod mistakes;
 mod move_in;
 mod network;
+mod past;
 mod permissions;
 mod plan;
 mod plan_from_files;

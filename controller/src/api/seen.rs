@@ -21,7 +21,7 @@ use kube::{
 };
 use nsclass_shared::{
     names,
-    plan::{Held, LiveObject, Outcome, fields::Tree, short_hash},
+    plan::{Held, LiveObject, Outcome, fields::Tree, shares_fields, short_hash},
 };
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use serde_json::{Value, json, value::RawValue};
@@ -55,12 +55,24 @@ pub struct Seen {
     metadata: ObjectMeta,
     /// The parts that decisions are based on.
     pub live: Box<LiveObject>,
+    /// Whether `live` has our entry of `managedFields`, and all others.
+    has_all_entries: bool,
 }
 
 impl Seen {
     /// The resourceVersion.
     pub(crate) fn version(&self) -> Option<&str> {
         self.metadata.resource_version.as_deref()
+    }
+
+    /// Whether another entry of `managedFields` may hold a field that ours holds too.
+    pub(crate) fn may_be_shared(&self) -> bool {
+        let LiveObject { own, others, .. } = &*self.live;
+        if !self.has_all_entries || others.is_empty() {
+            return !self.has_all_entries;
+        }
+        let ours = own.read();
+        others.iter().any(|held| shares_fields(&ours, &held.fields.read()))
     }
 
     /// The outcome of an apply with this response.
@@ -86,7 +98,10 @@ impl<'de> Deserialize<'de> for Seen {
             generation: metadata.read("generation"),
             ..ObjectMeta::default()
         };
-        Ok(Self { metadata: named, live: Box::new(metadata.live()) })
+        let entries: Vec<Entry> = metadata.read("managedFields");
+        let live = Box::new(metadata.live(&entries));
+        let has_all_entries = live.own != Tree::default() && live.others.len() + 1 == entries.len();
+        Ok(Self { metadata: named, live, has_all_entries })
     }
 }
 
@@ -124,16 +139,15 @@ impl Metadata {
         entries
     }
 
-    fn live(&self) -> LiveObject {
-        let entries: Vec<Entry> = self.read("managedFields");
+    fn live(&self, entries: &[Entry]) -> LiveObject {
         let mut managers: Vec<String> = Vec::new();
-        for entry in &entries {
+        for entry in entries {
             if managers.len() < MAX_NAMES && !entry.manager.is_empty() && !managers.contains(&entry.manager) {
                 managers.push(entry.manager.clone());
             }
         }
         let owners = self.read::<Vec<Owner>>("ownerReferences").into_iter().map(|o| format!("{}/{}", o.kind, o.name));
-        let ManagedFields { hash, own, others } = managed_fields(&entries);
+        let ManagedFields { hash, own, others } = managed_fields(entries);
         LiveObject {
             uid: self.read("uid"),
             labels: self.relevant_entries("labels"),
@@ -171,17 +185,31 @@ fn managed_fields(entries: &[Entry]) -> ManagedFields {
         let Some(text) = &entry.fields_v1 else { continue };
         match parse_within(text, &mut remaining_bytes) {
             Some(fields) => others.push(Held { manager: entry.manager.clone(), fields: fields.into() }),
-            None => unparsed.push(text.get()),
+            None => unparsed.push(as_hashed(text.get())),
         }
     }
     let Some(own) = own else { return ManagedFields { hash: None, own: Tree::default(), others } };
-    let hash_of_texts = || short_hash(&json!([own.get(), unparsed]));
+    let hash_of_texts = || short_hash(&json!([as_hashed(own.get()), unparsed]));
     match parse_within(own, &mut { MAX_FIELDS_BYTES }).map(Tree::from) {
-        Some(fields) if unparsed.is_empty() => ManagedFields { hash: Some(fields.hash()), own: fields, others },
+        Some(fields) if unparsed.is_empty() => {
+            let hash = match as_hashed(own.get()) {
+                Cow::Borrowed(_) => fields.hash(),
+                Cow::Owned(text) => short_hash(&serde_json::from_str(&text).unwrap_or_default()),
+            };
+            ManagedFields { hash: Some(hash), own: fields, others }
+        }
         Some(fields) => ManagedFields { hash: Some(hash_of_texts()), own: fields, others },
         // Without our fields it is unknown which fields only others own.
         None => ManagedFields { hash: Some(hash_of_texts()), own: Tree::default(), others: vec![] },
     }
+}
+
+/// The hashes that bindings store are of texts with a `?` for each byte that is not ASCII.
+fn as_hashed(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() {
+        return Cow::Borrowed(text);
+    }
+    text.bytes().map(|byte| if byte.is_ascii() { char::from(byte) } else { '?' }).collect()
 }
 
 /// Parses a text and subtracts its length from `remaining_bytes`. Returns `None` if the text does not fit.

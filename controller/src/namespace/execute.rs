@@ -4,6 +4,7 @@
 //! Two outcomes occur throughout: `Stale` means that the facts of the plan are outdated, so the reconcile must start
 //! again. `Read(None)` means that the object does not exist, also in response to a deletion or a patch.
 
+mod apply;
 mod calico;
 mod content;
 mod pod_account;
@@ -11,20 +12,17 @@ mod record;
 mod secrets;
 mod write_log;
 
-use http::header::{ACCEPT, HeaderValue};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{
     Api, ResourceExt,
-    api::{ApiResource, Patch, PatchParams, Request, ValidationDirective},
+    api::{ApiResource, Patch, PatchParams},
 };
 use nsclass_shared::{
     api::Host,
     api_error::Action,
     identity::ObjectIdentity,
-    json::ApplyBody,
     names,
-    plan::{Cause, LiveObject, ObjectRef, Outcome, Precondition, Refusal, Step, has_pull_secrets, with_pull_secrets},
-    reason::Reason,
+    plan::{Cause, LiveObject, ObjectRef, Outcome, Step},
     runtime::{Scoped, deletion},
 };
 use serde_json::{Value, json};
@@ -93,7 +91,7 @@ async fn send(context: &Context, name: &str, step: &Step, cause: Cause<'_>) -> O
             content::inspect(context, name, object, manifest, *exact, *marks).await
         }
         Step::Apply { object, manifest, precondition, force } => {
-            apply(context, log, name, object, manifest, precondition, *force).await
+            apply::apply(context, log, object, manifest, precondition, *force).await
         }
         Step::Replace { object, uid, manifest } => content::replace(context, log, name, object, uid, manifest).await,
         Step::Revoke { object, uid } => {
@@ -108,7 +106,7 @@ async fn send(context: &Context, name: &str, step: &Step, cause: Cause<'_>) -> O
 async fn read(context: &Context, namespace: &str, object: &ObjectRef) -> Outcome {
     match requests::read(&context.scoped().for_objects_of(namespace), &context.kinds, object).await {
         Ok(Scoped::InScope(Some(seen))) => {
-            context.drift.versions.note(namespace, &object.identity, seen.version());
+            context.drift.versions.note_seen(namespace, &object.identity, &seen);
             Outcome::Read(Some(seen.live))
         }
         Ok(Scoped::InScope(None)) => {
@@ -143,106 +141,6 @@ fn ask_pace(context: &Context, namespace: &str, class: &str) -> Outcome {
     tracing::debug!(namespace, class, %turn, "many namespaces are losing objects of this class; waiting");
     context.class_queue.add(class);
     Outcome::Wait(turn)
-}
-
-/// Creates or updates an object of the namespace `owner` with server-side apply.
-async fn apply(
-    context: &Context,
-    log: WriteLog<'_>,
-    owner: &str,
-    object: &ObjectRef,
-    manifest: &Value,
-    precondition: &Precondition,
-    force: bool,
-) -> Outcome {
-    let Some((resource, _)) = context.kinds.resource(&object.gvk()) else {
-        let message = format!("the API server does not serve {}", object.gvk());
-        return Outcome::Refused(Refusal { reason: Reason::KindNotFound, message });
-    };
-    let body = match apply_body(context, owner, object, manifest, precondition).await {
-        Ok(body) => body,
-        Err(outcome) => return outcome,
-    };
-
-    let params = PatchParams {
-        field_manager: Some(names::FIELD_MANAGER.into()),
-        force,
-        // Validation would only add warnings, which are not used, and the API server would parse the body twice for
-        // them. Unknown fields fail an apply anyway (in custom resources they are pruned), and a parsed manifest has no
-        // duplicate fields.
-        field_validation: Some(ValidationDirective::Ignore),
-        ..PatchParams::default()
-    };
-    let api = requests::api(&context.client, &object.identity, &resource);
-    let request = |body: &Value| apply_request(api.resource_url(), &object.identity.name, &params, body);
-    let action = match precondition {
-        Precondition::Absent => Action::Create,
-        Precondition::Uid(_) => Action::Update,
-    };
-    let updated_resource = if action == Action::Update { Some(&resource) } else { None };
-
-    let mut written = content::write(context, log, object, manifest, request(&body), updated_resource).await;
-    if written.as_ref().is_err_and(|error| calico::refuses_version(&object.identity, error)) {
-        // Send the plain manifest, which has no resourceVersion.
-        written = content::write(context, log, object, manifest, request(manifest), updated_resource).await;
-    }
-
-    match written {
-        Ok(outcome) => outcome,
-        Err(error) => {
-            let outcome = api_errors::outcome(&error, action, &object.identity, &resource);
-            if matches!(&outcome, Outcome::Refused(refusal) if refusal.reason == Reason::KindNotFound) {
-                // The cached discovery of this API group is outdated.
-                context.kinds.forget_group(&object.identity.group);
-            }
-            outcome
-        }
-    }
-}
-
-/// The body of an apply: the manifest with its precondition. Some updates of service accounts and workloads depend on
-/// the live object. If that object cannot be read, the error is the outcome of the step.
-async fn apply_body(
-    context: &Context,
-    owner: &str,
-    object: &ObjectRef,
-    manifest: &Value,
-    precondition: &Precondition,
-) -> Result<Value, Outcome> {
-    let depends_on_live = has_pull_secrets(&object.identity) || pod_account::can_stay(&object.identity, manifest);
-    let mut body = match precondition {
-        Precondition::Absent if has_pull_secrets(&object.identity) => with_pull_secrets(manifest, None),
-        Precondition::Uid(_) if depends_on_live => match content::read(context, owner, object).await {
-            Ok(stored) => stored.manifest_for_update(object, manifest),
-            Err(Outcome::Read(None)) => return Err(Outcome::PreconditionFailed),
-            Err(outcome) => return Err(outcome),
-        },
-        _ => Value::clone(manifest),
-    };
-
-    match precondition {
-        // An apply with an outdated resourceVersion can only create. If the object exists, even a forced apply
-        // conflicts.
-        Precondition::Absent => body["metadata"]["resourceVersion"] = json!("1"),
-        Precondition::Uid(uid) => body["metadata"]["uid"] = json!(uid),
-    }
-    Ok(body)
-}
-
-/// Requests a response with only the metadata. Aggregated API servers that do not support that return the whole object.
-const METADATA_FIRST: HeaderValue =
-    HeaderValue::from_static("application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json");
-
-/// An apply whose response has only the metadata, because objects can be large.
-fn apply_request(
-    url: &str,
-    name: &str,
-    params: &PatchParams,
-    body: &Value,
-) -> Result<http::Request<Vec<u8>>, kube::core::request::Error> {
-    let mut request = Request::new(url).patch(name, params, &Patch::Apply(ApplyBody(body)))?;
-    request.headers_mut().insert(ACCEPT, METADATA_FIRST);
-    Ok(request)
 }
 
 async fn delete(context: &Context, log: WriteLog<'_>, object: &ObjectRef, uid: &str) -> Outcome {
@@ -356,20 +254,5 @@ async fn patch_namespace(context: &Context, log: WriteLog<'_>, name: &str, patch
         Ok(_) => Outcome::Done,
         Err(kube::Error::Api(status)) if status.code == 409 || status.code == 404 => Outcome::Stale,
         Err(error) => api_errors::outcome(&error, Action::Record, &identity, &ApiResource::erase::<Namespace>(&())),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_apply_requests_only_metadata_and_accepts_the_whole_object() {
-        let params = PatchParams::apply(names::FIELD_MANAGER);
-        let request = apply_request("/api/v1/namespaces/pay/configmaps", "about", &params, &json!({})).unwrap();
-        assert_eq!(request.headers().get_all(ACCEPT).iter().count(), 1);
-        let accepted = request.headers()[ACCEPT].to_str().unwrap();
-        assert_eq!(accepted, "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json");
-        assert_eq!(request.headers()[http::header::CONTENT_TYPE], "application/apply-patch+yaml");
     }
 }

@@ -5,7 +5,7 @@
 //!                                                 │ object states
 //!                         inventory of the namespace ◀── compared ──▶ suspects ──▶ a reconcile that checks them
 //! ```
-//! Each reported state is compared with the inventory and then dropped, so unchanged objects need no memory. An object
+//! Each reported state is compared with the inventory and then dropped, except for what `versions` keeps. An object
 //! that differs becomes a suspect of its namespace, until a reconcile finds it correct or repairs it. Our own writes
 //! are not drift: states that are reported during a reconcile are compared after it, with the inventory that it wrote.
 
@@ -131,7 +131,13 @@ impl Drift {
 
     /// Which kinds of an inventory are being watched, and which are unreachable.
     pub fn coverage(&self, inventory: &[InventoryEntry]) -> Coverage {
-        lock(&self.watch_states).coverage(inventory, Instant::now())
+        lock(&self.watch_states).coverage(inventory)
+    }
+
+    /// Whether other managers may hold fields of this object that we hold too (class.md C148).
+    pub(crate) fn may_be_shared(&self, namespace: &str, object: &ObjectIdentity) -> bool {
+        let is_watched = lock(&self.watch_states).is_listed(&object.group_kind());
+        !is_watched || self.versions.may_be_shared(namespace, object)
     }
 
     /// Records that a watch has a complete list of the kind. Returns whether it had none before.

@@ -2,7 +2,7 @@
 //!
 //! `serde_json` reads at most 127 levels of maps and lists. One object that is nested deeper makes a whole list
 //! unreadable. Anybody who can change an object's metadata can put such a value into `managedFields`, and also invalid
-//! times and bytes that are not text. `managedFields` are therefore replaced by `null`, or reduced to ASCII if the
+//! times and bytes that are not text. `managedFields` are therefore replaced by `null`, or made valid text if the
 //! client needs them, and maps and lists below [`MOST_LEVELS`] become empty. `serde_json` also fails on maps whose
 //! first key is one that it reserves ([`is_private_key`]). Such keys get a `?` at the end. Nothing else is changed.
 //!
@@ -59,6 +59,8 @@ pub struct Trimmer {
     hidden_from_depth: Option<usize>,
     /// Whether the current value is that of `managedFields`.
     in_managed_fields: bool,
+    /// The bytes of `managedFields` since the last ASCII byte. They are copied when the next one comes.
+    unchecked: Vec<u8>,
 }
 
 impl Trimmer {
@@ -74,6 +76,7 @@ impl Trimmer {
             value: None,
             hidden_from_depth: None,
             in_managed_fields: false,
+            unchecked: Vec::new(),
         }
     }
 
@@ -84,6 +87,10 @@ impl Trimmer {
         let mut pending_from = 0;
 
         for (at, byte) in bytes.iter().enumerate() {
+            if !self.unchecked.is_empty() && byte.is_ascii() {
+                self.copy_unchecked(&mut output);
+            }
+
             let was_hidden = self.hidden_from_depth.is_some();
             let ends_private_key = *byte == b'"' && self.ends_private_key();
             self.take(*byte);
@@ -104,7 +111,7 @@ impl Trimmer {
                 // The API server does not check that this is valid UTF-8.
                 (false, false) if self.in_managed_fields && !byte.is_ascii() => {
                     output.extend_from_slice(&bytes[pending_from..at]);
-                    output.push(b'?');
+                    self.unchecked.push(*byte);
                     pending_from = at + 1;
                 }
                 _ => {}
@@ -115,6 +122,14 @@ impl Trimmer {
             output.extend_from_slice(&bytes[pending_from..]);
         }
         output
+    }
+
+    /// Copies what is valid UTF-8, and a `?` for each other byte.
+    fn copy_unchecked(&mut self, output: &mut Vec<u8>) {
+        for chunk in std::mem::take(&mut self.unchecked).utf8_chunks() {
+            output.extend_from_slice(chunk.valid().as_bytes());
+            output.extend(chunk.invalid().iter().map(|_| b'?'));
+        }
     }
 
     fn take(&mut self, byte: u8) {
@@ -269,7 +284,7 @@ mod tests {
 
     #[test]
     fn managed_fields_that_are_kept_are_always_valid_text() {
-        let text = list(&[object(r#"[{"fieldsV1":{"f:~~":{}}}]"#, r#""ü""#), object("null", "7")]);
+        let text = list(&[object(r#"[{"fieldsV1":{"f:größe~~€":{}}}]"#, r#""ü""#), object("null", "7")]);
         let (before, after) = text.split_once("~~").unwrap();
         let bytes = [before.as_bytes(), b"\xff\xc3", after.as_bytes()].concat();
         let mut trimmer = Trimmer::new(true);

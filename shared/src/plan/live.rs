@@ -10,3 +10,4 @@ pub(crate) mod object;
 pub(crate) mod pull_secrets;
 pub(crate) mod role_binding;
 pub(crate) mod stateful_set;
+pub(crate) mod transfer;

@@ -6,4 +6,5 @@ mod counts;
 pub(super) mod dry_runs;
 pub(super) mod files;
 mod rights;
+mod shared_fields;
 mod unknown;

@@ -54,6 +54,13 @@ fn c34_fields_that_are_too_large_to_parse_are_drift_and_so_is_every_change_of_th
     assert!(own.fields.is_some() && own.beside().is_empty());
 }
 
+#[test]
+fn c31_the_hash_of_a_key_that_is_not_ascii_is_the_one_that_bindings_store() {
+    let live = managed(r#"{"f:z":{},"f:ä":{}}"#, "{}");
+    assert_eq!(live.fields, Some(short_hash(&json!({ "f:??": {}, "f:z": {} }))));
+    assert_eq!(live.own.read(), json!({ "f:z": {}, "f:ä": {} }));
+}
+
 proptest! {
     /// The object and the next one are decoded whatever a field of its metadata contains, also if it is nested too
     /// deeply.

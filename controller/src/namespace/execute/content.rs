@@ -25,7 +25,7 @@ use nsclass_shared::{
         Inspected, ObjectRef, Outcome, Refusal, admission_changed, altered,
         content::{content, correction},
         fields::{changed_by, merge_patch},
-        has_pull_secrets, opened, with_pull_secrets,
+        has_pull_secrets, lacking, opened, with_pull_secrets,
     },
     reason::Reason,
     runtime::Scoped,
@@ -118,7 +118,9 @@ pub(super) async fn write(
 ) -> Result<Outcome, kube::Error> {
     if !is_guardrail_or_grant(object) {
         let request = requests::send::<Seen>(&context.client, request);
-        return Ok(log.send(&object.identity, request, ResourceExt::resource_version).await?.applied());
+        let seen = log.send(&object.identity, request, ResourceExt::resource_version).await?;
+        context.drift.versions.note_seen(log.owner, &object.identity, &seen);
+        return Ok(seen.applied());
     }
 
     // Ask for the whole object in the response, instead of only its metadata.
@@ -135,6 +137,7 @@ pub(super) async fn write(
         }
     };
     let seen = Seen::deserialize(&whole).map_err(kube::Error::SerdeError)?;
+    context.drift.versions.note_seen(log.owner, &object.identity, &seen);
     if let Some(refusal) = changed_by_admission(object, manifest, &whole, &seen) {
         return Ok(Outcome::Refused(refusal));
     }
@@ -197,7 +200,7 @@ pub(super) struct StoredObject {
     /// The decoded metadata.
     seen: Seen,
     /// The object as the API server returned it.
-    whole: Value,
+    pub(super) whole: Value,
     /// The part of `whole` that is compared with the manifest.
     content: Value,
 }
@@ -213,7 +216,7 @@ pub(super) async fn read(context: &Context, owner: &str, object: &ObjectRef) -> 
     match requests::read_whole(&context.scoped().for_objects_of(owner), &object.identity, &resource).await {
         Ok(Scoped::OutOfScope | Scoped::Unknown) => Err(Outcome::Stale),
         Ok(Scoped::InScope((seen, whole))) => {
-            context.drift.versions.note(owner, &object.identity, seen.version());
+            context.drift.versions.note_seen(owner, &object.identity, &seen);
             Ok(StoredObject { resource, url, seen, content: content(&whole), whole })
         }
         Err(error) => Err(api_errors::outcome(&error, Action::Read, &object.identity, &resource)),
@@ -289,11 +292,12 @@ async fn correcting_patch(
             Ok(difference)
         }
         Err(error) => match api_errors::outcome(&error, Action::Update, &object.identity, &stored.resource) {
-            // The API server rejects the change from the live content to the manifest, so they differ.
+            // The API server rejects the change from the live content to the manifest, so they differ. The patch
+            // also removes the defaults, which nobody has changed.
             Outcome::Refused(refusal)
                 if [Reason::ImmutableField, Reason::InvalidManifest].contains(&refusal.reason) =>
             {
-                Ok(Some(patch))
+                Ok(Some(lacking(&wanted, live).unwrap_or(patch)))
             }
             outcome => Err(outcome),
         },

@@ -19,6 +19,9 @@ pub(super) fn can_stay(object: &ObjectIdentity, manifest: &Value) -> bool {
 /// Sets both fields in the manifest if the live object has another account, and the class has given it that account.
 /// `our_fields` is our entry in `managedFields`.
 pub(super) fn replace_old(object: &ObjectIdentity, manifest: &mut Value, live: &Value, our_fields: &Value) {
+    if !can_stay(object, manifest) {
+        return;
+    }
     let Some(path) = path_of_pod(object) else { return };
     let Some(live_pod) = live.pointer(path) else { return };
     let Some(pod) = manifest.pointer_mut(path).filter(|pod| pod.is_object()) else { return };

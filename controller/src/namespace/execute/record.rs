@@ -13,7 +13,7 @@ use kube::{
 };
 use nsclass_shared::{api::NamespaceClassBinding, api_error::Action, names, plan::Outcome, runtime::deletion};
 
-use super::METADATA_FIRST;
+use super::apply::METADATA_FIRST;
 use crate::{
     api::{api_errors, requests},
     state::{context::Context, failed_writes::Write},

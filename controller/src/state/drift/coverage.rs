@@ -48,19 +48,22 @@ impl WatchStates {
         }
     }
 
+    pub(super) fn is_listed(&self, kind: &GroupKind) -> bool {
+        self.0.get(kind) == Some(&WatchState::Listed)
+    }
+
     /// Records that the kind is no longer watched.
     pub(super) fn forget(&mut self, kind: &GroupKind) {
         self.0.remove(kind);
     }
 
     /// The coverage of the kinds in an inventory.
-    pub(super) fn coverage(&self, inventory: &[InventoryEntry], now: Instant) -> Coverage {
+    pub(super) fn coverage(&self, inventory: &[InventoryEntry]) -> Coverage {
         let kinds: BTreeSet<GroupKind> = inventory.iter().map(|entry| entry.gvk().group_kind()).collect();
-        let partial = kinds.iter().any(|kind| self.0.get(kind) != Some(&WatchState::Listed));
-        let is_unreachable = |kind: &GroupKind| match self.0.get(kind) {
-            Some(WatchState::Unavailable { since, .. }) => *since + UNAVAILABLE_AFTER <= now,
-            _ => false,
-        };
+        let partial = kinds.iter().any(|kind| !self.is_listed(kind));
+        // Time alone proves nothing: the watch may be waiting for its next attempt, or be in the middle of a long list.
+        let is_unreachable =
+            |kind: &GroupKind| matches!(self.0.get(kind), Some(WatchState::Unavailable { reported: true, .. }));
         Coverage { partial, unreachable: kinds.into_iter().filter(is_unreachable).collect() }
     }
 }
@@ -76,18 +79,18 @@ mod tests {
         let kind = GroupKind { group: "metrics.example".into(), kind: "Meter".into() };
         let entry = InventoryEntry { group: kind.group.clone(), kind: kind.kind.clone(), ..InventoryEntry::default() };
         let inventory = std::slice::from_ref(&entry);
-        assert!(watch_states.coverage(inventory, now).partial, "no list yet");
+        assert!(watch_states.coverage(inventory).partial, "no list yet");
         assert!(watch_states.listed(&kind) && !watch_states.listed(&kind));
-        assert_eq!(watch_states.coverage(inventory, now), Coverage::default());
+        assert_eq!(watch_states.coverage(inventory), Coverage::default());
         assert!(!watch_states.unavailable(&kind, now), "not for a short outage");
-        assert!(watch_states.coverage(inventory, now).unreachable.is_empty());
+        assert!(watch_states.coverage(inventory).unreachable.is_empty());
         assert!(
             watch_states.unavailable(&kind, now + UNAVAILABLE_AFTER)
                 && !watch_states.unavailable(&kind, now + UNAVAILABLE_AFTER),
             "reported once"
         );
-        assert_eq!(watch_states.coverage(inventory, now + UNAVAILABLE_AFTER).unreachable, [kind.clone()].into());
+        assert_eq!(watch_states.coverage(inventory).unreachable, [kind.clone()].into());
         assert!(watch_states.listed(&kind));
-        assert_eq!(watch_states.coverage(inventory, now + UNAVAILABLE_AFTER), Coverage::default());
+        assert_eq!(watch_states.coverage(inventory), Coverage::default());
     }
 }

@@ -1,4 +1,4 @@
-//! The latest known resourceVersion of each managed object.
+//! The latest known resourceVersion of each managed object, and whether other managers share fields of that version.
 //!
 //! The API server also accepts a write that changes nothing, and then returns the version that the object had before.
 //! Such a write gets no line in the log. A version that is missing or outdated here can add a line, and never hides one.
@@ -11,27 +11,62 @@ use std::{
 
 use nsclass_shared::{identity::ObjectIdentity, mutex::lock};
 
+use crate::api::seen::Seen;
+
 #[derive(Debug, Default)]
 pub(crate) struct Versions {
     /// By the namespace that owns the object, and then by a hash of its identity, which saves memory.
-    by_owner: Mutex<HashMap<String, HashMap<u64, u64>>>,
+    by_owner: Mutex<HashMap<String, HashMap<u64, Latest>>>,
     hasher: RandomState,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Latest {
+    version: u64,
+    /// Only a response or an event with `managedFields` can rule that out.
+    may_be_shared: bool,
 }
 
 impl Versions {
     pub(crate) fn latest(&self, owner: &str, object: &ObjectIdentity) -> Option<u64> {
+        self.get(owner, object).map(|latest| latest.version)
+    }
+
+    pub(super) fn may_be_shared(&self, owner: &str, object: &ObjectIdentity) -> bool {
+        self.get(owner, object).is_none_or(|latest| latest.may_be_shared)
+    }
+
+    fn get(&self, owner: &str, object: &ObjectIdentity) -> Option<Latest> {
         let key = self.hasher.hash_one(object);
         lock(&self.by_owner).get(owner)?.get(&key).copied()
     }
 
-    /// Notes the version in a response or an event. The watch can be behind the responses, so the highest one stays.
+    /// Notes the version in a response without `managedFields`.
     pub(crate) fn note(&self, owner: &str, object: &ObjectIdentity, version: Option<&str>) {
+        self.update(owner, object, version, None);
+    }
+
+    pub(crate) fn note_seen(&self, owner: &str, object: &ObjectIdentity, seen: &Seen) {
+        self.update(owner, object, seen.version(), Some(seen.may_be_shared()));
+    }
+
+    /// The watch can be behind the responses, so the highest version stays. After a restore of etcd, a lower version is
+    /// the later one, so it can still show that an object is shared.
+    fn update(&self, owner: &str, object: &ObjectIdentity, version: Option<&str>, may_be_shared: Option<bool>) {
         let Some(version) = version.and_then(|version| version.parse::<u64>().ok()) else { return };
         let key = self.hasher.hash_one(object);
 
         let mut by_owner = lock(&self.by_owner);
-        let latest = by_owner.entry(owner.to_owned()).or_default().entry(key).or_default();
-        *latest = version.max(*latest);
+        let unknown = Latest { version, may_be_shared: true };
+        let latest = by_owner.entry(owner.to_owned()).or_default().entry(key).or_insert(unknown);
+        if version > latest.version {
+            *latest = unknown;
+        }
+        if let Some(may_be_shared) = may_be_shared
+            && (may_be_shared || version == latest.version)
+        {
+            latest.may_be_shared = may_be_shared;
+        }
     }
 
     pub(crate) fn forget_object(&self, owner: &str, object: &ObjectIdentity) {
@@ -64,5 +99,25 @@ mod tests {
 
         versions.forget_object("shop", &object);
         assert_eq!(versions.latest("shop", &object), None);
+    }
+
+    #[test]
+    fn c148_only_the_latest_version_can_show_that_an_object_is_not_shared() {
+        let versions = Versions::default();
+        let object = ObjectIdentity::of_namespace("shop");
+        assert!(versions.may_be_shared("shop", &object));
+
+        for (version, seen, expected) in [
+            ("10", None, true),
+            ("9", Some(false), true),
+            ("10", Some(false), false),
+            ("10", None, false),
+            ("3", Some(true), true),
+            ("11", Some(false), false),
+            ("12", None, true),
+        ] {
+            versions.update("shop", &object, Some(version), seen);
+            assert_eq!(versions.may_be_shared("shop", &object), expected, "after {version}, {seen:?}");
+        }
     }
 }

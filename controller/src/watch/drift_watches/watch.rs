@@ -31,6 +31,9 @@ use crate::{
 /// The pauses between checks whether the kind is served. They start again when a CRD of its group changes.
 const PAUSES: Backoff = Backoff { first: Duration::from_millis(500), longest: Duration::from_secs(30) };
 
+/// How many answers 429 in a row end a watch. Fewer are throttling, and a new list would only add to the load.
+const MAX_THROTTLED: u8 = 3;
+
 /// How a watch ended.
 enum End {
     Stopped,
@@ -103,15 +106,22 @@ impl Watch<'_> {
         pin_mut!(stream);
 
         let mut listing = Listing::default();
+        let mut failures_in_a_row = 0_u8;
         loop {
             let event = tokio::select! {
                 () = stop.cancelled() => return End::Stopped,
                 event = stream.next() => event,
             };
             match event {
-                Some(Ok(event)) => self.on_event(event, &mut listing),
+                Some(Ok(event)) => {
+                    if !matches!(event, Event::Init) {
+                        failures_in_a_row = 0;
+                    }
+                    self.on_event(event, &mut listing);
+                }
                 Some(Err(error)) => {
-                    let end = self.on_error(&error, log);
+                    failures_in_a_row = failures_in_a_row.saturating_add(1);
+                    let end = self.on_error(&error, failures_in_a_row, log);
                     if let Some(end) = end {
                         return end;
                     }
@@ -122,7 +132,7 @@ impl Watch<'_> {
     }
 
     /// Reports a failure. Returns `None` if the watch goes on.
-    fn on_error(&self, error: &watcher::Error, log: &mut FailureLog) -> Option<End> {
+    fn on_error(&self, error: &watcher::Error, failures_in_a_row: u8, log: &mut FailureLog) -> Option<End> {
         self.context.metrics().watch_errors.with_label_values(&["drift"]).inc();
         let is_news = log.is_news(error);
         if is_news {
@@ -133,9 +143,11 @@ impl Watch<'_> {
         if status.is_some_and(|status| status.code == 404) {
             return Some(End::Unserved);
         }
-        if status.is_some_and(is_refusal) {
+        let is_list = matches!(error, watcher::Error::InitialListFailed(_));
+        let is_throttled = status.is_some_and(|status| status.code == 429) && failures_in_a_row < MAX_THROTTLED;
+        if status.is_some_and(is_refusal) && !is_throttled {
             on_refusal(self.context, self.kind);
-            if !matches!(error, watcher::Error::InitialListFailed(_)) {
+            if !is_list {
                 return Some(End::Refused);
             }
         }
@@ -186,7 +198,7 @@ impl Watch<'_> {
         let object = self.identity(seen);
         self.track_unrecorded(seen, &object, true);
         for namespace in self.namespaces(seen, &object) {
-            self.context.drift.versions.note(&namespace, &object, seen.version());
+            self.context.drift.versions.note_seen(&namespace, &object, seen);
             self.report(&namespace, &object, ObjectState::of(seen));
         }
     }
@@ -270,9 +282,9 @@ impl Watch<'_> {
 }
 
 /// Whether an error can be specific to this kind and can last: a missing permission, or an unavailable aggregated API
-/// server or conversion webhook.
+/// server or conversion webhook. While that webhook is down, the API server cannot fill its cache, and answers with 429.
 fn is_refusal(status: &Status) -> bool {
-    status.code == 403 || status.code >= 500
+    matches!(status.code, 403 | 429) || status.code >= 500
 }
 
 /// If the kind has been refused for some time, enqueues the namespaces with objects of it, so that their bindings

@@ -1,7 +1,7 @@
 //! Finds the values of a manifest that admission has changed (class.md C54).
 
 use nsclass_quantity::nanos;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::content::content;
 use crate::{
@@ -16,6 +16,18 @@ pub fn altered(manifest: &Value, stored: &Value) -> Vec<String> {
     let mut paths = Vec::new();
     compare(&content(manifest), stored, "", &mut paths);
     paths
+}
+
+/// The part of the content `wanted` that `stored` lacks, compared as in [`altered`]. A list counts as one field.
+pub fn lacking(wanted: &Value, stored: &Value) -> Option<Value> {
+    let Some(fields) = wanted.as_object() else {
+        let mut paths = Vec::new();
+        compare(wanted, stored, ".spec", &mut paths);
+        return (!paths.is_empty()).then(|| wanted.clone());
+    };
+    let lacked = fields.iter().filter_map(|(key, value)| Some((key.clone(), lacking(value, &stored[key])?)));
+    let lacked: Map<_, _> = lacked.collect();
+    (!lacked.is_empty()).then_some(Value::Object(lacked))
 }
 
 /// The fields of guardrails and grants that say something by their absence: no traffic, all pods, no one, and nothing.

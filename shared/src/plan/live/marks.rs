@@ -10,10 +10,11 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     api::Drift,
+    class::rank::Rank,
     identity::ObjectIdentity,
     names::{
-        DRIFT_ANNOTATION, ELSEWHERE_ANNOTATION, MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL,
-        OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION,
+        DRIFT_ANNOTATION, ELSEWHERE_ANNOTATION, EXACT_ANNOTATION, MANAGED_LABEL, OBJECT_ANNOTATION, OBJECT_CLASS_LABEL,
+        OBJECT_NAMESPACE_LABEL, OWNER_UID_ANNOTATION, SOURCE_VERSION_ANNOTATION,
     },
 };
 
@@ -50,6 +51,20 @@ pub fn mark(manifest: &mut Value, identity: &ObjectIdentity, owner: &Owner<'_>, 
         }
         map[key] = value;
     }
+}
+
+/// Whether a manifest with marks is of a class with `drift: Repair`.
+pub(crate) fn is_repaired(manifest: &Value) -> bool {
+    manifest["metadata"]["annotations"][DRIFT_ANNOTATION] == "Repair"
+}
+
+/// Whether the operator removes all content that others add to the object of a manifest with marks (class.md C34).
+pub(crate) fn is_made_exact(manifest: &Value) -> bool {
+    let annotations = &manifest["metadata"]["annotations"];
+    let group = manifest["apiVersion"].as_str().and_then(|version| version.split_once('/')).unwrap_or_default().0;
+    let rank = Rank::of(group, manifest["kind"].as_str().unwrap_or_default());
+    let by_default = rank.is_exact() || annotations[SOURCE_VERSION_ANNOTATION].is_string();
+    is_repaired(manifest) && annotations[EXACT_ANNOTATION].as_str().map_or(by_default, |exact| exact == "true")
 }
 
 /// The meaning of the marks of a live object, for one namespace.

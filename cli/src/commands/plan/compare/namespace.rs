@@ -312,6 +312,7 @@ impl Comparison<'_> {
             fields,
             reason: None,
             recreated: false,
+            possibly_recreated: false,
             may_be_recreated: false,
         }
     }

@@ -88,6 +88,9 @@ pub(crate) struct Change {
     /// Whether `--check` has found that the object is deleted and created again.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) recreated: bool,
+    /// Whether `--check` cannot rule that out, because the edit drops a field that another manager holds too.
+    #[serde(rename = "possiblyRecreated", skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) possibly_recreated: bool,
     /// Whether its class allows that, with `immutable: Recreate`.
     #[serde(skip)]
     pub(crate) may_be_recreated: bool,

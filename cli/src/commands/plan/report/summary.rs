@@ -29,6 +29,7 @@ pub(crate) fn object(change: &Change) -> &str {
 pub(crate) fn verb(change: &Change) -> &'static str {
     match change.action {
         _ if change.recreated => "is deleted and created again",
+        _ if change.possibly_recreated => "changes, and may be deleted and created again",
         Action::Create => "is new",
         Action::Update => "changes",
         Action::Adopt if change.fields == Some(0) => "is taken over",
@@ -213,12 +214,17 @@ pub(crate) fn wrong_order(report: &Report, order: &WrongOrder) -> String {
 fn recreations(report: &Report) -> impl Iterator<Item = String> {
     let mut objects = BTreeMap::<_, Vec<&String>>::new();
     for Group { namespaces, effect } in &report.groups {
-        for change in effect.changes.iter().filter(|change| change.recreated) {
-            objects.entry(&change.object).or_default().extend(namespaces);
+        for change in effect.changes.iter().filter(|change| change.recreated || change.possibly_recreated) {
+            objects.entry((change.possibly_recreated, &change.object)).or_default().extend(namespaces);
         }
     }
-    objects.into_iter().map(|(object, namespaces)| {
-        format!("{object} is deleted and created again in {}, because an immutable field changes", places(&namespaces))
+    objects.into_iter().map(|((is_uncertain, object), namespaces)| {
+        let places = places(&namespaces);
+        if is_uncertain {
+            let cause = "a dry run cannot remove a field that another manager holds too, and it may be immutable";
+            return format!("{object} may be deleted and created again in {places}, because {cause}");
+        }
+        format!("{object} is deleted and created again in {places}, because an immutable field changes")
     })
 }
 

@@ -1,7 +1,10 @@
 //! Sends the writes of a simulation to the API server as dry runs (`--check`), so that it finds conflicts, quotas,
 //! admission policies and immutable fields.
 
-use std::collections::{BTreeSet, HashMap};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet, HashMap},
+};
 
 use clap::ValueEnum;
 use futures::{StreamExt, stream};
@@ -25,14 +28,17 @@ use nsclass_shared::{
 };
 use serde_json::{Value, json};
 
-use super::rights::Controller;
+use super::{
+    rights::Controller,
+    shared_fields::{self, SharedFields},
+};
 use crate::{
     cluster::{CHECKED_AT_ONCE, with_managers},
     commands::plan::{
         change::{Cluster, Edit},
         compare::namespace::is_always_replaced,
         findings::effect::Effect,
-        report::{self, Group, Report},
+        report::{self, Group, Report, summary::places},
     },
     output::progress,
     preview::{classes::Classes, existing::ExistingObjects, live::live, simulation::Simulation},
@@ -61,13 +67,20 @@ struct DryRuns {
     problems: Vec<String>,
     /// The objects that are deleted and created again.
     recreated: Vec<ObjectIdentity>,
+    shared: SharedByObject,
 }
+
+type SharedByObject = BTreeMap<ObjectIdentity, shared_fields::Findings>;
 
 impl DryRuns {
     fn added_to(self, effect: &Effect, namespace: &WatchedNamespace) -> Effect {
         let mut effect = Effect { problems: self.problems, ..effect.clone() };
         for change in &mut effect.changes {
             change.recreated = self.recreated.iter().any(|object| change.is_of(object, namespace));
+            let shared = self.shared.iter().find(|(object, _)| change.is_of(object, namespace));
+            change.possibly_recreated = change.may_be_recreated
+                && !change.recreated
+                && shared.is_some_and(|(object, shared)| shared.hides_a_removal && !object.group_kind().holds_data());
         }
         effect
     }
@@ -118,7 +131,23 @@ pub(crate) async fn ask(
 
     let not_asked = report.groups.iter().map(|group| group.namespaces.len()).sum::<usize>() - asked.len();
     report.check = Some(report::Asked { asked: asked.clone(), not_asked });
+    report.notes.extend(fields_left_behind(&answers));
     split_groups(report, answers, &namespaces);
+}
+
+/// The notes about fields that an edit drops, and that other managers keep.
+fn fields_left_behind(answers: &HashMap<String, DryRuns>) -> Vec<String> {
+    let mut found = BTreeMap::<_, BTreeSet<&String>>::new();
+    for (namespace, answer) in answers {
+        for (object, shared) in &answer.shared {
+            if let Some(warning) = &shared.warning {
+                found.entry((object.readable(), warning)).or_default().insert(namespace);
+            }
+        }
+    }
+    let note =
+        |((object, warning), namespaces)| format!("{object} in {}: {warning}", places(&Vec::from_iter(namespaces)));
+    found.into_iter().map(note).collect()
 }
 
 /// The namespaces that get dry runs. Adds a note if some of them do not exist yet.
@@ -166,9 +195,10 @@ fn split_groups(
 
 impl Server {
     async fn dry_runs(&self, mut simulation: Simulation<'_>) -> DryRuns {
+        let shared = RefCell::default();
         let ask = async |step: &Step| match (step, step.as_patch()) {
             (Step::Apply { object, manifest, precondition, force }, _) => {
-                self.apply(object, manifest, precondition, *force).await
+                self.apply(object, manifest, precondition, *force, &shared).await
             }
             _ if step.object().is_some_and(|object| self.lacks_namespace_of(object)) => None,
             (Step::Read(object), _) => Some(self.read(object).await),
@@ -181,7 +211,8 @@ impl Server {
             .changes
             .iter()
             .filter(|(object, change)| simulation.recreated.contains(object) && !is_always_replaced(object, change));
-        DryRuns { problems: simulation.problems(), recreated: recreated.map(|(object, _)| object.clone()).collect() }
+        let recreated = recreated.map(|(object, _)| object.clone()).collect();
+        DryRuns { problems: simulation.problems(), recreated, shared: shared.into_inner() }
     }
 
     fn lacks_namespace_of(&self, ObjectRef { identity, .. }: &ObjectRef) -> bool {
@@ -197,6 +228,7 @@ impl Server {
         manifest: &Value,
         precondition: &Precondition,
         force: bool,
+        shared_by_object: &RefCell<SharedByObject>,
     ) -> Option<Outcome> {
         if !manifest["metadata"]["annotations"][SOURCE_VERSION_ANNOTATION].is_null() {
             return None;
@@ -235,7 +267,15 @@ impl Server {
             field_validation: Some(ValidationDirective::Ignore),
         };
 
-        let answer = api.patch(&object.identity.name, &params, &Patch::Apply(ApplyBody(&body))).await;
+        let mut answer = api.patch(&object.identity.name, &params, &Patch::Apply(ApplyBody(&body))).await;
+        if action == Action::Update {
+            let shared = SharedFields::read(&self.client, &api, &object.identity, manifest).await;
+            if answer.as_ref().is_err_and(|error| shared.can_cause(error)) {
+                answer = shared.try_alone(&api, manifest).await;
+            }
+            shared_by_object.borrow_mut().insert(object.identity.clone(), shared.findings());
+        }
+
         Some(match answer {
             Ok(applied) => {
                 Outcome::Applied { uid: applied.uid().unwrap_or_default(), fields: String::new(), extended: false }

@@ -1,10 +1,12 @@
 //! One step of a path in `FieldsV1`.
 
+use std::sync::LazyLock;
+
 use serde_json::{Map, Value};
 
 /// One key of a `FieldsV1` map.
 #[derive(Debug, PartialEq)]
-pub(super) enum PathStep<'a> {
+pub(crate) enum PathStep<'a> {
     /// A field of a map.
     Field(&'a str),
     /// The list item with these keys.
@@ -19,7 +21,7 @@ pub(super) enum PathStep<'a> {
 
 impl<'a> PathStep<'a> {
     /// Parses a key.
-    pub(super) fn parse(key: &'a str) -> Self {
+    pub(crate) fn parse(key: &'a str) -> Self {
         let unknown = || Self::Unknown(key);
         match key.split_once(':') {
             Some(("f", name)) => Self::Field(name),
@@ -30,8 +32,13 @@ impl<'a> PathStep<'a> {
         }
     }
 
+    /// The step to `item`, in a list whose items have the same keys as in `other`.
+    pub(crate) fn element_like(item: &Value, other: &Map<String, Value>) -> Self {
+        Self::Keys(other.keys().filter_map(|key| Some((key.clone(), key_of(item, key)?.clone()))).collect())
+    }
+
     /// The value at this step.
-    pub(super) fn of<'v>(&self, value: &'v Value) -> Option<&'v Value> {
+    pub(crate) fn of<'v>(&self, value: &'v Value) -> Option<&'v Value> {
         if let Self::Field(name) = self {
             return value.as_object()?.get(*name);
         }
@@ -39,7 +46,7 @@ impl<'a> PathStep<'a> {
     }
 
     /// The step as users write it.
-    pub(super) fn readable(&self) -> String {
+    pub(crate) fn readable(&self) -> String {
         match self {
             Self::Field(name) if name.contains(['.', '/']) => format!("[{name}]"),
             Self::Field(name) => format!(".{name}"),
@@ -53,15 +60,25 @@ impl<'a> PathStep<'a> {
         }
     }
 
-    pub(super) fn position(&self, value: &Value) -> Option<usize> {
+    pub(crate) fn position(&self, value: &Value) -> Option<usize> {
         let list = value.as_array()?;
         match self {
             Self::Keys(keys) => {
-                list.iter().position(|item| keys.iter().all(|(key, value)| item.get(key) == Some(value)))
+                let exact = |item: &Value| keys.iter().all(|(key, value)| key_of(item, key) == Some(value));
+                // A manifest can leave a key to a default that only the API server knows.
+                let with_defaults =
+                    |item: &Value| keys.iter().all(|(key, value)| key_of(item, key).is_none_or(|own| own == value));
+                list.iter().position(exact).or_else(|| list.iter().position(with_defaults))
             }
             Self::Item(wanted) => list.iter().position(|item| item == wanted),
             Self::Index(index) => (*index < list.len()).then_some(*index),
             Self::Field(_) | Self::Unknown(_) => None,
         }
     }
+}
+
+/// A key of a list item. Ports are the one built-in case of a key with a default.
+fn key_of<'v>(item: &'v Value, key: &str) -> Option<&'v Value> {
+    static TCP: LazyLock<Value> = LazyLock::new(|| "TCP".into());
+    item.get(key).or_else(|| (key == "protocol").then_some(&*TCP))
 }

@@ -28,7 +28,7 @@ use crate::{
     text::first_few,
 };
 
-/// If another client keeps creating and deleting the object, the next pass continues.
+/// If another client keeps changing or replacing the object, the next pass continues.
 const MAX_ATTEMPTS: u8 = 6;
 
 /// The result for an object that has not failed.
@@ -173,7 +173,7 @@ pub(super) async fn apply(
             Err(Break::Retry(next)) => attempt = next,
         }
     }
-    let message = "another client keeps creating and deleting it".to_owned();
+    let message = "another client keeps changing or replacing it".to_owned();
     Ok((Err(Refusal { reason: Reason::ApplyFailed, message }), applier.findings))
 }
 
@@ -322,8 +322,8 @@ impl<C: Cluster> Applier<'_, '_, C> {
                 self.replace(uid, fields).await
             }
             Outcome::Applied { uid, fields, .. } => Ok(Applied::Written { uid, fields }),
-            // The fields that others added must go in two more cases: they make the object invalid together with our
-            // fields, or admission has changed our fields of an exact object.
+            // The fields that others added must go in two more cases: they make a repair invalid even without what is in
+            // the place of our fields (class.md C149), or admission has changed our fields of an exact object.
             Outcome::Refused(Refusal { reason, .. })
                 if (reason == Reason::InvalidManifest && self.findings.was_compared)
                     || (reason == Reason::AdmissionChanged && must_be_exact) =>

@@ -1,0 +1,247 @@
+//! What other managers keep, what an edit costs, and what the plan says of it.
+
+use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::events::v1::Event;
+use kube::{
+    Api,
+    api::{DynamicObject, ListParams, Patch, PatchParams, PostParams},
+};
+use nsclass_testkit::{eventually, until_rule_denies};
+use serde_json::{Value, json};
+
+use super::objects::{KINDS, NAME, item};
+use crate::namespaces::{
+    classes::stage::{Stage, config_map, follows, for_objects, maps, objects, says},
+    plan::planned,
+};
+
+const DEPLOYMENT: [&str; 3] = KINDS[4];
+
+/// The class `std`, which has adopted the object of its one item in the namespace `pay`.
+async fn adopted(
+    prefix: &str,
+    [api_version, kind, plural]: [&str; 3],
+    item: &Value,
+) -> Result<(Stage, Api<DynamicObject>)> {
+    let world = Stage::open(prefix).await?;
+    world.namespace("pay").create().await?;
+    let api = objects(&world, "pay", api_version, kind, plural);
+    api.create(&PostParams::default(), &serde_json::from_value(item.clone())?).await?;
+
+    world.class("std", class(item)).await?;
+    world.join("pay", "std").await?;
+    world.ready("pay", "std").await?;
+    Ok((world, api))
+}
+
+fn class(item: &Value) -> Value {
+    json!({ "adoption": "Adopt", "onDelete": "Orphan", "optOutDelay": "0s", "resources": [item] })
+}
+
+async fn edit(world: &Stage, item: &Value) -> Result<()> {
+    let class = world.class("std", class(item)).await?;
+    follows(world, "pay", &class).await.map(drop)
+}
+
+async fn data(world: &Stage) -> Result<Value> {
+    Ok(json!(maps(world, "pay").get(NAME).await?.data))
+}
+
+async fn until_warned(world: &Stage, words: &str) -> Result<()> {
+    let events: Api<Event> = Api::namespaced(world.client(), "default");
+    let of_namespace =
+        ListParams::default().fields(&format!("regarding.name={},reason=FieldLeftBehind", world.name("pay")));
+    let event = eventually("the event", async || events.list(&of_namespace).await?.items.pop().context("none")).await?;
+    ensure!(event.type_.as_deref() == Some("Warning"), "{event:?}");
+    says(&event.note.unwrap_or_default(), &[words])
+}
+
+#[tokio::test]
+async fn c148_a_field_that_another_manager_applies_stays_and_the_plan_an_event_and_the_log_say_so() -> Result<()> {
+    let before = config_map(NAME, &json!({ "old": "1", "wanted": "1" }));
+    let (world, api) = adopted("c148-kept", KINDS[0], &before).await?;
+    let wanted = Patch::Apply(config_map(NAME, &json!({ "wanted": "1" })));
+    api.patch(NAME, &PatchParams::apply("terraform"), &wanted).await?;
+
+    let after = config_map(NAME, &json!({ "new": "1" }));
+    let warning = r#"what the class no longer sets stays, because "terraform" holds .data.wanted"#;
+    let (report, _) = planned(&world, "std", &class(&after), &["--check"]).await?;
+    ensure!(report["notes"][0] == format!("ConfigMap web in {}: {warning}", world.name("pay")), "{report}");
+
+    edit(&world, &after).await?;
+    ensure!(data(&world).await? == json!({ "new": "1", "wanted": "1" }));
+    until_warned(&world, &format!("ConfigMap web: {warning}")).await?;
+    let log = world.operator.log()?;
+    let line = log.lines().find(|line| line.contains(&world.name("pay")) && line.contains("a field is left behind"));
+    says(line.context("no line")?, &["WARN", "terraform", ".data.wanted"])
+}
+
+#[tokio::test]
+async fn c148_an_edit_goes_on_if_admission_refuses_the_old_content() -> Result<()> {
+    let (world, api) = adopted("c148-denied", KINDS[0], &config_map(NAME, &json!({ "old": "1", "v": "bad" }))).await?;
+    let policy = format!(
+        "apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {{ name: {name} }}
+spec:
+  matchConstraints:
+    namespaceSelector: {{ matchLabels: {{ kubernetes.io/metadata.name: {name} }} }}
+    resourceRules: [{{ apiGroups: [''], apiVersions: [v1], operations: [UPDATE], resources: [configmaps] }}]
+  validations: [{{ expression: \"object.data.?v.orValue('') != 'bad'\" }}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {{ name: {name} }}
+spec: {{ policyName: {name}, validationActions: [Deny] }}",
+        name = world.name("pay")
+    );
+    world.cp.apply_yaml(&policy).await?;
+    let label = Patch::Merge(json!({ "metadata": { "labels": { "a": "b" } } }));
+    until_rule_denies(&world.name("pay"), async || api.patch(NAME, &PatchParams::default().dry_run(), &label).await)
+        .await?;
+
+    edit(&world, &config_map(NAME, &json!({ "v": "good" }))).await?;
+    ensure!(data(&world).await? == json!({ "old": "1", "v": "good" }));
+    until_warned(&world, "holds .data.old").await
+}
+
+#[tokio::test]
+async fn c148_an_adoption_removes_nothing_also_if_an_earlier_class_has_set_it() -> Result<()> {
+    let (world, _) = adopted("c148-again", KINDS[0], &config_map(NAME, &json!({ "old": "1", "k": "1" }))).await?;
+    world.leave("pay").await?;
+    world.unbound("pay").await?;
+
+    world.class("other", class(&config_map(NAME, &json!({ "k": "2" })))).await?;
+    world.join("pay", "other").await?;
+    world.ready("pay", "other").await?;
+    ensure!(data(&world).await? == json!({ "old": "1", "k": "2" }));
+    Ok(())
+}
+
+#[tokio::test]
+async fn c31_c148_only_a_shared_object_is_read_before_an_edit() -> Result<()> {
+    let (world, _) = adopted("c148-cost", KINDS[0], &config_map(NAME, &json!({ "old": "1", "k": "1" }))).await?;
+    world.namespace("new").of_class("std").create().await?;
+    world.ready("new", "std").await?;
+    // The watch reports changes in their order, so it has seen the team's key when it has seen the deletion.
+    let mine = Patch::Merge(json!({ "data": { "mine": "1" } }));
+    maps(&world, "new").patch(NAME, &PatchParams::default(), &mine).await?;
+    world.namespace("last").of_class("std").create().await?;
+    world.ready("last", "std").await?;
+    maps(&world, "last").delete(NAME, &kube::api::DeleteParams::default()).await?;
+    eventually("the watch has seen all", async || Ok(maps(&world, "last").get(NAME).await?)).await?;
+
+    let mark = world.mark().await?;
+    let class = world.class("std", class(&config_map(NAME, &json!({ "k": "1" })))).await?;
+    for (short, expected, writes) in [("new", &["patch"][..], 1), ("pay", &["get", "patch", "patch"], 2)] {
+        follows(&world, short, &class).await?;
+        let asked = for_objects(&world.asked(mark, short).await?);
+        let verbs: Vec<&str> = asked.iter().map(|request| request.verb.as_str()).collect();
+        ensure!(verbs.starts_with(expected) && asked.writes().len() == writes, "{short}:\n{asked}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c80_c148_the_plan_passes_an_edit_that_works_and_counts_a_possible_removal() -> Result<()> {
+    let (world, _) = adopted("c148-plan", DEPLOYMENT, &item(DEPLOYMENT, 0)).await?;
+    let check = async |spec: &Value| {
+        Ok::<_, anyhow::Error>(planned(&world, "std", spec, &["--check"]).await?.0["groups"][0].take())
+    };
+
+    let mut spec = class(&item(DEPLOYMENT, 1));
+    let group = check(&spec).await?;
+    ensure!(group["problems"] == json!([]) && group["changes"][0]["possiblyRecreated"].is_null(), "{group}");
+
+    spec["immutable"] = json!("Recreate");
+    let group = check(&spec).await?;
+    ensure!(group["changes"][0]["possiblyRecreated"] == true, "{group}");
+    let file = tempfile::NamedTempFile::new()?;
+    let manifest = json!({
+        "apiVersion": "nsclass.io/v1alpha1", "kind": "NamespaceClass", "metadata": { "name": world.name("std") }, "spec": spec,
+    });
+    std::fs::write(&file, manifest.to_string())?;
+    let arguments = ["plan", "--check", "--fail-on=removals", "-f", file.path().to_str().context("a path")?];
+    let (code, text) =
+        crate::namespaces::plan::nsclass(world.cp, &nsclass_testkit::Identity::Admin, &arguments).await?;
+    ensure!(code == 3 && text.contains("Deployment web may be deleted and created again"), "{code}: {text}");
+
+    // Real mistakes are still found beside the fields that go.
+    for (field, value, problem) in [
+        ("replicas", json!(-1), "InvalidManifest"),
+        ("replica", json!(1), "InvalidManifest"),
+        ("selector", json!({ "matchExpressions": [{ "key": "app", "operator": "Exists" }] }), "ImmutableField"),
+    ] {
+        let mut wrong = item(DEPLOYMENT, 1);
+        wrong["spec"][field] = value;
+        says(&check(&class(&wrong)).await?["problems"].to_string(), &[problem])?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn c148_c149_a_refused_edit_changes_nothing_and_after_its_undo_a_team_still_keeps_its_own() -> Result<()> {
+    let (world, api) = adopted("c148-refused", DEPLOYMENT, &item(DEPLOYMENT, 0)).await?;
+    let container = json!({ "name": "web", "env": [{ "name": "MINE", "value": "b" }] });
+    let own =
+        Patch::Strategic(json!({ "spec": { "replicas": 4, "template": { "spec": { "containers": [container] } } } }));
+    let before = api.patch(NAME, &PatchParams::default(), &own).await?;
+
+    let mut typo = item(DEPLOYMENT, 0);
+    typo["spec"]["template"]["spec"]["containers"][0]["name"] = json!("Web");
+    world.class("std", class(&typo)).await?;
+    world.not_ready("pay", "InvalidManifest").await?;
+    ensure!(api.get(NAME).await?.data["spec"] == before.data["spec"]);
+
+    edit(&world, &item(DEPLOYMENT, 0)).await?;
+    edit(&world, &item(DEPLOYMENT, 2)).await?;
+    let spec = api.get(NAME).await?.data["spec"].take();
+    ensure!(spec["replicas"] == 4 && spec["template"]["spec"]["containers"][0]["env"] == container["env"], "{spec}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn c148_a_new_strategy_removes_the_default_rolling_update_and_not_that_of_a_team() -> Result<()> {
+    let world = Stage::open("c148-strategy").await?;
+    let set = |strategy: Value| {
+        let mut set = item(DEPLOYMENT, 0);
+        set["kind"] = json!("StatefulSet");
+        // With an account, the operator has no other reason to read a workload.
+        set["spec"]["template"]["spec"]["serviceAccountName"] = json!("web");
+        set["spec"].as_object_mut().unwrap().extend(strategy.as_object().unwrap().clone());
+        class(&set)
+    };
+    let sets = |short| objects(&world, short, "apps/v1", "StatefulSet", "statefulsets");
+    world.class("std", set(json!({}))).await?;
+    for short in ["pay", "tuned"] {
+        world.namespace(short).of_class("std").create().await?;
+        world.ready(short, "std").await?;
+    }
+    let partition = Patch::Merge(json!({ "spec": { "updateStrategy": { "rollingUpdate": { "partition": 2 } } } }));
+    sets("tuned").patch(NAME, &PatchParams::default(), &partition).await?;
+
+    let class = world.class("std", set(json!({ "updateStrategy": { "type": "OnDelete" } }))).await?;
+    follows(&world, "pay", &class).await?;
+    ensure!(sets("pay").get(NAME).await?.data["spec"]["updateStrategy"] == json!({ "type": "OnDelete" }));
+    says(&world.not_ready("tuned", "InvalidManifest").await?, &["rollingUpdate"])?;
+    ensure!(sets("tuned").get(NAME).await?.data["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 2);
+    Ok(())
+}
+
+#[tokio::test]
+async fn c149_the_replacement_is_the_last_resort_of_a_repair() -> Result<()> {
+    let mut with_request = item(DEPLOYMENT, 0);
+    with_request["spec"]["template"]["spec"]["containers"][0]["resources"] = json!({ "requests": { "cpu": "2" } });
+    let (_world, api) = adopted("c149-last", DEPLOYMENT, &with_request).await?;
+
+    // The request of the class is not valid beside this limit.
+    let container = json!({ "name": "web", "resources": { "requests": { "cpu": "1" }, "limits": { "cpu": "1" } } });
+    let lower = Patch::Strategic(json!({ "spec": { "template": { "spec": { "containers": [container] } } } }));
+    api.patch(NAME, &PatchParams::default(), &lower).await?;
+    eventually("the request is repaired", async || {
+        let resources = api.get(NAME).await?.data["spec"]["template"]["spec"]["containers"][0]["resources"].take();
+        ensure!(resources == json!({ "requests": { "cpu": "2" } }), "{resources}");
+        Ok(())
+    })
+    .await
+}
